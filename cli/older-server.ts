@@ -1,7 +1,7 @@
 // Keeps commands working with older servers. This is the only file that parses the text of their messages.
 
 /** Fields that `skep` can do without. No other field that it selects may have one of these names. */
-const newerFields = [
+export const newerFields = [
   'waitReason',
   'childOperationId',
   'groupKey',
@@ -13,7 +13,7 @@ const newerFields = [
 ];
 
 /** The fields of that sort that 0.2.0 lacks too. */
-const newestFields = [
+export const newestFields = [
   'isOwner',
   'grants',
   'refusalHint',
@@ -30,12 +30,6 @@ const newestFields = [
 /** 0: the server has all fields. 1: it is 0.2.0. 2: it is older. */
 export type ServerAge = 0 | 1 | 2;
 
-/** `Impact.services`, whose name other types use too. */
-const impactServices = /^ *services \{\n *serviceId\n *name\n *fate\n[^}]*\}\n/gm;
-
-/** `Query.stacks` got `allowStale` together with `Stack.stale`. */
-const staleStacks = /(?<=stacks\(cluster: \$cluster), allowStale: true|^ *isStale: stale\n/gm;
-
 /** Returns the least age of a server that sends this error. It validates first, so nothing was executed. */
 export const inferServerAge = (error: unknown): ServerAge => {
   const message = error instanceof Error ? error.message : '';
@@ -47,22 +41,6 @@ export const inferServerAge = (error: unknown): ServerAge => {
     ? 2
     : 0;
 };
-
-export const withoutNewerFields = (document: string, age: 1 | 2): string =>
-  age === 1
-    ? withoutFields(document, newestFields)
-    : withoutFields(document.replace(impactServices, '').replace(staleStacks, ''), [
-        ...newestFields,
-        ...newerFields,
-      ]);
-
-/** The code generator prints each field on its own line. */
-const withoutFields = (document: string, fields: readonly string[]): string =>
-  document
-    .replace(new RegExp(`^( *)(?:${fields.join('|')}) \\{\n.*?^\\1\\}\n`, 'gms'), '')
-    .split('\n')
-    .filter((line) => !fields.includes(line.trim()))
-    .join('\n');
 
 export const lacksOperationByKey = (error: unknown): boolean =>
   error instanceof Error && error.message.startsWith('Cannot query field "operationByKey" ');

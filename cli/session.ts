@@ -1,6 +1,6 @@
 // The session that a command runs in: its server connection and its output streams.
 import type { SkepClient, TypedDocument } from '../client/client.ts';
-import { inferServerAge, type ServerAge, withoutNewerFields } from './older-server.ts';
+import { inferServerAge, type ServerAge } from './older-server.ts';
 import { toPrintable } from './printable.ts';
 import { scrubSecrets } from './scrub.ts';
 import { getPlaintextWarning, type Settings } from './settings.ts';
@@ -65,11 +65,15 @@ export const openSession = (
   const err = (text: string): void => void process.stderr.write(`${scrubSecrets(text)}\n`);
   const transport = createTransport(settings, err);
   let serverAge: ServerAge = 0;
-  const adaptDocument = <Data, Variables>(
+  const adaptDocument = async <Data, Variables>(
     document: TypedDocument<Data, Variables>,
     age: ServerAge,
-  ): TypedDocument<Data, Variables> & { toString(): string } =>
-    age === 0 ? document : { toString: () => withoutNewerFields(String(document), age) };
+  ): Promise<TypedDocument<Data, Variables> & { toString(): string }> => {
+    if (age === 0) return document;
+    const { withoutNewerFields } = await import('./fallback-document.ts');
+    const text = withoutNewerFields(String(document), age);
+    return { toString: () => text };
+  };
   /** Rethrows the error unless the request should be repeated for an older server. */
   const detectOlderServer = (error: unknown, assumedAge: ServerAge): void => {
     const age = inferServerAge(error);
@@ -96,7 +100,7 @@ export const openSession = (
         const age = serverAge;
         try {
           return await (await getClient()).request(
-            adaptDocument(document, age),
+            await adaptDocument(document, age),
             variables,
             isMutation ? {} : { signal },
           );
@@ -111,7 +115,7 @@ export const openSession = (
       for (;;) {
         const age = serverAge;
         try {
-          yield* (await getClient()).subscribe(adaptDocument(document, age), variables, {
+          yield* (await getClient()).subscribe(await adaptDocument(document, age), variables, {
             ...options,
             signal: stopSignal,
           });

@@ -3,10 +3,11 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import { buildSchema, graphql, parse, validate } from 'graphql';
+import { buildSchema, graphql, parse, stripIgnoredCharacters, validate } from 'graphql';
 import { useServer } from 'graphql-ws/use/ws';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
+import { withoutNewerFields } from '../../cli/fallback-document.ts';
 import {
   AccountsDocument,
   ApiKeysDocument,
@@ -15,13 +16,15 @@ import {
   OperationByIdDocument,
   OperationChangedDocument,
   ServiceDetailsDocument,
+  ServiceNamesDocument,
+  StackNamesDocument,
   StacksDocument,
   StackVersionsDocument,
   WhoamiDocument,
 } from '../../cli/generated/documents.ts';
 import { fetchGitSources } from '../../cli/git/sources.ts';
 import { loadGrantFormatter, resolveGrants } from '../../cli/grants.ts';
-import { inferServerAge, withoutNewerFields } from '../../cli/older-server.ts';
+import { inferServerAge } from '../../cli/older-server.ts';
 import { createProgressReporter } from '../../cli/progress.ts';
 import { openSession, type Session } from '../../cli/session.ts';
 import { parseGrant } from '../../shared/grants.ts';
@@ -123,6 +126,13 @@ it('omits only what 0.2.0 lacks from a query to that release', () => {
     expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
     expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
   }
+});
+
+it('omits fields however a document is formatted', () => {
+  for (const document of [StacksDocument, StackNamesDocument, ServiceNamesDocument, OperationByIdDocument])
+    expect(validate(schema, parse(withoutNewerFields(stripIgnoredCharacters(String(document)), 2)))).toEqual(
+      [],
+    );
 });
 
 it('finds no git sources on a server that has none', async () => {

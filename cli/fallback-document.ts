@@ -1,0 +1,29 @@
+// Removes from a GraphQL document what an older server lacks. It is loaded only for such a server.
+import { type FieldNode, Kind, parse, print, visit } from 'graphql';
+import { newerFields, newestFields } from './older-server.ts';
+
+/** Other types have a field named `services` too. */
+const isImpactServices = ({ name, selectionSet }: FieldNode): boolean =>
+  name.value === 'services' &&
+  (selectionSet?.selections ?? []).some((child) => child.kind === Kind.FIELD && child.name.value === 'fate');
+
+/** `Query.stacks` got `allowStale` together with `Stack.stale`. */
+const withoutStaleStacks = (field: FieldNode): FieldNode =>
+  visit(field, {
+    Argument: ({ name }) => (name.value === 'allowStale' ? null : undefined),
+    Field: ({ alias }) => (alias?.value === 'isStale' ? null : undefined),
+  });
+
+export const withoutNewerFields = (document: string, age: 1 | 2): string => {
+  const missing = age === 1 ? newestFields : [...newestFields, ...newerFields];
+  return print(
+    visit(parse(document), {
+      Field: (field) => {
+        if (missing.includes(field.name.value) && !field.arguments?.length) return null;
+        if (age === 1) return undefined;
+        if (isImpactServices(field)) return null;
+        return field.name.value === 'stacks' ? withoutStaleStacks(field) : undefined;
+      },
+    }),
+  );
+};
