@@ -1,6 +1,7 @@
 // Rewrites server messages, which name mutations and their inputs, to name CLI commands and flags instead.
 import { hints } from '../shared/hints.ts';
 import { rewriteOlderServerHint } from './older-server.ts';
+import { serverSentences } from './server-sentences.ts';
 
 /** The CLI command for each mutation, or null if it has none. */
 export const commandByMutation: Readonly<Record<string, string | null>> = {
@@ -122,7 +123,6 @@ const apiNamePattern = new RegExp(
   'g',
 );
 
-/** Names in the schema never change, so this works with any wording around them. */
 const replaceApiNames = (text: string): string =>
   text.replace(apiNamePattern, (match, name: string, input?: string) => {
     const command = commandByMutation[name];
@@ -140,9 +140,42 @@ const replaceOverrides = (text: string): string =>
     (_, names: string) => `--override ${names.toLowerCase().replaceAll('_', '-').replaceAll(' ', '')}`,
   );
 
-/** Rewrites a server message to use the commands and flags of `skep`. */
-export const toCliWording = (text: string): string =>
-  cliHints.get(text) ?? replaceOverrides(replaceApiNames(rewriteOlderServerHint(text)));
+/** `drainNodes` is `skep drain`. */
+export const formatAction = (action: string): string => replaceApiNames(action);
+
+/** The groups alternate between the server's own words and the text of a `*`. */
+const toSentencePattern = (sentence: string): RegExp => {
+  const parts = sentence.split('*').map((part) =>
+    part
+      .replace(/[.+?^${}()|[\]\\]/g, '\\$&')
+      .replace('ACTION', '\\w+')
+      .replace(/\bID\b/, '[\\w-]+')
+      .replace('OVERRIDE', 'override: \\[[A-Z_, ]+\\]'),
+  );
+  return new RegExp(`^(${parts.join(')(.*?)(')})$`, 's');
+};
+
+/** Translates a known sentence of the server to the commands and flags of `skep`, and returns any other text as it is. */
+export const toCliWording = (text: string): string => {
+  for (const sentence of serverSentences) {
+    const parts = toSentencePattern(sentence).exec(text)?.slice(1);
+    if (parts)
+      return parts
+        .map((part, index) =>
+          index % 2 === 1 ? part : replaceOverrides(replaceApiNames(rewriteOlderServerHint(part))),
+        )
+        .join('');
+  }
+  return cliHints.get(text) ?? text;
+};
+
+/** The refusal of a fleet document starts with the step that was refused: `drainNodes web-2: …`. */
+export const formatFailureMessage = (message: string, action: string): string => {
+  const [, mutation = '', name, cause = ''] = /^([a-z]+[A-Z]\w+) (\S+): (.*)$/s.exec(message) ?? [];
+  return action === 'applyFleet' && name
+    ? `${formatAction(mutation)} ${name}: ${toCliWording(cause)}`
+    : toCliWording(message);
+};
 
 /** A hint has one line for each thing to do. */
 export const formatHint = (hint: string): string[] =>
@@ -164,8 +197,8 @@ const stepLabels: Readonly<Record<string, string>> = {
 };
 
 /** Formats an operation's targets for a table cell. Long lists, such as those of a stack, are abbreviated. */
-export const formatTargets = (targets: readonly { name: string }[]): string => {
-  const names = targets.map(({ name }) => formatTargetName(name));
+export const formatTargets = (targets: readonly { name: string }[], action: string): string => {
+  const names = targets.map(({ name }) => formatTargetName(name, action));
   return names.length > 5 ? `${names.slice(0, 3).join(',')} and ${names.length - 3} more` : names.join(',');
 };
 
@@ -173,5 +206,5 @@ export const formatTargets = (targets: readonly { name: string }[]): string => {
  * @param name a target name. For `fleet apply` it starts with a mutation, as in `drainNodes web-2`.
  * @returns `drain web-2`
  */
-export const formatTargetName = (name: string): string =>
-  name.replace(/^(\w+)(?= )/, (word) => stepLabels[word] ?? word);
+export const formatTargetName = (name: string, action: string): string =>
+  action === 'applyFleet' ? name.replace(/^(\w+)(?= )/, (word) => stepLabels[word] ?? word) : name;

@@ -55,7 +55,7 @@ export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: Flee
           ['STEP', 'WHAT HAPPENS', 'PERMISSION'],
           steps.map(({ position, mutation, name, permission }) => [
             String(position),
-            formatTargetName(`${mutation} ${name}`),
+            formatTargetName(`${mutation} ${name}`, 'applyFleet'),
             permission,
           ]),
         ),

@@ -1,7 +1,13 @@
 // Formats the result of an operation for the terminal.
 
 import { isOpen } from '../shared/operation-states.ts';
-import { formatHint, formatTargetName, toCliWording } from './cli-wording.ts';
+import {
+  formatAction,
+  formatFailureMessage,
+  formatHint,
+  formatTargetName,
+  toCliWording,
+} from './cli-wording.ts';
 import { formatServiceImpacts } from './format-impact.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
 import { capitalize } from './print.ts';
@@ -39,17 +45,17 @@ const formatImpactLines = ({ impact }: OperationFieldsFragment): string[] => {
 };
 
 /** Lists the resolved targets, because a short name can also be a prefix of another object's id. */
-const formatTargetLines = ({ targets }: OperationFieldsFragment): string[] =>
+const formatTargetLines = ({ targets, action }: OperationFieldsFragment): string[] =>
   targets
     .filter(({ id }) => id !== null)
     .map(
       ({ kind, id, name }) =>
-        `${capitalize(kind)}: ${name === id ? id : `${formatTargetName(name)} (${id})`}`,
+        `${capitalize(kind)}: ${name === id ? id : `${formatTargetName(name, action)} (${id})`}`,
     );
 
 export const describeDryRun = (operation: OperationFieldsFragment): string =>
   [
-    `Dry run: ${toCliWording(operation.action)} would run. Nothing was changed.`,
+    `Dry run: ${formatAction(operation.action)} would run. Nothing was changed.`,
     ...formatTargetLines(operation),
     ...formatImpactLines(operation),
   ].join('\n');
@@ -64,10 +70,10 @@ export const describeFailure = (operation: OperationFieldsFragment): string => {
     // The message would repeat the first of the failures that are listed below.
     const isListed = failure.code === 'PARTIAL' && failed > 0 && failed < targets.length;
     const message = isListed ? `${failed} of ${targets.length} targets failed` : failure.message;
-    lines.push(`Error: ${state} ${failure.code}: ${toCliWording(message)}`);
+    lines.push(`Error: ${state} ${failure.code}: ${formatFailureMessage(message, action)}`);
     // For guards, the lines below show how to override them with CLI flags instead.
     if (failure.hint && blocking.length === 0) lines.push(...formatHint(failure.hint));
-  } else lines.push(`${toCliWording(action)} is ${state}`);
+  } else lines.push(`${formatAction(action)} is ${state}`);
   for (const { guard, message } of blocking)
     lines.push(`Guard ${toKebabCase(guard)}: ${toCliWording(message)}`);
   if (blocking.length > 0) {
@@ -80,7 +86,7 @@ export const describeFailure = (operation: OperationFieldsFragment): string => {
     for (const target of targets)
       if (target.failure)
         lines.push(
-          `${formatTargetName(target.name)}: ${target.state} ${target.failure.code}: ${toCliWording(target.failure.message)}`,
+          `${formatTargetName(target.name, action)}: ${target.state} ${target.failure.code}: ${toCliWording(target.failure.message)}`,
         );
   if (dryRun) return lines.join('\n');
   if (isOpen(state))

@@ -1,7 +1,7 @@
 // Shows an operation's progress: as a bar on a terminal, otherwise as one line per step.
 
 import type { SingleBar } from 'cli-progress';
-import { toCliWording } from './cli-wording.ts';
+import { formatAction, toCliWording } from './cli-wording.ts';
 import { explainQueued } from './explain-queued.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
 import { parseOlderServerWaitReason } from './older-server.ts';
@@ -46,7 +46,7 @@ export const createProgressReporter = (
     { done, total, unit }: OperationProgress,
   ): Promise<void> => {
     const { state: operationState } = operation;
-    const action = toCliWording(operation.action);
+    const action = formatAction(operation.action);
     const state = `${operationState}${formatWaitReason(operation)}`;
     if (!bar) {
       const { default: cliProgress } = await import('cli-progress');
@@ -71,7 +71,7 @@ export const createProgressReporter = (
   return {
     show: (operation) => {
       const { progress, state } = operation;
-      const action = toCliWording(operation.action);
+      const action = formatAction(operation.action);
       if (session.quiet || hasEnded) return;
       // Events mask the values in warnings about a stack file, so those wait for the response to the mutation.
       const warnings = operation.warnings.filter(({ code }) => code !== 'STACK_FILE');

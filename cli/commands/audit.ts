@@ -22,7 +22,7 @@ const columns: Column<AuditRecordFieldsFragment>[] = [
   ['AT', ({ at }) => at],
   ['WHO', ({ actor }) => actor.name],
   ['ACTION', ({ action }) => action],
-  ['TARGETS', ({ targets }) => formatTargets(targets)],
+  ['TARGETS', ({ targets, action }) => formatTargets(targets, action)],
   ['PHASE', ({ phase }) => phase],
   ['OUTCOME', ({ outcome, failure }) => [outcome, failure?.code].filter(Boolean).join(' ')],
   [

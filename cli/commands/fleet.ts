@@ -87,7 +87,7 @@ export const addFleet = (runtime: CliRuntime, program: Command): void => {
       return runAction(session, ApplyFleetDocument, input, options, ({ targets }) =>
         targets.length === 0 && !session.quiet
           ? ['The swarm already matches the document.']
-          : targets.map(({ name }) => formatTargetName(name)),
+          : targets.map(({ name }) => formatTargetName(name, 'applyFleet')),
       );
     },
   );

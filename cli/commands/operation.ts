@@ -23,7 +23,7 @@ import { parseCount, parseDuration, parseEnum } from '../values.ts';
 const columns: Column<OperationFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['ACTION', ({ action }) => action],
-  ['TARGETS', ({ targets }) => formatTargets(targets)],
+  ['TARGETS', ({ targets, action }) => formatTargets(targets, action)],
   ['STATE', ({ state, failure }) => (failure ? `${state} ${failure.code}` : state)],
   ['BY', ({ actor }) => actor.name],
   ['STARTED', ({ startedAt }) => formatTimeAgo(startedAt)],
@@ -49,7 +49,7 @@ const formatOperation = (operation: OperationFieldsFragment): string =>
     ...operation.targets.map(({ kind, name, state, failure }) => {
       // If the whole operation failed, the failure printed below already includes this message.
       const detail = failure && !operation.failure ? ` (${toCliWording(failure.message)})` : '';
-      return ` ${kind} ${formatTargetName(name)}:\t${state}${detail}`;
+      return ` ${kind} ${formatTargetName(name, operation.action)}:\t${state}${detail}`;
     }),
     'Steps:',
     ...operation.steps.map(
