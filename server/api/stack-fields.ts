@@ -171,10 +171,13 @@ const teamTypes: ReadonlySet<string> = new Set([
   'ServiceDrift',
   'SyncIssue',
   'SyncPause',
+  'UsageChart',
+  'UsageMark',
+  'UsageSeries',
 ]);
 
 const teamFields: Readonly<Record<string, readonly string[]>> = {
-  Query: ['sessions', 'problems', 'silences', 'auditLog', 'gitSources', 'planRepository'],
+  Query: ['sessions', 'problems', 'silences', 'auditLog', 'gitSources', 'planRepository', 'stackUsageChart'],
   Subscription: [
     'problemChanged',
     'auditRecorded',

@@ -189,6 +189,8 @@ const environment = z.object({
     .optional(),
   /** `no`: do not warn that the second server has gone. */
   SKEP_EXPECT_STANDBY: z.enum(['auto', 'no']).default('auto'),
+  /** `no`: store no [usage history](monitoring.md#history), and delete the stored one. */
+  SKEP_USAGE_HISTORY: z.enum(['yes', 'no']).default('yes'),
   /** `no`: turn off `/metrics`. */
   SKEP_METRICS: z.enum(['yes', 'no']).default('yes'),
   /** Send traces to this OTLP/HTTP address, without `/v1/traces`. */

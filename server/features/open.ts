@@ -36,6 +36,7 @@ import { createSilences } from './problems/silences.ts';
 import { createProblems } from './problems/watch.ts';
 import { watchReleases } from './stacks/releases/watch-releases.ts';
 import { diagnoseDisk } from './usage/diagnose-disk.ts';
+import { createUsageHistory } from './usage/history/history.ts';
 import { createUsage } from './usage/usage.ts';
 import { openWebhooks, type WebhookSettings } from './webhooks/open.ts';
 import { createWhatIf } from './what-if/what-if.ts';
@@ -76,6 +77,7 @@ export const openFeatures = async ({
         maintenanceHookSeconds: number;
         driftIntervalMs: number;
         expectStandby: 'auto' | 'no';
+        usageHistory: 'yes' | 'no';
         agentUrls: readonly string[];
       };
     swarm: Swarm;
@@ -96,7 +98,21 @@ export const openFeatures = async ({
   }) => {
   const { clusters, managers, services, registries, versions, state, explainTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
-  const usage = createUsage({ hosts, clock });
+  const usage = createUsage({
+    hosts,
+    onHostSample: (...sample): void => usageHistory.recordHost(...sample),
+    clock,
+  });
+  const usageHistory = createUsageHistory({
+    isEnabled: config.usageHistory === 'yes',
+    usage,
+    hosts,
+    clusters,
+    state,
+    db,
+    clock,
+    log,
+  });
   const { parseStack, collectSource, writeStackFile, parseFleet, stop: stopParsers } = createParsers();
   const planFleet = createFleetPlanner(
     {
@@ -208,6 +224,7 @@ export const openFeatures = async ({
     writeStackFile,
     planFleet,
     usage,
+    usageHistory,
     problems,
     repositories,
     ...following.services,
@@ -250,6 +267,7 @@ export const openFeatures = async ({
         log,
       });
       const stopReleases = watchReleases({ ...swarm, commands, clock, log }, operations.listOpen);
+      const stopUsageHistory = usageHistory.start();
       swarm.dataTracker.start();
       following.start(operations);
       repositories.start();
@@ -273,6 +291,7 @@ export const openFeatures = async ({
         Promise.all([
           problems.stop(),
           usage.stop(),
+          stopUsageHistory(),
           backups.stop(),
           standby.stop(),
           following.stop(),

@@ -54,7 +54,15 @@ export type Deps = Access &
   > &
   Pick<
     Features,
-    'planFleet' | 'declarations' | 'hooks' | 'webhooks' | 'deliveries' | 'silences' | 'usage' | 'problems'
+    | 'planFleet'
+    | 'declarations'
+    | 'hooks'
+    | 'webhooks'
+    | 'deliveries'
+    | 'silences'
+    | 'usage'
+    | 'usageHistory'
+    | 'problems'
   > &
   Pick<ClusterDeps, 'db' | 'events' | 'clock' | 'hosts' | 'agentConnections' | 'commands'> & {
     operations: Operations;

@@ -121,6 +121,7 @@ export const wireApi = ({
 
     declarations,
     usage,
+    usageHistory: features.usageHistory,
     problems,
     recordAccess,
     readLogs: features.readLogs,

@@ -7,7 +7,7 @@ export type Measurements<Name extends string> = { readonly [Key in Name]: number
 export type SeriesPoint<Name extends string> = Measurements<Name> & { readonly at: Date };
 
 /**
- * The series of one host, task or service. `cells` holds an average per slot and name, followed by the sample
+ * The series of one task. `cells` holds an average per slot and name, followed by the sample
  * counts of the newest slot.
  */
 export type RingBuffer = { newest: number; cells: Float32Array };

@@ -1,5 +1,5 @@
-// Tracks the resource usage of hosts, tasks and services that agents report: the current values and the last
-// day.
+// Tracks the resource usage of hosts, tasks and services that agents report: the current values, and the last
+// day of each task.
 import type {
   HostAmounts,
   TaskAmounts,
@@ -9,33 +9,24 @@ import type {
 import type { Clock } from '../../../shared/clock.ts';
 import { getHostClusterId } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
+import type { HostMetric } from './history/subjects.ts';
 import { createSeries, type RingBuffer, type SeriesPoint } from './series.ts';
+import { addAmounts, addLimits } from './totals.ts';
 
-const hostMetricNames = [
-  'cpuPercent',
-  'memoryUsedBytes',
-  'memoryTotalBytes',
-  'diskUsedBytes',
-  'diskTotalBytes',
-  'inodesUsed',
-  'inodesTotal',
-  'receivedBytesPerSecond',
-  'sentBytesPerSecond',
-] as const satisfies readonly (keyof HostAmounts)[];
 const taskMetricNames = [
   'cpuPercent',
   'memoryUsedBytes',
   'memoryLimitBytes',
 ] as const satisfies readonly (keyof TaskAmounts)[];
-type HostMetricName = (typeof hostMetricNames)[number];
 type TaskMetricName = (typeof taskMetricNames)[number];
 
-export type HostUsage = SeriesPoint<HostMetricName>;
+export type HostUsage = SeriesPoint<HostMetric>;
 export type TaskUsage = SeriesPoint<TaskMetricName>;
 export type ServiceUsage = TaskUsage & { readonly tasks: number };
 
 /** The interval between an agent's reports. */
-const defaultIntervalMs = 10_000;
+export const defaultIntervalMs = 10_000;
 /** The interval while a user is watching. */
 const watchedIntervalMs = 2_000;
 const watchedForMs = 15_000;
@@ -43,8 +34,7 @@ const watchedForMs = 15_000;
 const maxAgeMs = 45_000;
 const totalsCacheMs = 1_000;
 const maxClockSamples = 3;
-/** A series takes 5 KB per host and 0.3 KB per task or service. */
-const hostSeries = createSeries(hostMetricNames, 600_000);
+/** A series takes 0.3 KB. */
 const taskSeries = createSeries(taskMetricNames, 3_600_000);
 
 type HostRecord = {
@@ -53,7 +43,6 @@ type HostRecord = {
   watchedAtMs: number;
   measurements: HostAmounts;
   unreadableDisk: UnreadableDisk | null;
-  day: RingBuffer;
   /** How far the host's clock was ahead, minus the message latency; newest last. */
   clockOffsets: readonly number[];
   tasks: Map<string, ReportedTask & { usage: TaskUsage; day: RingBuffer }>;
@@ -63,14 +52,18 @@ export type ReportedTask = { service: string; serviceName: string; isPaused: boo
 
 type ServiceLabels = { cluster: string; service: string; name: string };
 
-const addNullable = (left: number | null, right: number | null): number | null =>
-  left === null ? right : right === null ? left : left + right;
-
 export type Usage = ReturnType<typeof createUsage>;
 
-export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; clock: Clock }) => {
+export const createUsage = ({
+  hosts,
+  onHostSample,
+  clock,
+}: {
+  hosts: Pick<Hosts, 'find'>;
+  onHostSample: (hostId: string, amounts: HostAmounts, at: Date) => void;
+  clock: Clock;
+}) => {
   const records = new Map<string, HostRecord>();
-  const services = new Map<string, RingBuffer>();
   const isFresh = ({ receivedAtMs }: HostRecord): boolean => clock.monotonicMs() - receivedAtMs < maxAgeMs;
   const getFreshRecord = (hostId: string): HostRecord | null => {
     const found = records.get(hostId);
@@ -80,49 +73,45 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
   type Total = { usage: ServiceUsage; hosts: string[]; labels: ServiceLabels };
   let totals: { atMs: number; byService: Map<string, Total> } | null = null;
   const toServiceKey = (clusterId: string, serviceId: string): string => `${clusterId} ${serviceId}`;
+  const addHostTasks = (byService: Map<string, Total>, hostId: string, host: HostRecord): void => {
+    const freshHost = isFresh(host) ? hosts.find(hostId) : null;
+    const cluster = freshHost && getHostClusterId(freshHost);
+    if (!cluster) return;
+    for (const { usage, service, serviceName: name } of host.tasks.values()) {
+      const key = toServiceKey(cluster, service);
+      const total = byService.get(key);
+      if (!total) {
+        byService.set(key, {
+          usage: { ...usage, tasks: 1 },
+          hosts: [hostId],
+          labels: { cluster, service, name },
+        });
+        continue;
+      }
+      total.hosts.push(hostId);
+      total.usage = {
+        at: usage.at,
+        tasks: total.usage.tasks + 1,
+        cpuPercent: addAmounts(total.usage.cpuPercent, usage.cpuPercent),
+        memoryUsedBytes: addAmounts(total.usage.memoryUsedBytes, usage.memoryUsedBytes),
+        memoryLimitBytes: addLimits(total.usage.memoryLimitBytes, usage.memoryLimitBytes),
+      };
+    }
+  };
   /** Sums all tasks in one pass and caches the result, instead of summing for each requested service. */
   const getServiceTotals = (): Map<string, Total> => {
     const atMs = clock.monotonicMs();
     if (totals && atMs - totals.atMs < totalsCacheMs) return totals.byService;
     const byService = new Map<string, Total>();
-    for (const [hostId, host] of records) {
-      const freshHost = isFresh(host) ? hosts.find(hostId) : null;
-      const cluster = freshHost && getHostClusterId(freshHost);
-      if (!cluster) continue;
-      for (const { usage, service, serviceName: name } of host.tasks.values()) {
-        const key = toServiceKey(cluster, service);
-        const before = byService.get(key);
-        byService.set(key, {
-          usage: {
-            at: usage.at,
-            tasks: (before?.usage.tasks ?? 0) + 1,
-            cpuPercent: addNullable(before?.usage.cpuPercent ?? null, usage.cpuPercent),
-            memoryUsedBytes: addNullable(before?.usage.memoryUsedBytes ?? null, usage.memoryUsedBytes),
-            // If one task has no limit, the service has none.
-            memoryLimitBytes:
-              before?.usage.memoryLimitBytes === null || usage.memoryLimitBytes === null
-                ? null
-                : (before?.usage.memoryLimitBytes ?? 0) + usage.memoryLimitBytes,
-          },
-          hosts: [...(before?.hosts ?? []), hostId],
-          labels: { cluster, service, name },
-        });
-      }
-    }
+    for (const [hostId, host] of records) addHostTasks(byService, hostId, host);
     totals = { atMs, byService };
     return byService;
   };
 
-  /** Adds a point for each service, and drops removed hosts. */
-  const sweep = (): void => {
+  const dropRemovedHosts = (): void => {
     for (const hostId of records.keys()) if (!hosts.find(hostId)) records.delete(hostId);
-    const now = clock.now();
-    for (const [key, { usage }] of getServiceTotals()) {
-      services.set(key, taskSeries.add(services.get(key), usage, now));
-    }
-    for (const [key, day] of services) if (taskSeries.lastDay(day, now).length === 0) services.delete(key);
   };
-  const stop = clock.every(60_000, sweep);
+  const stop = clock.every(60_000, dropRemovedHosts);
 
   const markWatched = (hostIds: readonly string[]): void => {
     for (const id of hostIds) {
@@ -138,7 +127,7 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
      */
     record: (hostId: string, report: ToldUsage): number => {
       const [at, heardMs, before] = [clock.now(), clock.monotonicMs(), records.get(hostId)];
-      const day = hostSeries.add(before?.day, report.host, at);
+      onHostSample(hostId, report.host, at);
       const tasks: HostRecord['tasks'] = new Map();
       for (const { id, service, serviceName, isPaused = false, ...amounts } of report.tasks) {
         const previous = before?.tasks.get(id);
@@ -157,7 +146,6 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
         watchedAtMs: lookedMs,
         measurements: report.host,
         unreadableDisk,
-        day,
         clockOffsets: clocks,
         tasks,
       });
@@ -197,12 +185,14 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
     /** Returns the totals of all running services. */
     listServiceUsage: (): Iterable<{ usage: ServiceUsage; labels: ServiceLabels }> =>
       getServiceTotals().values(),
-    getHostHistory: (hostId: string): HostUsage[] =>
-      hostSeries.lastDay(records.get(hostId)?.day, clock.now()),
+    /** Like `listServiceUsage`, but serves other callers meanwhile. */
+    listServiceUsageInSlices: async (): Promise<Iterable<Total>> => {
+      const byService = new Map<string, Total>();
+      await mapInSlices(records, ([hostId, host]) => addHostTasks(byService, hostId, host));
+      return byService.values();
+    },
     getTaskHistory: (hostId: string, taskId: string): TaskUsage[] =>
       taskSeries.lastDay(records.get(hostId)?.tasks.get(taskId)?.day, clock.now()),
-    getServiceHistory: (clusterId: string, serviceId: string): TaskUsage[] =>
-      taskSeries.lastDay(services.get(toServiceKey(clusterId, serviceId)), clock.now()),
     stop: async (): Promise<void> => stop(),
   };
 };

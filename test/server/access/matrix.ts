@@ -72,6 +72,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'cluster:read',
       selection: `singleFailures(cluster: "${unknownId}") { totalCount }`,
     },
+    stackUsageChart: {
+      permission: 'cluster:read',
+      selection: `stackUsageChart(cluster: "${unknownId}", stack: "x", range: HOUR) { times }`,
+    },
     stackVersions: {
       permission: 'cluster:read',
       selection: `stackVersions(cluster: "${unknownId}", stack: "x") { number }`,

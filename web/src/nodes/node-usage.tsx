@@ -1,70 +1,44 @@
-// Charts a node's resource usage, now and over the last day.
+// Charts the CPU, memory, disk and network of a node.
+import { useCallback } from 'react';
 import { NodeUsageDocument, type NodeUsageQuery } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { Chart } from '../ui/chart.tsx';
-import { formatBytes, plural } from '../ui/format.ts';
+import { plural } from '../ui/format.ts';
+import type { ChartMetric } from '../usage/chart-model.ts';
+import { UsageSection, usageQueryOptions, useUsageRange } from '../usage/usage-section.tsx';
 
-type Usage = NonNullable<NonNullable<NodeUsageQuery['node']>['usage']>;
-type UsageSample = Omit<Usage, 'at'>;
-
-const toPercent = (used: number | null, total: number | null): number | null =>
-  used === null || !total ? null : (used / total) * 100;
-const getTotalTraffic = ({
-  receivedBytesPerSecond: received,
-  sentBytesPerSecond: sent,
-}: UsageSample): number | null => (received === null || sent === null ? null : received + sent);
-
-const metrics: readonly {
-  title: string;
-  value: (usage: UsageSample) => number | null;
-  formatCaption: (usage: UsageSample, cpus: number) => string;
-  text?: (value: number) => string;
-}[] = [
-  {
-    title: 'CPU',
-    value: ({ cpuPercent }) => cpuPercent,
-    formatCaption: (_, cpus) => `of ${plural(cpus, 'core')}`,
-  },
-  {
-    title: 'Memory',
-    value: ({ memoryUsedBytes, memoryTotalBytes }) => toPercent(memoryUsedBytes, memoryTotalBytes),
-    formatCaption: ({ memoryTotalBytes }) => `of ${formatBytes(memoryTotalBytes ?? 0)}`,
-  },
-  {
-    title: 'Disk',
-    value: ({ diskUsedBytes, diskTotalBytes }) => toPercent(diskUsedBytes, diskTotalBytes),
-    formatCaption: ({ diskTotalBytes }) => `of ${formatBytes(diskTotalBytes ?? 0)}`,
-  },
-  {
-    title: 'Network',
-    value: getTotalTraffic,
-    formatCaption: () => 'in and out',
-    text: (value) => `${formatBytes(value)}/s`,
-  },
-];
+type NodeChart = NonNullable<NonNullable<NodeUsageQuery['node']>['usageChart']>;
 
 export const NodeUsage = ({ id, cpus }: { id: string; cpus: number }) => {
-  const { data } = useLiveQuery(NodeUsageDocument, { id }, { topics: [], pollSeconds: 15 });
-  const usage = data?.node?.usage;
-  if (!usage) return null;
-  const history = data.node?.usageHistory ?? [];
-  const availableMetrics = metrics.filter(({ value }) => value(usage) !== null);
-  if (availableMetrics.length === 0) return null;
+  const [range] = useUsageRange();
+  const query = useLiveQuery(NodeUsageDocument, { id, range }, usageQueryOptions);
+  const listMetrics = useCallback(
+    (chart: NodeChart): ChartMetric[] => [
+      {
+        title: 'CPU',
+        unit: 'percent',
+        lines: [{ series: chart.cpuPercent }],
+        caption: `of ${plural(cpus, 'core')}`,
+        max: 100,
+      },
+      {
+        title: 'Memory',
+        unit: 'bytes',
+        lines: [{ series: chart.memoryUsedBytes }],
+        limit: chart.memoryTotalBytes,
+      },
+      { title: 'Disk', unit: 'bytes', lines: [{ series: chart.diskUsedBytes }], limit: chart.diskTotalBytes },
+      {
+        title: 'Network',
+        unit: 'bytesPerSecond',
+        lines: [
+          { name: 'In', series: chart.receivedBytesPerSecond },
+          { name: 'Out', series: chart.sentBytesPerSecond },
+        ],
+      },
+    ],
+    [cpus],
+  );
   return (
-    <section>
-      <h2 className="sr">Usage</h2>
-      <div className="charts">
-        {availableMetrics.map(({ title, value, formatCaption, text }) => (
-          <Chart
-            key={title}
-            title={title}
-            currentValue={text ? text(value(usage) ?? 0) : `${Math.round(value(usage) ?? 0)}%`}
-            caption={formatCaption(usage, cpus)}
-            points={history.map((point) => ({ at: point.at, value: value(point) }))}
-            {...(text ? {} : { max: 100 })}
-          />
-        ))}
-      </div>
-    </section>
+    <UsageSection key={id} chart={query.data?.node?.usageChart} query={query} listMetrics={listMetrics} />
   );
 };

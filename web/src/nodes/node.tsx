@@ -136,7 +136,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           <p>Skep ignores its agent until you release it.</p>
         </div>
       )}
-      {node && !isDown && <NodeUsage id={node.id} cpus={node.resources.cpus} />}
+      {node && <NodeUsage id={node.id} cpus={node.resources.cpus} />}
       <div className="split">
         <div>
           {isDown && !isBeingPatched && (

@@ -5,6 +5,7 @@ import { HostRef } from '../../../hosts/schema/host.ts';
 import { NodeRef } from '../../../swarm/nodes/schema/node.ts';
 import { TaskRef } from '../../../swarm/nodes/schema/task.ts';
 import { ServiceRef } from '../../../swarm/services/schema/swarm-service.ts';
+import { toHostSubject, toServiceSubject } from '../history/subjects.ts';
 import type { HostUsage, ServiceUsage, TaskUsage } from '../usage.ts';
 
 const nullable = { nullable: true } as const;
@@ -72,7 +73,7 @@ const ServiceUsageRef = builder.objectRef<ServiceUsage>('ServiceUsage').implemen
 
 const currentDescription = 'Null if the agent has not reported it in the last minute.';
 const historyDescription =
-  'Averages of the last 24 hours, oldest first. Kept in memory: a new start of the server empties it.';
+  'Averages of the last 24 hours, oldest first. `usageChart` also has peaks and a week.';
 const historyCost = { extensions: { cost: 100 } };
 
 builder.objectField(HostRef, 'usage', (t) =>
@@ -91,7 +92,7 @@ builder.objectField(HostRef, 'usageHistory', (t) =>
     type: [HostUsageRef],
     description: historyDescription,
     ...historyCost,
-    resolve: ({ id }, _, { usage }) => usage.getHostHistory(id),
+    resolve: ({ id }, _, { usageHistory }) => usageHistory.readLastDay(toHostSubject(id), 10),
   }),
 );
 
@@ -113,7 +114,10 @@ builder.objectField(NodeRef, 'usageHistory', (t) =>
     type: [HostUsageRef],
     description: historyDescription,
     ...historyCost,
-    resolve: ({ id }, _, { usage, hosts }) => usage.getHostHistory(hosts.findByNode(id)?.id ?? ''),
+    resolve: ({ id }, _, { usageHistory, hosts }) => {
+      const host = hosts.findByNode(id);
+      return host ? usageHistory.readLastDay(toHostSubject(host.id), 10) : [];
+    },
   }),
 );
 
@@ -133,7 +137,8 @@ builder.objectField(TaskRef, 'usage', (t) =>
 builder.objectField(TaskRef, 'usageHistory', (t) =>
   t.field({
     type: [TaskUsageRef],
-    description: historyDescription,
+    description:
+      'Averages of the last 24 hours, oldest first. Kept in memory: a new start of the server empties it.',
     ...historyCost,
     resolve: ({ id, nodeId }, _, { usage, hosts }) =>
       usage.getTaskHistory(hosts.findByNode(nodeId ?? '')?.id ?? '', id),
@@ -158,6 +163,6 @@ builder.objectField(ServiceRef, 'usageHistory', (t) =>
     type: [TaskUsageRef],
     description: historyDescription,
     ...historyCost,
-    resolve: ({ id, clusterId }, _, { usage }) => usage.getServiceHistory(clusterId, id),
+    resolve: (service, _, { usageHistory }) => usageHistory.readLastDay(toServiceSubject(service), 60),
   }),
 );

@@ -112,6 +112,7 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     operation: inStack(({ operation }) => ({ id: operation }), 'name'),
     configContent: inStack(({ cluster, config }) => ({ cluster, config }), 'config'),
     logs: [inStack(byService, 'log'), inStack(byStack, 'log')],
+    stackUsageChart: inStack((objects) => (objects.stack ? { ...byStack(objects), range: 'DAY' } : null)),
     stackVersions: inStack(byStack),
     serviceVersions: { ...inStack(byService), mayBeEmpty: true },
     gitSources: open,
