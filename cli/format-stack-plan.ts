@@ -1,8 +1,9 @@
 // Formats a stack deployment plan as a table, followed by its problems.
 
+import { formatValueChange, toValueChanges } from '../shared/activity/value-changes.ts';
 import { formatHint } from './cli-wording.ts';
 import type { PlanStackQuery, StackStepFieldsFragment } from './generated/documents.ts';
-import { formatTable, formatValue } from './print.ts';
+import { formatTable } from './print.ts';
 import { toSingleLine } from './printable.ts';
 
 type Plan = NonNullable<PlanStackQuery['planStack']>;
@@ -13,38 +14,12 @@ const formatLocation = ({ file, line }: StackStepFieldsFragment): string =>
 const formatPrefix = (step: StackStepFieldsFragment): string =>
   step.file === null ? '' : `${formatLocation(step)}: `;
 
-const getItemName = (item: unknown): unknown => {
-  const { SecretName, ConfigName, Target } = Object(item);
-  return SecretName ?? ConfigName ?? Target;
-};
-
-/**
- * For lists such as secrets and mounts, shows only the names of the items that differ, if the names identify
- * the change.
- */
-const formatChange = (before: unknown, after: unknown): string => {
-  const missingIn = (list: unknown, other: unknown): unknown[] => {
-    const otherItems = new Set(Array.isArray(other) ? other.map((item) => JSON.stringify(item)) : []);
-    return Array.isArray(list) ? list.filter((item) => !otherItems.has(JSON.stringify(item))) : [];
-  };
-  const sides = [missingIn(before, after), missingIn(after, before)];
-  const names = sides.map((items) => items.map(getItemName).join(', '));
-  const areNamed =
-    sides.flat().length > 0 && sides.flat().every((item) => typeof getItemName(item) === 'string');
-  if (!areNamed || names[0] === names[1]) return `${formatValue(before)} → ${formatValue(after)}`;
-  return names.map((name) => name || 'none').join(' → ');
-};
-
 const formatTaskCount = (count: number, verb: string): string[] =>
   count > 0 ? [`${count} ${count === 1 ? 'task' : 'tasks'} to ${verb}`] : [];
 
 const formatChanges = ({ changes, restarts, stops, note, action }: StackStepFieldsFragment): string =>
   [
-    ...(action === 'UPDATE' || action === 'CREATE'
-      ? changes.map(({ path, old, new: after }) =>
-          old === 'hidden' || after === 'hidden' ? path : `${path}: ${formatChange(old, after)}`,
-        )
-      : []),
+    ...(action === 'UPDATE' || action === 'CREATE' ? toValueChanges(changes).map(formatValueChange) : []),
     ...(note === null ? [] : [note]),
     ...formatTaskCount(restarts - stops, 'restart'),
     ...formatTaskCount(stops, 'end'),

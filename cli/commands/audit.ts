@@ -1,10 +1,11 @@
 // `skep audit`: lists, follows and verifies the audit log.
+
 import type { Command } from 'commander';
+import { formatSummary, isSummarized, readLastRecords, toSummaryFilter } from '../audit-summary.ts';
 import { formatTargets } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
 import {
   ApiKeysDocument,
-  AuditLogDocument,
   AuditRecordedDocument,
   type AuditRecordFieldsFragment,
   EventCursorDocument,
@@ -32,9 +33,11 @@ const columns: Column<AuditRecordFieldsFragment>[] = [
   ],
 ];
 
-const formatRecordLine = (record: AuditRecordFieldsFragment): string =>
-  columns
-    .map(([, cell]) => toSingleLine(cell(record)))
+type Row = AuditRecordFieldsFragment & { summary?: string };
+
+const formatRecordLine = (row: Row): string =>
+  (row.summary === undefined ? columns.map(([, cell]) => cell(row)) : [row.at, row.summary])
+    .map(toSingleLine)
     .filter((text) => text !== '')
     .join('  ');
 
@@ -65,6 +68,7 @@ type AuditOptions = {
   until?: string;
   last?: number;
   follow?: boolean;
+  summary?: boolean;
 };
 
 export const addAudit = (runtime: CliRuntime, program: Command): void => {
@@ -76,6 +80,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       summary: 'Show the audit log, oldest record first',
       examples: [
         'audit --node cloud02 --since 2h',
+        'audit --stack shop --summary',
         'audit --action promoteNodes --outcome REFUSED',
         'audit -f --format json',
         'audit verify',
@@ -95,11 +100,12 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         .addOption(
           parsedOption('-n, --last <count>', 'number of records, at most 100; default 50', parseCount),
         )
+        .option('--summary', 'one sentence for each change, with old and new values')
         .option('-f, --follow', 'keep showing new records until Ctrl-C'),
     async (session, _, options) => {
       const cluster = await getSelectedClusterId(session);
       const { node, host, stack, actor, action, operation, outcome, since: from, until: to } = options;
-      const filter = {
+      const conditions = {
         cluster,
         stack,
         action,
@@ -115,18 +121,28 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
               ? (await resolveHost(session, host)).id
               : undefined,
       };
+      const { summary = false } = options;
+      const filter = summary ? toSummaryFilter(conditions) : conditions;
+      const includes = (record: AuditRecordFieldsFragment): boolean =>
+        !summary || isSummarized(record, filter);
+      const toRow = (record: AuditRecordFieldsFragment): Row =>
+        summary ? { ...record, summary: formatSummary(record) } : record;
       const { eventCursor } = options.follow
         ? await session.request(EventCursorDocument, {})
         : { eventCursor: undefined };
-      const { auditLog } = await session.request(AuditLogDocument, { filter, first: options.last ?? 50 });
-      const records = auditLog.edges.map(({ node: record }) => record).reverse();
-      if (eventCursor === undefined) {
-        printList(session, records, columns);
+      const records = await readLastRecords(session, filter, options.last ?? 50, includes);
+      const printsSentences =
+        summary && session.format !== 'json' && !session.quiet && session.template === undefined;
+      if (eventCursor === undefined && !printsSentences) {
+        printList(session, records.map(toRow), summary ? [...columns, ['SUMMARY', formatSummary]] : columns);
         return 'succeeded';
       }
       const printRecord = (record: AuditRecordFieldsFragment): void =>
-        session.out(session.format === 'json' ? JSON.stringify(record) : formatRecordLine(record));
+        session.out(
+          session.format === 'json' ? JSON.stringify(toRow(record)) : formatRecordLine(toRow(record)),
+        );
       for (const record of records) printRecord(record);
+      if (eventCursor === undefined) return 'succeeded';
       let lastSeq = records.at(-1)?.seq ?? 0;
       for await (const { auditRecorded } of session.subscribe(
         AuditRecordedDocument,
@@ -135,7 +151,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       )) {
         if (auditRecorded.record.seq <= lastSeq) continue;
         lastSeq = auditRecorded.record.seq;
-        printRecord(auditRecorded.record);
+        if (includes(auditRecorded.record)) printRecord(auditRecorded.record);
       }
       return 'succeeded';
     },

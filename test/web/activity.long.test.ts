@@ -38,8 +38,7 @@ describe.skipIf(browserSkipReason)(
       await label('b');
       const row = page.locator('.history details').filter({ hasText: 'to b' });
       await row.locator('summary').click();
-      await row.getByText('zone=a').waitFor();
-      await row.getByText('zone=b').waitFor();
+      await row.getByText('Labels.zone: a → b').waitFor();
       await changeNode(at(system.members, 0).host, node.id, ({ Labels }) => ({
         Labels: { ...Labels, sly: 'yes' },
       }));

@@ -166,11 +166,11 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     const imitation = { reason: `undo ${undo.id}`, idempotencyKey: `${undo.id}:7` };
     await perform('updateNodeLabels', { nodes, set: [{ key: 'sly', value: 'yes' }], ...imitation });
     await goto('/activity');
-    await findRows('Rolled back db to bb:1').waitFor();
+    await findRows('Rolled back db image 2 → 1').waitFor();
     await findRows('Added the label sly=yes').waitFor();
     expect(await findRows('by mistake').allInnerTexts()).toEqual([expect.stringContaining('Undid')]);
     await findRows('by mistake').click();
-    await fixture.page.locator('.history details[open] .pair').waitFor();
+    await fixture.page.locator('.history details[open]').getByText('Availability: pause → active').waitFor();
   });
 
   it('says that undoing a drain moves no task back', async () => {

@@ -72,7 +72,9 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await keyboard.press('End');
     await keyboard.press('Backspace');
     await keyboard.type(String(count));
-    await findStep(service).getByText(`+ Replicas: ${count}`).waitFor();
+    await findStep(service)
+      .getByText(new RegExp(`Replicas: \\d+ → ${count}$`))
+      .waitFor();
   };
   const deploy = async (reason: string): Promise<void> => {
     await fixture.page.getByRole('button', { name: 'Deploy', exact: true }).click();
@@ -161,7 +163,10 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await page.getByRole('tab', { name: 'History' }).click();
     await page.getByRole('row', { name: /^1 Succeeded Deployed .*first release bb:1/ }).waitFor();
     await chooseAction(page, 'Actions for version 2', 'Roll back');
-    await dialog.locator('[data-step="shop_web"]').getByText('+ Replicas: 2').waitFor();
+    await dialog
+      .locator('[data-step="shop_web"]')
+      .getByText(/Replicas: \d+ → 2$/)
+      .waitFor();
     await expectAccessible();
     await confirmAction(dialog, 'Roll back', 'too many');
     await page.getByRole('row', { name: /^6 Succeeded Rolled back to version 2/ }).waitFor();
@@ -176,7 +181,10 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     });
     expect(scaled).toMatchObject({ state: 'SUCCEEDED' });
     await openEditor();
-    await page.locator('[data-overwrites="shop_web"]').getByText('+ Replicas: 4').waitFor();
+    await page
+      .locator('[data-overwrites="shop_web"]')
+      .getByText(/Replicas: \d+ → 4$/)
+      .waitFor();
     await fixture.goto(`/services/${cluster}/shop_web?tab=history`);
     await page.getByRole('row', { name: /^2 Succeeded Scaled/ }).waitFor();
     await chooseAction(page, 'Actions for version 1', 'Roll back');

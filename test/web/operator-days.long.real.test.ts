@@ -133,14 +133,17 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
         await page.getByRole('link', { name: 'Edit shop' }).click();
         await page.getByRole('textbox', { name: 'Stack file' }).getByText('replicas').click();
         for (const key of ['End', 'Backspace', String(replicas)]) await page.keyboard.press(key);
-        await page.locator('[data-step="shop_web"]').getByText(`+ Replicas: ${replicas}`).waitFor();
+        await page
+          .locator('[data-step="shop_web"]')
+          .getByText(new RegExp(`Replicas: \\d+ → ${replicas}$`))
+          .waitFor();
         await deploy(`${replicas} replicas`);
         await waitForTasks(replicas);
       }
       await page.getByRole('tab', { name: 'History' }).click();
       await page.getByRole('row', { name: /^3 Succeeded/ }).waitFor();
       const dialog = await chooseAction(page, 'Actions for version 1', 'Roll back');
-      await dialog.getByText('+ Replicas: 3').waitFor();
+      await dialog.getByText(/Replicas: \d+ → 3$/).waitFor();
       await confirmAction(dialog, 'Roll back', 'as at first');
       await waitForSuccess('as at first');
       await waitForTasks(3);

@@ -1,15 +1,14 @@
 // A row on the Activity page. It expands to show what changed and offers to undo it.
 
 import { Fragment, type ReactNode, useState } from 'react';
+import { describeRecord, formatActor, summarizeRecord } from '../../../shared/activity/describe-record.ts';
 import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { formatDateTime, formatDuration } from '../ui/format.ts';
 import { toSentenceCase } from '../ui/sentence.ts';
 import { State, type StateName } from '../ui/state.tsx';
-import { BeforeAfter } from './before-after.tsx';
-import { formatActor } from './describe-changes.ts';
 import { describeOutage, getOutageKey, mergeByTime, type Outage } from './outages.tsx';
-import { describeRecord } from './rows.tsx';
+import { RecordChanges } from './record-changes.tsx';
 import { canUndo, UndoButton } from './undo.tsx';
 import { foldUndoSteps } from './undo-steps.ts';
 import type { AuditRecord } from './use-audit-log.ts';
@@ -20,6 +19,7 @@ const timeFormat = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '
 const ExpandableRow = ({
   at,
   summary,
+  values = '',
   reason,
   actorLabel,
   state,
@@ -28,6 +28,7 @@ const ExpandableRow = ({
 }: {
   at: string;
   summary: string;
+  values?: string;
   reason: string | null;
   actorLabel: string;
   state: ReactNode;
@@ -42,7 +43,7 @@ const ExpandableRow = ({
           {timeFormat.format(new Date(at))}
         </time>
         <span className="what">
-          <b>{summary}</b>
+          <b>{summary}</b> {values && <span className="values">{values}</span>}
           {reason && <span className="because">“{reason}”</span>}
         </span>
         <span className="who quiet">{actorLabel}</span>
@@ -70,13 +71,14 @@ const RecordState = ({ record: { phase, outcome } }: { record: AuditRecord }) =>
 /** @param steps the records of an undo's steps, which have its changes. */
 const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonly AuditRecord[] }) => {
   const { seq, at, reason, actor, outcome, failure, operationId, durationMs } = record;
-  const summary = capitalize(describeRecord({ ...record, failure: null }));
+  const { text, values } = summarizeRecord(record);
   const hasExecuted = outcome === 'SUCCEEDED' || outcome === 'FAILED';
   return (
     <ExpandableRow
       id={String(seq)}
       at={at}
-      summary={summary}
+      summary={capitalize(text)}
+      values={values}
       reason={reason}
       actorLabel={formatActor(actor)}
       state={<RecordState record={record} />}
@@ -87,7 +89,7 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
         </p>
       )}
       {[record, ...steps].map((done) => (
-        <BeforeAfter key={done.seq} done={done} />
+        <RecordChanges key={done.seq} record={done} />
       ))}
       <div className="acts">
         {hasExecuted && operationId && canUndo(record) && (
@@ -118,7 +120,7 @@ export const ActiveOperationRow = ({ running }: { running: RunningOperationParts
       state={<State is="busy">{progress ? `${progress.done} of ${progress.total}` : 'In progress'}</State>}
     >
       <div className="acts">
-        <LinkButton href={`/activity/${id}`}>See how far it is</LinkButton>
+        <LinkButton href={`/activity/${id}`}>Show progress</LinkButton>
       </div>
     </ExpandableRow>
   );

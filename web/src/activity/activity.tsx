@@ -16,7 +16,7 @@ import { useQueryParam } from '../ui/use-query-param.ts';
 import { ActiveOperationRow, formatDay, HistoryRows } from './activity-row.tsx';
 import { DateFilter } from './date-filter.tsx';
 import { describeOutage, useOutages } from './outages.tsx';
-import { describeRecord } from './rows.tsx';
+import { getSearchText } from './search-text.ts';
 import { type AuditRecord, useAuditLog } from './use-audit-log.ts';
 import { VerifyDialog } from './verify-dialog.tsx';
 
@@ -67,12 +67,6 @@ const toAuditFilter = (search: URLSearchParams, { phases }: RecordGroup): AuditF
     phase: requestedPhases ?? [...(phases ?? ['OUTCOME', 'OBSERVED'])],
   };
 };
-
-const getSearchText = (record: AuditRecord): string =>
-  [
-    ...[record.actor.name, describeRecord(record), record.reason, record.action],
-    ...record.targets.map(({ name }) => name),
-  ].join(' ');
 
 /** More records load automatically until this many rows are visible or `maxAutoLoadedRecords` is reached. */
 const minVisibleRows = 20;

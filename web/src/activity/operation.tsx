@@ -1,6 +1,7 @@
 // The page of an operation: its progress, its changes, and buttons to stop or undo it.
 
 import { Link } from 'wouter';
+import { describeRecord, formatActor } from '../../../shared/activity/describe-record.ts';
 import { isFinal } from '../../../shared/operation-states.ts';
 import {
   OperationPageDocument,
@@ -19,8 +20,7 @@ import { Progress } from '../ui/progress.tsx';
 import { toSentenceCase } from '../ui/sentence.ts';
 import { State, type StateName } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
-import { BeforeAfter } from './before-after.tsx';
-import { describeChanges, formatActor } from './describe-changes.ts';
+import { RecordChanges } from './record-changes.tsx';
 import { ChangeRow } from './rows.tsx';
 import { StopButton } from './stop.tsx';
 import { canUndo, UndoButton } from './undo.tsx';
@@ -115,7 +115,7 @@ const OperationChanges = ({ id }: { id: string }) => {
   return (
     <Section
       title="What changed"
-      text={outcome && capitalize(describeChanges(outcome))}
+      text={outcome && capitalize(describeRecord(outcome))}
       end={records.map(({ seq }) => (
         <span key={seq}>
           {' '}
@@ -124,9 +124,11 @@ const OperationChanges = ({ id }: { id: string }) => {
       ))}
     >
       {outcome && outcome.changes.length > 0 ? (
-        <BeforeAfter done={outcome} />
+        <RecordChanges record={outcome} />
       ) : (
-        <p className="quiet">{outcome ? 'No values were changed.' : 'Known when it has ended.'}</p>
+        <p className="quiet">
+          {outcome ? 'No changed values were recorded.' : 'The changes appear when the operation ends.'}
+        </p>
       )}
     </Section>
   );

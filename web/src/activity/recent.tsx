@@ -1,5 +1,7 @@
 // Lists recent changes as sentences with time, actor, action and reason. Operations in progress come first.
+
 import { Link } from 'wouter';
+import { isChange } from '../../../shared/activity/describe-record.ts';
 import { RecentDocument, RunningDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
@@ -8,9 +10,6 @@ import { ChangeRow, CompletedRow, RunningRow } from './rows.tsx';
 import { foldUndoSteps } from './undo-steps.ts';
 
 const maxRows = 8;
-
-/** Signing in or out and preflight checks change nothing. */
-const isChange = ({ action }: { action: string }): boolean => !/^(sign(In|Out)|preflight)$/.test(action);
 
 export const RecentChanges = ({ cluster }: { cluster: string | null }) => {
   const recent = useLiveQuery(RecentDocument, { cluster, first: 4 * maxRows }, { topics: ['audit'] });

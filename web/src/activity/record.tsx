@@ -1,6 +1,7 @@
 // The page of an audit record, with all of its fields.
 
 import { Link } from 'wouter';
+import { describeRecord, formatActor } from '../../../shared/activity/describe-record.ts';
 import { RecordPageDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
@@ -9,9 +10,7 @@ import { Hint } from '../ui/hint.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { DescriptionList, Page, Section } from '../ui/page.tsx';
 import { toSentenceCase } from '../ui/sentence.ts';
-import { BeforeAfter } from './before-after.tsx';
-import { formatActor } from './describe-changes.ts';
-import { describeRecord } from './rows.tsx';
+import { RecordChanges } from './record-changes.tsx';
 
 const path = [{ title: 'Activity', href: '/activity' }];
 
@@ -54,7 +53,13 @@ export const RecordPage = ({ seq }: { seq: number }) => {
       )}
       {record.changes.length > 0 && (
         <Section title="What changed">
-          <BeforeAfter done={record} />
+          <RecordChanges record={record} />
+          <details className="more">
+            <summary>Recorded values as JSON</summary>
+            <pre className="diff wrap">
+              <span>{JSON.stringify(record.changes, null, 2)}</span>
+            </pre>
+          </details>
         </Section>
       )}
       <Section title="Details">
@@ -64,7 +69,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
             Who: `${actor.name}, ${formatEnum(actor.kind)}`,
             Kind: formatEnum(phase),
             Result: outcome && formatEnum(outcome),
-            Of: targets.map(({ kind, name }) => `${formatEnum(kind)} ${name}`).join(', ') || null,
+            Targets: targets.map(({ kind, name }) => `${formatEnum(kind)} ${name}`).join(', ') || null,
             Cluster: record.cluster?.name,
             Operation: operationId && <Link href={`/activity/${operationId}`}>{operationId}</Link>,
             Address: record.sourceAddress,
@@ -76,7 +81,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
       </Section>
       {input !== null && input !== undefined && (
         <Section title={phase === 'OBSERVED' ? 'Source' : 'Request'}>
-          <pre className="diff">
+          <pre className="diff wrap">
             <span>{JSON.stringify(input, null, 2)}</span>
           </pre>
         </Section>

@@ -1,10 +1,10 @@
 // List rows that describe a change as a sentence with time, actor, action and reason.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
+import { describeRecord, formatActor } from '../../../shared/activity/describe-record.ts';
 import type { AuditRecordPartsFragment, RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { State } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
-import { describeChanges, formatActor } from './describe-changes.ts';
 import { describeAction } from './verbs.ts';
 
 export const ChangeRow = ({
@@ -43,15 +43,6 @@ export const RunningRow = ({ running }: { running: RunningOperationPartsFragment
       {formatActor(actor)} is <Link href={`/activity/${id}`}>{describeAction(action, targets, 'doing')}</Link>
     </ChangeRow>
   );
-};
-
-const lowercaseFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
-
-/** Returns text such as `drained w-1` or `tried to drain w-1, but …`. */
-export const describeRecord = (record: AuditRecordPartsFragment): string => {
-  const { action, targets, outcome, failure } = record;
-  if (outcome === null || outcome === 'SUCCEEDED') return describeChanges(record);
-  return `tried to ${describeAction(action, targets, 'base')}${failure ? `, but ${lowercaseFirst(failure.message)}` : ''}`;
 };
 
 export const CompletedRow = ({ record }: { record: AuditRecordPartsFragment }) => {

@@ -1,4 +1,8 @@
 // Formats numbers, times and enum values for display.
+import { formatEnum, plural } from '../../../shared/wording.ts';
+
+export { formatEnum, formatList, formatNames, plural } from '../../../shared/wording.ts';
+
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const;
 
 export const formatBytes = (count: number): string => {
@@ -6,12 +10,6 @@ export const formatBytes = (count: number): string => {
   const value = count / 1024 ** power;
   return `${value >= 100 || power === 0 ? Math.round(value) : value.toFixed(1)} ${units[power]}`;
 };
-
-export const plural = (count: number, singular: string, pluralForm = `${singular}s`): string =>
-  `${count} ${count === 1 ? singular : pluralForm}`;
-
-/** Formats `RUNNING` as `running` and `NO_LEADER` as `no leader`. */
-export const formatEnum = (value: string): string => value.toLowerCase().replaceAll('_', ' ');
 
 /** Formats `setNodeAvailability` as `Set node availability`. */
 export const formatActionName = (action: string): string => {
@@ -75,10 +73,6 @@ export const formatDuration = (ms: number): string =>
       ? `${(ms / 1_000).toFixed(1)} s`
       : `${Math.round(ms / 60_000)} min`;
 
-/** Formats a JSON value on one line. */
-export const formatJsonValue = (value: unknown): string =>
-  value === null || value === undefined ? '—' : typeof value === 'string' ? value : JSON.stringify(value);
-
 /** Returns text such as `40 s`, `14 min`, `3 h` or `2 days`. */
 export const formatTimeSpan = (ms: number): string => {
   const minutes = ms / 60_000;
@@ -87,10 +81,3 @@ export const formatTimeSpan = (ms: number): string => {
   const hours = minutes / 60;
   return hours < 36 ? `${Math.round(hours)} h` : plural(Math.round(hours / 24), 'day');
 };
-
-/** Returns text such as `w-1, w-2 and w-3`. */
-export const formatList = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items);
-
-/** Returns `w-1, w-2 and w-3`, or a count such as `12 nodes` if there are more than `max`. */
-export const formatNames = (items: readonly string[], noun: string, max = 3): string =>
-  items.length > max ? plural(items.length, noun) : formatList(items);

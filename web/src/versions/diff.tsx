@@ -1,9 +1,7 @@
 // Shows the differences between two texts, or between the fields of two specs.
 import '../style/editor.css';
+import { type Change, toValueChanges, type ValueChange } from '../../../shared/activity/value-changes.ts';
 import { type DiffLine, diffLines } from '../../../shared/line-diff.ts';
-import { formatJsonValue } from '../ui/format.ts';
-
-type FieldChange = { path: string; old: unknown; new: unknown };
 
 const lineStyles = { SAME: [' ', undefined], REMOVED: ['-', 'old'], ADDED: ['+', 'new'] } as const;
 const contextLines = 2;
@@ -19,21 +17,31 @@ const DiffLines = ({ lines }: { lines: readonly DiffLine[] }) => (
   </pre>
 );
 
-/** A plan hides environment values, so such a change is a single line. */
-const toDiffLines = ({ path, old, new: next }: FieldChange): DiffLine[] => {
-  if (old === 'hidden' && next === 'hidden') return [{ kind: 'ADDED', text: `${path} has another value` }];
-  return (
-    [
-      ['REMOVED', old],
-      ['ADDED', next],
-    ] as const
-  ).flatMap(([kind, value]) =>
-    value === null ? [] : [{ kind, text: `${path}: ${formatJsonValue(value)}` }],
+/** @param showsKind is false for a new or removed object, all of whose values were added or removed. */
+export const ValueChanges = ({
+  changes,
+  showsKind = true,
+}: {
+  changes: readonly ValueChange[];
+  showsKind?: boolean;
+}) =>
+  changes.length > 0 && (
+    <pre className="diff wrap">
+      {changes.slice(0, maxLines).map(({ field, kind, old, new: next }, index) => (
+        // biome-ignore lint/suspicious/noArrayIndexKey: a field can change twice, and the list is only replaced as a whole
+        <span key={index}>
+          <b>{field}:</b> {((old ?? next) === null || (showsKind && kind !== 'changed')) && `${kind} `}
+          {old}
+          {old !== null && next !== null && ' → '}
+          {next !== null && <span className="new">{next}</span>}
+        </span>
+      ))}
+      {changes.length > maxLines && <span>… {changes.length - maxLines} more changes</span>}
+    </pre>
   );
-};
 
-export const FieldDiff = ({ changes }: { changes: readonly FieldChange[] }) => (
-  <DiffLines lines={changes.flatMap(toDiffLines)} />
+export const FieldDiff = ({ changes }: { changes: readonly Change[] }) => (
+  <ValueChanges changes={toValueChanges(changes)} />
 );
 
 /** Shows the changed lines with their neighbours. */

@@ -1,0 +1,44 @@
+// `skep audit --summary`: selects the records that are changes, and formats each as a sentence.
+import { describeRecord, formatActor, isChange } from '../shared/activity/describe-record.ts';
+import {
+  type AuditFilter,
+  AuditLogDocument,
+  type AuditLogQuery,
+  type AuditRecordFieldsFragment,
+} from './generated/documents.ts';
+import type { Session } from './session.ts';
+
+/** An action that the user asked for is listed even if it changes nothing. */
+export const isSummarized = (record: AuditRecordFieldsFragment, { action }: AuditFilter): boolean =>
+  action ? record.phase !== 'INTENT' : isChange(record);
+
+export const toSummaryFilter = (filter: AuditFilter): AuditFilter =>
+  filter.action ? filter : { ...filter, phase: ['OUTCOME', 'OBSERVED'] };
+
+/** Returns the newest `count` records that `includes` accepts, oldest first. */
+export const readLastRecords = async (
+  session: Session,
+  filter: AuditFilter,
+  count: number,
+  includes: (record: AuditRecordFieldsFragment) => boolean,
+): Promise<AuditRecordFieldsFragment[]> => {
+  const records: AuditRecordFieldsFragment[] = [];
+  let after: string | null | undefined;
+  do {
+    const first = after ? 100 : count;
+    const { auditLog }: AuditLogQuery = await session.request(AuditLogDocument, { filter, first, after });
+    records.push(...auditLog.edges.map(({ node }) => node).filter(includes));
+    after = auditLog.pageInfo.hasNextPage ? auditLog.pageInfo.endCursor : null;
+  } while (after && records.length < count);
+  return records.slice(0, count).reverse();
+};
+
+export const formatSummary = (record: AuditRecordFieldsFragment): string => {
+  const { actor, reason, outcome, phase, failure } = record;
+  const hasFailed = phase === 'DENIED' || (outcome !== null && outcome !== 'SUCCEEDED');
+  return [
+    `${formatActor(actor)} ${describeRecord(record, 'full')}`,
+    reason ? `: "${reason}"` : '',
+    hasFailed ? ` [${[outcome ?? phase, failure?.code].filter(Boolean).join(' ')}]` : '',
+  ].join('');
+};

@@ -1,0 +1,77 @@
+// Groups the changes of an audit record by the object that they belong to.
+import { type Change, toValueChanges, type ValueChange } from './value-changes.ts';
+
+export type Target = { kind: string; id: string | null; name: string };
+export type CompletedAction = {
+  action: string;
+  outcome: string | null;
+  targets: readonly Target[];
+  changes: readonly Change[];
+};
+export type FieldChange = { target: Target | undefined; field: string; old: unknown; new: unknown };
+
+export type TargetChanges = {
+  target: Target | undefined;
+  lifecycle: 'created' | 'removed' | null;
+  changes: ValueChange[];
+  /** Whether the same operation reverted all of it. `changes` then has what it attempted. */
+  isRolledBack: boolean;
+};
+
+/** Assigns each change to its target. In an operation, a path starts with the target's id, or else its name. */
+export const toFieldChanges = ({ targets, changes }: CompletedAction): FieldChange[] => {
+  const getPrefix = ({ id, name }: Target): string => `${id ?? name}.`;
+  return changes.map(({ path, ...values }) => {
+    const target = targets.find((candidate) => path.startsWith(getPrefix(candidate)));
+    const owner = target ?? (targets.length === 1 ? targets[0] : undefined);
+    return { target: owner, field: target ? path.slice(getPrefix(target).length) : path, ...values };
+  });
+};
+
+const inverseKinds = { added: 'removed', removed: 'added', changed: 'changed' } as const;
+
+/** Returns the first change of each field if a second one reverted it, or null if any change remains. */
+const findRevertedChanges = (changes: readonly ValueChange[]): ValueChange[] | null => {
+  const attempts: ValueChange[] = [];
+  for (const field of new Set(changes.map((change) => change.field))) {
+    const [first, ...later] = changes.filter((change) => change.field === field);
+    const last = later.at(-1);
+    if (!first || last?.kind !== inverseKinds[first.kind] || last.new !== first.old || last.old !== first.new)
+      return null;
+    attempts.push(first);
+  }
+  return attempts.length > 0 ? attempts : null;
+};
+
+const isCreation = ({ path, old }: Change): boolean => path === 'name' && old === null;
+const isRemoval = ({ path, new: next }: Change): boolean =>
+  (path === 'listed' && next === false) || (path === 'name' && next === null);
+
+export const groupChangesByTarget = (completed: CompletedAction): TargetChanges[] => {
+  const byTarget = new Map<Target | undefined, Change[]>();
+  for (const { target, field, ...values } of toFieldChanges(completed)) {
+    if (!byTarget.has(target)) byTarget.set(target, []);
+    byTarget.get(target)?.push({ path: field, ...values });
+  }
+  // The automatic rollback of a deployment appends its changes to those of the deployment.
+  const canRollBack = completed.action === 'deployStack' && completed.outcome !== 'SUCCEEDED';
+  return [...byTarget]
+    .map(([target, recorded]): TargetChanges => {
+      const [isCreated, isRemoved] = [recorded.some(isCreation), recorded.some(isRemoval)];
+      const changes = toValueChanges(recorded.filter((change) => !isCreation(change) && !isRemoval(change)));
+      const reverted = canRollBack ? findRevertedChanges(changes) : null;
+      return {
+        target,
+        lifecycle: isCreated ? 'created' : isRemoved ? 'removed' : null,
+        changes: reverted ?? changes,
+        isRolledBack: reverted !== null || (canRollBack && isCreated && isRemoved),
+      };
+    })
+    .filter(({ lifecycle, changes }) => lifecycle !== null || changes.length > 0);
+};
+
+/** Whether the operation changed services and reverted all of them. */
+export const isRolledBack = (groups: readonly TargetChanges[]): boolean => {
+  const services = groups.filter(({ target }) => target?.kind === 'SERVICE');
+  return services.length > 0 && services.every((group) => group.isRolledBack);
+};

@@ -1,0 +1,14 @@
+// Formats counts, lists and enum values for sentences.
+
+export const plural = (count: number, singular: string, pluralForm = `${singular}s`): string =>
+  `${count} ${count === 1 ? singular : pluralForm}`;
+
+/** Formats `RUNNING` as `running` and `NO_LEADER` as `no leader`. */
+export const formatEnum = (value: string): string => value.toLowerCase().replaceAll('_', ' ');
+
+/** Returns text such as `w-1, w-2 and w-3`. */
+export const formatList = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items);
+
+/** Returns `w-1, w-2 and w-3`, or a count such as `12 nodes` if there are more than `max`. */
+export const formatNames = (items: readonly string[], noun: string, max = 3): string =>
+  items.length > max ? plural(items.length, noun) : formatList(items);

@@ -1,0 +1,142 @@
+// The sentences and lines that describe changes in the console and in `skep`.
+import { describe, expect, it } from 'vitest';
+import { type DescribedRecord, describeRecord } from '../../shared/activity/describe-record.ts';
+import { type Change, formatValueChange, toValueChanges } from '../../shared/activity/value-changes.ts';
+import { hiddenValue, redactedValue } from '../../shared/redact.ts';
+
+const change = (path: string, old: unknown, next: unknown): Change => ({ path, old, new: next });
+const formatLines = (...changes: Change[]): string[] => toValueChanges(changes).map(formatValueChange);
+const pin = (image: string, digit: string): string => `${image}@sha256:${digit.repeat(64)}`;
+
+describe('a changed value', () => {
+  const data = { Type: 'volume', Source: 'data', Target: '/data' };
+  const nfs = { ...data, VolumeOptions: { DriverConfig: { Options: { o: hiddenValue } } } };
+
+  it.each<[string, unknown, unknown, string]>([
+    ['Image', pin('web:1', 'a'), pin('web:1', 'b'), 'Image: web:1@aaaaaaaaaaaa → web:1@bbbbbbbbbbbb'],
+    [
+      'Mounts',
+      [data],
+      [data, { Type: 'bind', Source: '/a', Target: '/b', ReadOnly: true }],
+      'Mounts: added /a:/b:ro',
+    ],
+    [
+      'mounts',
+      [{ type: 'tmpfs', source: null, target: '/t', readOnly: false }],
+      [],
+      'Mounts: removed /t (type=tmpfs)',
+    ],
+    ['Mounts', [data], [nfs], 'Mounts: data:/data → data:/data (o=hidden)'],
+    ['Mounts', [nfs], [nfs], 'Mounts: changed'],
+    [
+      'EndpointSpec.Ports',
+      null,
+      [{ TargetPort: 80, PublishedPort: 8080, Protocol: 'tcp' }],
+      'Ports: added 8080:80',
+    ],
+    [
+      'ports',
+      [],
+      [{ target: 53, published: null, protocol: 'udp', mode: 'host' }],
+      'Ports: added 53/udp (mode=host)',
+    ],
+    ['Args', ['sh', 'a b'], ['sh', 'a', 'b'], 'Args: sh "a b" → sh a b'],
+    ['constraints', ['a', 'b'], ['b', 'a'], 'Constraints: a, b → b, a'],
+    ['Resources.Limits.MemoryBytes', 2 ** 28, 2 ** 30, 'Memory limit: 256 MiB → 1 GiB'],
+    ['resources.memoryLimitBytes', 2 ** 30, 2 ** 30 + 1, 'Memory limit: 1073741824 → 1073741825'],
+    ['Resources.Limits.NanoCPUs', 5e8, 2e9, 'CPU limit: 0.5 → 2'],
+    ['UpdateConfig.Delay', 5e9, 1e10, 'UpdateConfig.Delay: 5s → 10s'],
+    ['Replicas', 0, 1, 'Replicas: 0 → 1'],
+    ['labels', [{ key: 'myKey', value: '' }], [{ key: 'myKey', value: 'B' }], 'Labels.myKey: "" → B'],
+    ['Env.DB_URL', hiddenValue, hiddenValue, 'Env.DB_URL: changed'],
+    ['Env.DB_URL', null, hiddenValue, 'Env.DB_URL: added'],
+    ['env', ['A', 'B'], ['B'], 'Env.A: removed'],
+    ['env', redactedValue, redactedValue, 'Env: changed'],
+  ])('%s, case %#', (path, old, next, expected) => {
+    expect(formatLines(change(path, old, next))).toEqual([expected]);
+  });
+
+  it('shows a new image once, and its label only if nothing else explains the change', () => {
+    const label = change('Labels.com.docker.stack.image', 'web:1', 'web:2');
+    const platforms = change('Placement.Platforms', null, [{ OS: 'linux' }]);
+    expect(formatLines(label, platforms, change('Image', pin('web:1', 'a'), pin('web:2', 'b')))).toEqual([
+      'Image: web:1 → web:2',
+    ]);
+    expect(formatLines(label)).toHaveLength(1);
+  });
+});
+
+describe('the sentence of a record', () => {
+  const targets = ['web', 'db'].map((id) => ({ kind: 'SERVICE', id, name: `shop_${id}` }));
+  const toRecord = (changes: Change[], fields: Partial<DescribedRecord> = {}): DescribedRecord => ({
+    phase: 'OUTCOME',
+    action: 'deployStack',
+    outcome: 'SUCCEEDED',
+    targets,
+    changes,
+    ...fields,
+  });
+  const image = change('web.Image', pin('hub:5000/web:1.4.0', 'a'), pin('hub:5000/web:1.5.0', 'b'));
+  const variable = change('web.Env.MODE', hiddenValue, hiddenValue);
+  const revert = ({ path, old, new: next }: Change): Change => change(path, next, old);
+
+  it('starts with the new tag, and names another repository', () => {
+    expect(describeRecord(toRecord([change('db.name', null, 'shop_db'), variable, image]))).toBe(
+      'deployed shop (web 1.4.0 → 1.5.0, variable MODE changed; db created)',
+    );
+    expect(describeRecord(toRecord([change('db.Image', 'mysql:8', 'mariadb:11')]))).toBe(
+      'deployed shop (db mysql:8 → mariadb:11)',
+    );
+  });
+
+  it('is shortened only for a row', () => {
+    const long = 'x'.repeat(140);
+    const record = toRecord([
+      image,
+      change('web.Args', ['a'], [long]),
+      variable,
+      change('db.Replicas', 1, 2),
+    ]);
+    expect(describeRecord(record)).toBe(
+      'deployed shop (web 1.4.0 → 1.5.0, args changed; db replicas 1 → 2; 1 more)',
+    );
+    expect(describeRecord(record, 'full')).toContain(`args a → ${long}, variable MODE changed;`);
+  });
+
+  it('says what was rolled back, and what was not', () => {
+    const describeFailed = (...changes: Change[]): string =>
+      describeRecord(toRecord(changes, { outcome: 'FAILED' }));
+    expect(describeFailed(image, variable, revert(image), variable)).toBe(
+      'tried to deploy shop (web 1.4.0 → 1.5.0, variable MODE changed; rolled back)',
+    );
+    expect(describeFailed(image, change('db.Replicas', 1, 2), revert(image))).toBe(
+      'tried to deploy shop (web 1.4.0 → 1.5.0, rolled back; db replicas 1 → 2)',
+    );
+    expect(describeFailed(change('db.name', null, 'shop_db'), change('db.listed', true, false))).toBe(
+      'tried to deploy shop (db created; rolled back)',
+    );
+    expect(describeFailed(variable)).not.toContain('rolled back');
+    expect(describeFailed(image, variable, revert(image))).not.toContain('rolled back');
+  });
+
+  it('adds the values that its verb does not state', () => {
+    const drain = toRecord([change('n.availability', 'PAUSE', 'DRAIN')], {
+      action: 'drainNodes',
+      targets: [{ kind: 'NODE', id: 'n', name: 'w-1' }],
+    });
+    expect(describeRecord(drain)).toBe('drained w-1');
+    expect(describeRecord(drain, 'full')).toBe('drained w-1 (availability pause → drain)');
+    const update = toRecord([change('web.replicas', 1, 2), change('web.image', 'a:1', 'a:2')], {
+      action: 'updateService',
+      targets: targets.slice(0, 1),
+    });
+    expect(describeRecord(update)).toBe('scaled shop_web from 1 to 2 tasks (image 1 → 2)');
+  });
+
+  it('does not report a denial or an intent as done', () => {
+    expect(
+      describeRecord(toRecord([], { phase: 'DENIED', outcome: null, action: 'readLogs', targets: [] })),
+    ).toBe('tried to read the logs');
+    expect(describeRecord(toRecord([], { phase: 'INTENT', outcome: null }))).toBe('asked to deploy shop');
+  });
+});
