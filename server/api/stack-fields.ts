@@ -86,6 +86,7 @@ const legacyTypes: ReadonlySet<string> = new Set([
   'Service',
   'ServiceClassification',
   'ServiceConnection',
+  'ServiceData',
   'ServiceEdge',
   'ServiceFileReference',
   'ServiceResourceAmounts',

@@ -1,3 +1,4 @@
+import './schema/backlinks.ts';
 import './schema/content.ts';
 import './schema/queries.ts';
 import './schema/version.ts';

@@ -1,2 +1,3 @@
 // The GraphQL schema for volumes.
+import './schema/backlinks.ts';
 import './schema/volumes.ts';

@@ -1,5 +1,5 @@
 // Reads versions from their rows, and selects the rows that retention deletes.
-import type { Version as Row } from '../../../prisma/generated/client.ts';
+import type { Prisma, Version as Row } from '../../../prisma/generated/client.ts';
 import { isOpen } from '../../../shared/operation-states.ts';
 import type { Database, Transaction } from '../../platform/database/database.ts';
 import {
@@ -39,7 +39,7 @@ const inferOutcome = (state: string | undefined): VersionOutcome => {
 /** Returns the matching versions, highest number first. */
 export const readVersions = async (
   client: Database['read'] | Transaction,
-  where: VersionSubject,
+  where: Prisma.VersionWhereInput,
 ): Promise<Version[]> => {
   const rows = await client.version.findMany({
     where,
@@ -56,6 +56,24 @@ export const readVersions = async (
   for (const version of unfinished)
     version.outcome = inferOutcome(operations.find(({ id }) => id === version.operationId)?.state);
   return versions;
+};
+
+/** SQLite limits the depth of a condition. */
+const stacksPerQuery = 100;
+
+/** Returns the newest version of each stack of a cluster, by its name. */
+export const readLatestStackVersions = async (
+  client: Database['read'],
+  clusterId: string,
+): Promise<Map<string, Version>> => {
+  const where = { clusterId, kind: 'STACK' };
+  const groups = await client.version.groupBy({ by: ['name'], where, _max: { number: true } });
+  const keys = groups.map(({ name, _max }) => ({ name, number: _max.number ?? 0 }));
+  const latest = new Map<string, Version>();
+  while (keys.length > 0)
+    for (const version of await readVersions(client, { ...where, OR: keys.splice(0, stacksPerQuery) }))
+      latest.set(version.name, version);
+  return latest;
 };
 
 /**

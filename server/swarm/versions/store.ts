@@ -8,7 +8,14 @@ import type { Seal } from '../../platform/seal.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { getSpecImage } from './content.ts';
 import { createVersionFiles, deleteUnusedFiles, type SplitContent } from './files.ts';
-import { contentColumns, fromRow, listExpiredNumbers, readVersions, toSubject } from './rows.ts';
+import {
+  contentColumns,
+  fromRow,
+  listExpiredNumbers,
+  readLatestStackVersions,
+  readVersions,
+  toSubject,
+} from './rows.ts';
 import type {
   DeployedCommit,
   ObservedOutcome,
@@ -189,6 +196,8 @@ export const createVersionStore = async ({
     isEnabled,
     /** Returns the versions without their content, newest first. */
     list,
+    readLatestOfStacks: (clusterId: string): Promise<Map<string, Version>> =>
+      readLatestStackVersions(db.read, clusterId),
     /**
      * Decrypts a version. It checks no permission and writes no audit record.
      * @throws Failure NOT_FOUND if the version was deleted, or was encrypted with another server key.

@@ -6,7 +6,11 @@ import { createRecord, type DataRecord } from './record.ts';
 export type Inventory = Awaited<ReturnType<typeof loadInventory>>;
 export type InventoryChange = { saved?: readonly DataRecord[]; removed?: readonly DataRecord[] };
 
-type ClusterIndex = { records: DataRecord[]; homes: Map<string, DataRecord[]> };
+type ClusterIndex = {
+  records: DataRecord[];
+  homes: Map<string, DataRecord[]>;
+  byService: Map<string, DataRecord[]>;
+};
 
 export const loadInventory = async (db: Database) => {
   const records = new Map<string, DataRecord>();
@@ -28,11 +32,15 @@ export const loadInventory = async (db: Database) => {
   const getIndex = (clusterId: string): ClusterIndex => {
     const cached = byCluster.get(clusterId);
     if (cached) return cached;
-    const index: ClusterIndex = { records: [], homes: new Map() };
+    const index: ClusterIndex = { records: [], homes: new Map(), byService: new Map() };
     for (const record of records.values()) {
       if (record.clusterId !== clusterId) continue;
       index.records.push(record);
-      if (record.role !== 'HOME' || record.serviceId === null) continue;
+      if (record.serviceId === null) continue;
+      const serviceRecords = index.byService.get(record.serviceId) ?? [];
+      serviceRecords.push(record);
+      index.byService.set(record.serviceId, serviceRecords);
+      if (record.role !== 'HOME') continue;
       const homes = index.homes.get(record.serviceId) ?? [];
       homes.push(record);
       index.homes.set(record.serviceId, homes);
@@ -46,6 +54,8 @@ export const loadInventory = async (db: Database) => {
   return {
     listAll: (): DataRecord[] => [...records.values()],
     listInCluster: (clusterId: string): readonly DataRecord[] => getIndex(clusterId).records,
+    listOfService: (clusterId: string, serviceId: string): readonly DataRecord[] =>
+      getIndex(clusterId).byService.get(serviceId) ?? [],
     /** Returns the oldest record first. */
     listOnNode: (nodeId: string): DataRecord[] => [...(byNode.get(nodeId)?.values() ?? [])],
     /** Returns the homes by service id, including those of removed services. */

@@ -101,6 +101,7 @@ export const createDataTracker = async (
   return {
     listHomes: inventory.listHomes,
     listInCluster: inventory.listInCluster,
+    listOfService: inventory.listOfService,
     listOnNode,
     /** Returns the data that only this node has, that of services first. */
     listStoredData: (nodeId: string): DataRecord[] =>

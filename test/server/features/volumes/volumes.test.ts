@@ -172,7 +172,7 @@ describe('volumes', () => {
     });
   });
 
-  it('name a node that does not respond, and its outage is listed', async () => {
+  it('name a node that does not respond, whose data and outage are still listed', async () => {
     const { host, agent } = at(swarm.system.members, 1);
     await agent.stop();
     await host.powerOff();
@@ -185,6 +185,17 @@ describe('volumes', () => {
       (await swarm.system.graphql(`{ outageEvents(${args}) { edges { node { hostname isDown } } } }`))
         .outageEvents.edges;
     await until(async () => (await listOutages('first: 5')).length === 1, 'the node is down');
+    const teamKey = await createKey('team', { stacks: ['shop'] });
+    const { stacks } = await swarm.system.as(teamKey)(
+      `{ stacks(cluster: "${swarm.cluster}") { latestVersion { images { service } } services { data { source hostname movedTo } } } }`,
+    );
+    expect(stacks).toMatchObject([{ latestVersion: { images: [{ service: 'shop_db' }] } }]);
+    expect(stacks[0].services[0].data).toContainEqual({
+      source: 'shop_data',
+      hostname: hostname(1),
+      movedTo: hostname(0),
+    });
+    expect(JSON.stringify(stacks)).not.toContain('bank');
     await host.start();
     await until(async () => (await listOutages('first: 5')).length === 2, 'the node is back');
     expect(await listOutages(`cluster: "${swarm.cluster}"`)).toEqual([
