@@ -109,7 +109,7 @@ describe.skipIf(browserSkipReason)(
       await dialog.getByLabel('Tasks').fill('4');
       await confirmAction(dialog, 'Scale', 'more of them');
       expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
-      await page.getByRole('row', { name: 'web' }).getByRole('cell', { name: '4', exact: true }).waitFor();
+      await page.getByRole('row', { name: 'web' }).getByRole('cell', { name: '4/4', exact: true }).waitFor();
       await page.getByRole('link', { name: 'web', exact: true }).click();
       await page.getByRole('heading', { level: 1, name: 'web' }).waitFor();
       await page.getByRole('button', { name: 'Edit' }).click();

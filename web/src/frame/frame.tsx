@@ -91,7 +91,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
   const groups = pageGroups
     .map((pages) => pages.filter(({ href }) => canOpenPage(href)))
     .filter((pages) => pages.length > 0);
-  const phoneTabPaths = ['/', '/services', canOpenPage('/nodes') ? '/nodes' : '/stacks', '/activity'];
+  const phoneTabPaths = ['/', '/stacks', canOpenPage('/nodes') ? '/nodes' : '/services', '/activity'];
   const chooseCluster = () => setSearch('cluster ');
   return (
     <>

@@ -16,7 +16,8 @@ export const getNodeState = ({
   availability,
   managerStatus,
   usage,
-}: Pick<NodeWithUsage, 'status' | 'availability' | 'managerStatus'> & {
+}: Pick<NodeWithUsage, 'availability' | 'managerStatus'> & {
+  status: Pick<NodeSummary['status'], 'state'>;
   usage?: NodeResourceUsage | null;
 }): readonly [StateName, string] => {
   if (status.state !== 'READY')

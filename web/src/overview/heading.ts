@@ -1,6 +1,9 @@
 // Formats the overview's heading: the problem counts and the current time.
+
 import type { ClusterSummary, ProblemSummary } from '../frame/situation.tsx';
 import { plural } from '../ui/format.ts';
+import { getUsageState } from '../ui/state.tsx';
+import type { Load } from './node-load.ts';
 
 /**
  * Returns text such as `2 problems, 1 warning`, or an empty string if there are none. Advice is not counted.
@@ -27,10 +30,17 @@ export const describeOutage = (
   return unreachableManagers > 0 ? `${plural(unreachableManagers, 'manager')} unreachable` : null;
 };
 
-/** The sentence below the heading. It never denies an outage that is not a problem yet. */
-export const describeRest = (cluster: string, hasProblems: boolean, outage: string | null): string => {
-  if (outage === null) return hasProblems ? `No other problems in ${cluster}` : `All is well in ${cluster}`;
-  return hasProblems ? outage : 'The cause is not known yet';
+/** The sentence below the heading. It never denies an outage or a high load that is not a problem yet. */
+export const describeRest = (
+  cluster: string,
+  hasProblems: boolean,
+  outage: string | null,
+  load: Load | undefined,
+): string => {
+  if (outage !== null) return hasProblems ? outage : 'The cause is not known yet';
+  if (load && getUsageState(load.percent) !== 'ok')
+    return `${load.resource} is at ${load.percent}% on ${load.hostname}`;
+  return hasProblems ? `No other problems in ${cluster}` : `All nodes of ${cluster} are up`;
 };
 
 /** Returns text such as `Saturday 03:12`. */

@@ -2,20 +2,17 @@
 import '../style/health.css';
 import type { CSSProperties } from 'react';
 import { Link } from 'wouter';
-import {
-  OverviewNodesDocument,
-  OverviewQuorumDocument,
-  OverviewServicesDocument,
-} from '../../generated/documents.ts';
+import { OverviewNodesDocument, OverviewQuorumDocument } from '../../generated/documents.ts';
 import type { WholeClusterSummary } from '../frame/situation.tsx';
-import { useLiveList, useLiveQuery } from '../live/live.tsx';
-import { describeRunningTasks } from '../stacks/state.ts';
+import { type LiveQueryResult, useLiveList, useLiveQuery } from '../live/live.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { formatBytes, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { getUsageState } from '../ui/state.tsx';
 import { getCellsPerRow, type NodeCell, NodeHoneycomb } from './node-honeycomb.tsx';
+import { getCurrentUsage } from './node-load.ts';
+import { maxNodeRows, NodeTable } from './node-table.tsx';
 
 type Usage = NonNullable<NodeCell['usage']>;
 type Metric = {
@@ -45,10 +42,6 @@ const metrics: readonly Metric[] = [
   },
 ];
 
-/** The last report of a machine that has just failed is still returned for a minute. */
-const isResponding = ({ status, managerStatus }: NodeCell): boolean =>
-  status.state === 'READY' && managerStatus?.reachability !== 'UNREACHABLE';
-
 /** Aggregates a metric over the nodes whose agents report it. */
 const MetricSummary = ({
   nodes,
@@ -60,7 +53,8 @@ const MetricSummary = ({
   let [usedSum, totalSum] = [0, 0];
   let highest: { node: NodeCell; percent: number } | null = null;
   for (const node of nodes) {
-    const [used, total] = node.usage && isResponding(node) ? getUsage(node.usage, node) : [null, null];
+    const usage = getCurrentUsage(node);
+    const [used, total] = usage ? getUsage(usage, node) : [null, null];
     if (used === null || !total) continue;
     usedSum += used;
     totalSum += total;
@@ -77,8 +71,8 @@ const MetricSummary = ({
       </p>
       <div className={`bar ${getUsageState(percent)}`} style={{ '--v': percent } as CSSProperties} />
       <small>
-        Highest: <Link href={`/nodes/${highest.node.id}`}>{highest.node.hostname}</Link>,{' '}
-        <span className={getUsageState(highest.percent)}>{highest.percent}%</span>
+        Highest: <span className={getUsageState(highest.percent)}>{highest.percent}%</span> on{' '}
+        <Link href={`/nodes/${highest.node.id}`}>{highest.node.hostname}</Link>
       </small>
     </div>
   );
@@ -109,41 +103,39 @@ const ManagerSummary = ({ cluster, leader }: { cluster: string; leader: NodeCell
   );
 };
 
-const useTaskSummary = (cluster: string): string | null => {
-  const { items } = useLiveList(OverviewServicesDocument, { cluster }, ({ services }) => services, {
-    topics: ['service'],
-    partialTopic: 'service',
-  });
-  if (items?.length === 0) return 'No services yet';
-  return items ? `${describeRunningTasks(items)}, in ${plural(items.length, 'service')}` : null;
-};
-
 const compareManagersFirst = (a: NodeCell, b: NodeCell): number =>
   Number(b.observedRole === 'MANAGER') - Number(a.observedRole === 'MANAGER') ||
   compareNames(a.hostname, b.hostname);
 
-export const ClusterHealth = ({ cluster: { id, counts } }: { cluster: WholeClusterSummary }) => {
-  const { items, errors, reload } = useLiveList(
-    OverviewNodesDocument,
-    { cluster: id },
-    (data) => data.nodes,
-    {
-      topics: ['node'],
-      partialTopic: 'node',
-      pollSeconds: 30,
-    },
-  );
-  const tasks = useTaskSummary(id);
+type NodeList = Omit<LiveQueryResult<never>, 'data'> & { items: readonly NodeCell[] | undefined };
+
+export const useOverviewNodes = (cluster: string): NodeList =>
+  useLiveList(OverviewNodesDocument, { cluster }, (data) => data.nodes, {
+    topics: ['node'],
+    partialTopic: 'node',
+    pollSeconds: 30,
+  });
+
+export const ClusterHealth = ({
+  cluster: { id, counts },
+  nodeList: { items, errors, reload },
+}: {
+  cluster: WholeClusterSummary;
+  nodeList: NodeList;
+}) => {
   if (!items)
     return errors.length > 0 ? <ErrorList errors={errors} onRetry={reload} /> : <Loading what="nodes" />;
   const nodes = [...items].sort(compareManagersFirst);
   const inactiveCount = nodes.filter(({ availability }) => availability !== 'ACTIVE').length;
   const isWide = getCellsPerRow(nodes.length) > getCellsPerRow(0);
   return (
-    <Section title="Cluster" text={tasks}>
+    <Section
+      title="Nodes"
+      end={nodes.length > maxNodeRows && <Link href="/nodes">All {nodes.length} nodes</Link>}
+    >
       <div className={`health${isWide ? ' wide' : ''}`}>
         <div>
-          <h3>Nodes</h3>
+          <h3>Status</h3>
           <p>
             {counts.ready} of {counts.nodes} up{' '}
             {inactiveCount > 0 && <small>{inactiveCount} drained or paused</small>}
@@ -155,6 +147,7 @@ export const ClusterHealth = ({ cluster: { id, counts } }: { cluster: WholeClust
           <MetricSummary key={metric.title} nodes={nodes} metric={metric} />
         ))}
       </div>
+      {nodes.length > 1 && <NodeTable nodes={nodes} />}
     </Section>
   );
 };

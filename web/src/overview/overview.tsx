@@ -1,5 +1,6 @@
-// The Overview page: what is broken, why, and what to do next.
-import { useSearchParams } from 'wouter';
+// The Overview page: problems, stacks, nodes and recent changes.
+
+import { Link, useSearchParams } from 'wouter';
 import { OverviewQuorumDocument } from '../../generated/documents.ts';
 import { RecentChanges } from '../activity/recent.tsx';
 import { AdoptButton } from '../clusters/adopt-dialog.tsx';
@@ -10,15 +11,18 @@ import { isWholeCluster, useSituation, type WholeClusterSummary } from '../frame
 import { useLiveQuery } from '../live/live.tsx';
 import { MaintenanceBanner } from '../maintenance/banner.tsx';
 import { useHasWholeCluster } from '../session/viewer.tsx';
+import { useStacks } from '../stacks/use-stacks.ts';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { ClustersOverview } from './clusters.tsx';
 import { FirstStackBanner, FirstStart } from './first-start.tsx';
 import { describeOutage, describeRest, formatCurrentTime, formatProblemCounts } from './heading.ts';
-import { ClusterHealth } from './health.tsx';
+import { ClusterHealth, useOverviewNodes } from './health.tsx';
 import { NoSwarm } from './no-swarm.tsx';
+import { findHighestLoad } from './node-load.ts';
 import { ProblemList, ProblemsSection, selectRootProblems } from './problems.tsx';
+import { StacksSection } from './stacks-section.tsx';
 
 const StacksOverview = lazyComponent(() => import('./stacks-overview.tsx'));
 
@@ -35,11 +39,14 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
   const { data } = useLiveQuery(OverviewQuorumDocument, { cluster: id }, { topics: ['cluster', 'node'] });
   const quorum = data?.cluster?.quorum;
   const outage = describeOutage(cluster, quorum && quorum.managers - quorum.reachable);
+  const stacks = useStacks(id);
+  const nodeList = useOverviewNodes(id);
+  const load = findHighestLoad(nodeList.items ?? []);
   return (
     <Page
       documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
       title={problemSummary || outage || 'No problems'}
-      text={`${formatCurrentTime()}. ${describeRest(name, problemSummary !== '', outage)}.`}
+      text={`${formatCurrentTime()}. ${describeRest(name, problemSummary !== '', outage, load)}.`}
       actions={<ClusterMenu cluster={cluster} />}
     >
       {state === 'DISCOVERED' && (
@@ -56,7 +63,16 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
       {urgent.length === 0 && !outage && <FirstStackBanner cluster={cluster} />}
       <MaintenanceBanner cluster={id} />
       <ProblemsSection problems={urgent} />
-      <ClusterHealth cluster={cluster} />
+      {stacks.loading && <Loading what="stacks" />}
+      <StacksSection title="Stacks" stacks={stacks} />
+      {!stacks.services && stacks.errors.length > 0 && (
+        <Section title="Stacks">
+          <p className="quiet">
+            They cannot be read. <Link href="/stacks">See why</Link>
+          </p>
+        </Section>
+      )}
+      <ClusterHealth cluster={cluster} nodeList={nodeList} />
       <RecentChanges cluster={id} />
       {advice.length > 0 && (
         <Section title="Advice" text="Not urgent">

@@ -1,22 +1,18 @@
 // The overview of a cluster in which the viewer has only stacks: their problems, states and recent changes.
-import { useMemo } from 'react';
 import { RecentChanges } from '../activity/recent.tsx';
 import { type ClusterSummary, useSituation } from '../frame/situation.tsx';
 import { ServicesUnavailable } from '../services/services-unavailable.tsx';
 import { StaleBanner } from '../services/stale-banner.tsx';
-import { useServices } from '../services/use-services.ts';
 import { listGrantedStacks } from '../session/grants.ts';
 import { useViewer } from '../session/viewer.tsx';
-import { groupIntoStacks, stackColumns, stackColumnsWithGit } from '../stacks/columns.tsx';
-import { useGitSources } from '../stacks/git/sources.ts';
-import { describeRunningTasks } from '../stacks/state.ts';
+import { useStacks } from '../stacks/use-stacks.ts';
 import { formatList } from '../ui/format.ts';
 import { Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import { Table } from '../ui/table.tsx';
 import { FirstStackBanner } from './first-start.tsx';
 import { formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ProblemList, ProblemsSection, selectRootProblems } from './problems.tsx';
+import { StacksSection } from './stacks-section.tsx';
 
 export default ({ cluster }: { cluster: ClusterSummary }) => {
   const { id, name } = cluster;
@@ -25,9 +21,8 @@ export default ({ cluster }: { cluster: ClusterSummary }) => {
   const advice = problems.filter(({ severity }) => severity === 'NOTE');
   const problemSummary = formatProblemCounts(urgent);
   const grantedStacks = listGrantedStacks(useViewer().grants, id);
-  const { services = [], errors, loading, reload } = useServices(id);
-  const { sources } = useGitSources(id);
-  const rows = useMemo(() => groupIntoStacks(id, services, sources), [id, services, sources]);
+  const stacks = useStacks(id);
+  const { services = [], errors, loading, reload } = stacks;
   if (loading) return <Loading what="your stacks" />;
   const isUnknown = errors.length > 0 || services.some(({ stale }) => stale);
   return (
@@ -40,17 +35,7 @@ export default ({ cluster }: { cluster: ClusterSummary }) => {
       <StaleBanner services={services} />
       <FirstStackBanner cluster={cluster} />
       <ProblemsSection problems={urgent} />
-      {rows.length > 0 && (
-        <Section title="Your stacks" text={describeRunningTasks(services)}>
-          <Table
-            label="Your stacks"
-            items={rows}
-            columns={sources.length > 0 ? stackColumnsWithGit : stackColumns}
-            isDense={false}
-            hasKeyboardNavigation
-          />
-        </Section>
-      )}
+      <StacksSection title="Your stacks" stacks={stacks} />
       <RecentChanges cluster={id} />
       {advice.length > 0 && (
         <Section title="Advice" text="Not urgent">

@@ -1,11 +1,13 @@
 // The table columns for services, shared by the Services page and the page of a stack.
+import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { capitalize } from '../activity/verbs.ts';
 import {
+  countTasks,
   formatJobProgress,
-  formatTaskCounts,
-  getImageVersion,
+  getNameInStack,
   getServiceState,
+  getShortImage,
   isBetweenRuns,
   type ListedService,
 } from '../stacks/state.ts';
@@ -39,12 +41,32 @@ export const CpuCores = ({ percent }: { percent: number | null | undefined }) =>
 export const MemoryUsage = ({ used }: { used: number | null | undefined }) =>
   used == null ? placeholder : formatBytes(used);
 
+/** Renders `3/3`, in the colour of the state if tasks are missing. */
+export const TaskCounts = ({
+  services,
+  state,
+}: {
+  services: readonly ListedService[];
+  state: StateName;
+}): ReactNode => {
+  const { running, desired } = countTasks(services);
+  const text = `${running}/${desired}`;
+  return running < desired ? <b className={state}>{text}</b> : text;
+};
+
+/** A longer prefix would push the rest of the name out of its cell. */
+const maxPrefixLength = 12;
+
 /** Renders a name such as `shop_web` with the stack prefix in grey. */
 export const ServiceName = ({ name, stack }: Pick<ListedService, 'name' | 'stack'>) => {
-  const prefixLength = stack !== null && name.startsWith(`${stack}_`) ? stack.length + 1 : 0;
+  const prefixLength = name.length - getNameInStack({ name, stack }).length;
   return (
     <>
-      {prefixLength > 0 && <span className="prefix">{name.slice(0, prefixLength)}</span>}
+      {prefixLength > 0 && (
+        <span className={prefixLength > maxPrefixLength ? 'prefix clipped' : 'prefix'}>
+          {name.slice(0, prefixLength)}
+        </span>
+      )}
       {name.slice(prefixLength)}
     </>
   );
@@ -54,7 +76,7 @@ export const serviceColumns: readonly Column<ListedService>[] = [
   {
     title: 'Name',
     cell: ({ clusterId, name, stack }) => (
-      <Link href={`/services/${clusterId}/${encodeURIComponent(name)}`} title={name}>
+      <Link href={`/services/${clusterId}/${encodeURIComponent(name)}`} title={name} aria-label={name}>
         <ServiceName name={name} stack={stack} />
       </Link>
     ),
@@ -66,11 +88,10 @@ export const serviceColumns: readonly Column<ListedService>[] = [
       const completed = formatJobProgress(service);
       if (completed !== null) return completed;
       if (isBetweenRuns(service)) return service.runStatus?.nextRunAt ? 'periodic' : 'once';
-      const text = formatTaskCounts([service]);
       return (
         <>
-          {service.mode === 'GLOBAL' && <span className="quiet small w">every node </span>}
-          {text.includes(' ') ? <b className={getServiceState(service)[0]}>{text}</b> : text}
+          {service.mode === 'GLOBAL' && <span className="quiet small w">global </span>}
+          <TaskCounts services={[service]} state={getServiceState(service)[0]} />
         </>
       );
     },
@@ -104,13 +125,13 @@ export const serviceColumns: readonly Column<ListedService>[] = [
     breakpoint: 'm',
   },
   {
-    title: 'Version',
+    title: 'Image',
     cell: ({ image }) => (
-      <span className="quiet" title={image ?? undefined}>
-        {getImageVersion(image)}
+      <span className="quiet image" title={image ?? undefined}>
+        {getShortImage(image ?? '–')}
       </span>
     ),
-    sortValue: ({ image }) => getImageVersion(image),
+    sortValue: ({ image }) => getShortImage(image ?? ''),
     breakpoint: 'm',
   },
   {

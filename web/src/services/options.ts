@@ -65,7 +65,7 @@ export const optionGroups: readonly {
         path: 'endpointMode',
         label: 'Endpoint mode',
         kind: 'text',
-        choices: { VIP: 'One virtual IP', DNSRR: 'The address of each task' },
+        choices: { VIP: 'Virtual IP (vip)', DNSRR: 'DNS round robin (dnsrr)' },
       },
     ],
   },
@@ -84,7 +84,7 @@ export const optionGroups: readonly {
     ],
   },
   {
-    title: 'Where it runs',
+    title: 'Placement',
     options: [
       { path: 'constraints', label: 'Constraints', kind: 'lines', hint: 'For example node.labels.zone == a' },
       {
@@ -94,7 +94,7 @@ export const optionGroups: readonly {
         isOrdered: true,
         hint: 'For example node.labels.zone',
       },
-      { path: 'maxReplicasPerNode', label: 'Most tasks on a node', kind: 'number', isLimit: true },
+      { path: 'maxReplicasPerNode', label: 'Max replicas per node', kind: 'number', isLimit: true },
     ],
   },
   {
@@ -134,8 +134,8 @@ export const optionGroups: readonly {
         kind: 'text',
         choices: { ANY: 'Always', ON_FAILURE: 'After a failure', NONE: 'Never' },
       },
-      { path: 'restartPolicy.delaySeconds', label: 'Seconds before it', kind: 'number' },
-      { path: 'restartPolicy.maxAttempts', label: 'Most attempts', kind: 'number', isLimit: true },
+      { path: 'restartPolicy.delaySeconds', label: 'Delay, seconds', kind: 'number' },
+      { path: 'restartPolicy.maxAttempts', label: 'Max attempts', kind: 'number', isLimit: true },
       { path: 'restartPolicy.windowSeconds', label: 'Seconds to watch a restart', kind: 'number' },
     ],
   },

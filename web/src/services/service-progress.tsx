@@ -18,14 +18,14 @@ import { findServiceActionBlocker, type ServiceSummary } from './service-actions
 import { isCurrentTask } from './task-state.ts';
 
 const updateTitles: Readonly<Record<string, string>> = {
-  UPDATING: 'Updating to',
-  ROLLBACK_STARTED: 'Rolling back to',
-  PAUSED: 'Stopped while updating to',
-  ROLLBACK_PAUSED: 'Stopped while rolling back to',
+  UPDATING: 'Updating',
+  ROLLBACK_STARTED: 'Rolling back',
+  PAUSED: 'Stopped while updating',
+  ROLLBACK_PAUSED: 'Stopped while rolling back',
 };
 
 /** Counts the running tasks that were created after the update started. */
-const useUpdateProgress = ({ clusterId, id, desiredTasks }: ServiceSummary, pause: boolean) => {
+const useUpdateProgress = ({ clusterId, id, image, desiredTasks }: ServiceSummary, pause: boolean) => {
   const { data } = useLiveQuery(
     ServiceProgressDocument,
     { cluster: clusterId, id },
@@ -40,7 +40,15 @@ const useUpdateProgress = ({ clusterId, id, desiredTasks }: ServiceSummary, paus
       task.createdAt >= update.startedAt,
   ).length;
   const total = desiredTasks ?? 0;
-  return { progress: { done: Math.min(done, total), total, unit: 'tasks' }, message: update?.message };
+  const previousImage = data?.service?.tasks?.find(
+    ({ createdAt }) => createdAt < (update?.startedAt ?? ''),
+  )?.image;
+  const hasNewImage = !!previousImage && getShortImage(previousImage) !== getShortImage(image ?? '');
+  return {
+    hasNewImage,
+    progress: { done: Math.min(done, total), total, unit: 'tasks' },
+    message: update?.message,
+  };
 };
 
 export const ServiceProgress = ({
@@ -57,7 +65,7 @@ export const ServiceProgress = ({
   const state = service.runStatus && updateState.endsWith('PAUSED') ? '' : updateState;
   const title = updateTitles[state];
   const isStopped = state.endsWith('PAUSED');
-  const { progress, message } = useUpdateProgress(service, title === undefined);
+  const { progress, message, hasNewImage } = useUpdateProgress(service, title === undefined);
   const operation = useActiveOperation(service.clusterId, ({ id }) => id === service.id);
   const rollbackDisabledReason =
     usePermission()('service:write', toServicePlace(service)) ??
@@ -65,7 +73,7 @@ export const ServiceProgress = ({
   if ((!title && !operation) || (isStopped && hasProblems)) return null;
   const displayedProgress = title ? progress : (operation?.progress ?? null);
   const summary = title
-    ? `${title} ${getShortImage(service.image ?? '–')}`
+    ? `${title}${hasNewImage ? ` to ${getShortImage(service.image ?? '–')}` : ''}`
     : capitalize(describeAction(operation?.action ?? '', operation?.targets ?? [], 'doing'));
   return (
     <Banner

@@ -1,6 +1,6 @@
 // Lists a service's tasks: one row per desired task, with the tasks that it replaced.
 import './service-tasks.css';
-import { useMemo } from 'react';
+import { useMemo, useState } from 'react';
 import { ServiceTasksDocument, type ServiceTasksQuery } from '../../generated/documents.ts';
 import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
@@ -9,13 +9,14 @@ import { localizeTimes } from '../overview/problems.tsx';
 import type { PlaceFilter } from '../session/grants.ts';
 import { ShellLink } from '../shell/link.tsx';
 import { getShortImage } from '../stacks/state.ts';
+import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { formatBytes, formatEnum, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
-import { getTaskMark, isCurrentTask } from './task-state.ts';
+import { getTaskMark, isCurrentTask, isRestarting } from './task-state.ts';
 
 type Task = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
 /** `past` holds the tasks that this one replaced, newest first. */
@@ -109,17 +110,17 @@ const columns: readonly Column<TaskRow>[] = [
   {
     title: 'State',
     cell: (task) => (
-      <State is={getTaskMark(task)}>
+      <State is={isRestarting(task, task.past[0]) ? 'bad' : getTaskMark(task)}>
         <span className="nowrap">
-          {capitalize(formatEnum(task.state))}{' '}
-          <span className="m quiet">{getShortImage(task.image ?? '–')}</span>
+          {isRestarting(task, task.past[0]) ? 'Restarting' : capitalize(formatEnum(task.state))}{' '}
+          <span className="w quiet image">{getShortImage(task.image ?? '–')}</span>
         </span>
       </State>
     ),
     sortValue: ({ state }) => state,
   },
   {
-    title: 'On',
+    title: 'Node',
     cell: ({ nodeId, hostname }) =>
       nodeId ? (
         <NodeLink id={nodeId}>{hostname ?? nodeId.slice(0, 12)}</NodeLink>
@@ -173,6 +174,11 @@ const columns: readonly Column<TaskRow>[] = [
   },
 ];
 
+/** More rows would push the charts and logs out of sight. */
+const maxFoldedRows = 8;
+
+const needsAttention = (task: Task): boolean => isCurrentTask(task) && task.state !== 'RUNNING';
+
 export const ServiceTasks = ({
   service: { clusterId, id, name, stack },
 }: {
@@ -190,6 +196,11 @@ export const ServiceTasks = ({
     () => toTaskRows(tasks ?? [], name, href, { cluster: clusterId, stack }),
     [tasks, name, href, clusterId, stack],
   );
+  const [isExpanded, setExpanded] = useState(false);
+  const isFolded = !isExpanded && rows.length > maxFoldedRows;
+  const shown = isFolded
+    ? rows.toSorted((a, b) => Number(needsAttention(b)) - Number(needsAttention(a))).slice(0, maxFoldedRows)
+    : rows;
   if (loading) return <Loading what="tasks" />;
   return (
     <div className="service-tasks">
@@ -199,11 +210,16 @@ export const ServiceTasks = ({
       ) : (
         <Table
           label={`Tasks of ${name}`}
-          items={rows}
+          items={shown}
           columns={columns}
           isDense={false}
           hasKeyboardNavigation
         />
+      )}
+      {isFolded && (
+        <p className="after">
+          <Button onClick={() => setExpanded(true)}>Show all {rows.length} tasks</Button>
+        </p>
       )}
     </div>
   );

@@ -1,4 +1,4 @@
-// The page of a service: its state, problems and current update, with tabs for tasks, logs, configuration and
+// The page of a service: its state, problems and current update, with tabs for a summary, logs, configuration and
 // history.
 import { useRef } from 'react';
 import { Link } from 'wouter';
@@ -11,6 +11,7 @@ import { ProblemsSection } from '../overview/problems.tsx';
 import { toServicePlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { describeRunningTasks, describeRuns, formatJobProgress, getShortImage } from '../stacks/state.ts';
+import { ServiceSummaryTab } from '../summary/service-summary.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatList } from '../ui/format.ts';
@@ -26,7 +27,6 @@ import { findServiceActionBlocker, type ServiceSummary, serviceActions } from '.
 import { ServiceHistory } from './service-history.tsx';
 import { useServiceMenu } from './service-menu.ts';
 import { ServiceProgress } from './service-progress.tsx';
-import { ServiceTasks } from './service-tasks.tsx';
 import { ServicesUnavailable } from './services-unavailable.tsx';
 import { StaleBanner } from './stale-banner.tsx';
 
@@ -40,7 +40,7 @@ const describeService = (service: ServiceSummary): string => {
   // Until an update has completed, tasks may still run another image than that of the spec.
   const isUpdating = !service.runStatus && !/COMPLETED$/.test(service.updateStatus?.state ?? 'COMPLETED');
   return isUpdating
-    ? `${tasksText}${portsText}. The change to ${image} has not completed.${modeText}`
+    ? `${tasksText}${portsText}. The ${service.updateStatus?.state.startsWith('ROLLBACK') ? 'rollback' : 'update'} has not completed.${modeText}`
     : `${tasksText}, image ${image}${portsText}.${modeText}`;
 };
 
@@ -94,7 +94,7 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
       <Tabs
         label={`About ${name}`}
         tabs={[
-          { id: 'tasks', title: 'Tasks', content: () => <ServiceTasks service={service} /> },
+          { id: 'summary', title: 'Summary', content: () => <ServiceSummaryTab service={service} /> },
           {
             id: 'logs',
             title: 'Logs',

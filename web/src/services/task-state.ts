@@ -12,3 +12,11 @@ export const getTaskMark = ({ state, desiredState }: Task): StateName => {
   if (['FAILED', 'REJECTED', 'ORPHANED'].includes(state)) return 'bad';
   return isCurrentTask({ desiredState }) ? 'busy' : 'off';
 };
+
+/** Whether the task is about to replace one that failed. Docker calls it "ready" during the restart delay. */
+export const isRestarting = (task: Task, previous: Task | undefined): boolean =>
+  getTaskMark(task) === 'busy' &&
+  task.state !== 'PENDING' &&
+  task.state !== 'COMPLETE' &&
+  previous !== undefined &&
+  ['FAILED', 'REJECTED'].includes(previous.state);

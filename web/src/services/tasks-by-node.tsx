@@ -11,7 +11,7 @@ import { formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Mark, State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { getTaskMark, isCurrentTask } from './task-state.ts';
+import { getTaskMark, isCurrentTask, isRestarting } from './task-state.ts';
 
 type Service = NonNullable<TasksByNodeQuery['services']>['edges'][number]['node'];
 type Task = { id: string; name: string; href: string; mark: StateName; state: string };
@@ -33,12 +33,18 @@ const groupTasksByNode = (services: readonly Service[], cluster: string): Map<st
       if (!isCurrentTask(task)) continue;
       const nodeKey = task.nodeId ?? unassignedKey;
       const nodeTasks = tasks.get(nodeKey) ?? [];
+      const previous =
+        task.state === 'RUNNING'
+          ? undefined
+          : serviceTasks?.find(
+              (other) => !isCurrentTask(other) && (other.slot ?? other.nodeId) === (task.slot ?? task.nodeId),
+            );
       nodeTasks.push({
         id: task.id,
         name: task.slot === null ? service : `${service}.${task.slot}`,
         href: `/services/${cluster}/${encodeURIComponent(service)}`,
-        mark: getTaskMark(task),
-        state: formatEnum(task.state),
+        mark: isRestarting(task, previous) ? 'bad' : getTaskMark(task),
+        state: isRestarting(task, previous) ? 'restarting' : formatEnum(task.state),
       });
       tasks.set(nodeKey, nodeTasks);
     }

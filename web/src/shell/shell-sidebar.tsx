@@ -2,7 +2,7 @@
 import { Link } from 'wouter';
 import type { ShellTasksQuery } from '../../generated/documents.ts';
 import { NodeLink } from '../nodes/node-link.tsx';
-import { getImageVersion } from '../stacks/state.ts';
+import { getShortImage } from '../stacks/state.ts';
 import { DescriptionList } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { getShellCommand, type ShellOptions } from './shell-form.tsx';
@@ -27,7 +27,7 @@ export const ShellSidebar = ({
             {task.name}, on <NodeLink id={task.nodeId}>{task.hostname}</NodeLink>
           </>
         ),
-        Version: task && getImageVersion(task.image),
+        Image: task && getShortImage(task.image ?? '–'),
         'Running for': task && <TimeSpan at={task.createdAt} />,
         Command: opened && getShellCommand(opened).join(' '),
         'You are': opened?.user,

@@ -1,14 +1,18 @@
+// The rows and columns of the tables of stacks.
+
 import { Link } from 'wouter';
 import { shortenCommitId } from '../../../shared/git-wording.ts';
-import { CpuCores, MemoryUsage } from '../services/columns.tsx';
+import type { DeploymentPartsFragment } from '../../generated/documents.ts';
+import { CpuCores, MemoryUsage, TaskCounts } from '../services/columns.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { State, type StateName, urgencyRanks } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
+import { DeploymentLine } from './deployment-line.tsx';
 import { type GitSource, getSyncState } from './git/sources.ts';
-import { formatTaskCounts, getEditorPath, getServiceState, type ListedService } from './state.ts';
+import { getEditorPath, getServiceState, type ListedService } from './state.ts';
 
 export type StackRow = {
   id: string;
@@ -20,6 +24,8 @@ export type StackRow = {
   state: readonly [StateName, string];
   /** Empty for a followed stack without services. */
   changedAt: string;
+  /** Null if Skep did not deploy what runs now. */
+  deployment?: DeploymentPartsFragment | null;
   /** Null if unknown. */
   cpuPercent: number | null;
   memoryBytes: number | null;
@@ -58,7 +64,10 @@ const toStackRow = (
   memoryBytes: sum(services.map(({ usage }) => usage?.memoryUsedBytes)),
 });
 
-const getUrgencyRank = ({ state: [is], source }: StackRow): number =>
+export const getDeploymentTime = ({ deployment, changedAt }: StackRow): number =>
+  Date.parse(deployment?.createdAt ?? changedAt) || 0;
+
+export const getUrgencyRank = ({ state: [is], source }: StackRow): number =>
   Math.min(urgencyRanks[is], source?.issue ? urgencyRanks[getSyncState(source)[0]] : Infinity);
 
 /** Sorts the stacks by urgency, then by name. */
@@ -92,13 +101,18 @@ const EditLink = ({ cluster, stack }: { cluster: string; stack: string }) => (
 );
 
 export const stackColumns: readonly Column<StackRow>[] = [
-  { title: 'Name', cell: ({ id, href }) => <Link href={href}>{id}</Link>, sortValue: ({ id }) => id },
+  {
+    title: 'Name',
+    cell: ({ id, href }) => (
+      <Link href={href} title={id}>
+        {id}
+      </Link>
+    ),
+    sortValue: ({ id }) => id,
+  },
   {
     title: 'Tasks',
-    cell: ({ services, state: [is] }) => {
-      const text = formatTaskCounts(services);
-      return text.includes(' ') ? <b className={is}>{text}</b> : text;
-    },
+    cell: ({ services, state: [is] }) => <TaskCounts services={services} state={is} />,
     sortValue: ({ services }) => services.reduce((total, { desiredTasks }) => total + (desiredTasks ?? 0), 0),
     isNumber: true,
   },
@@ -112,7 +126,7 @@ export const stackColumns: readonly Column<StackRow>[] = [
     cell: ({ services }) => services.length,
     sortValue: ({ services }) => services.length,
     isNumber: true,
-    breakpoint: 'm',
+    breakpoint: 'ww',
   },
   {
     title: 'CPU',
@@ -129,18 +143,23 @@ export const stackColumns: readonly Column<StackRow>[] = [
     breakpoint: 'm',
   },
   {
-    title: 'Changed',
-    cell: ({ changedAt }) =>
-      changedAt && (
-        <span className="quiet nowrap">
-          <TimeSpan at={changedAt} /> ago
-        </span>
+    title: 'Last deployment',
+    cell: ({ deployment, changedAt }) =>
+      deployment ? (
+        <DeploymentLine version={deployment} />
+      ) : (
+        changedAt && (
+          <span className="quiet nowrap">
+            changed <TimeSpan at={changedAt} /> ago
+          </span>
+        )
       ),
-    sortValue: ({ changedAt }) => -Date.parse(changedAt) || 0,
+    sortValue: (row) => -getDeploymentTime(row),
     breakpoint: 'm',
   },
   {
-    title: 'File',
+    title: '',
+    isNumber: true,
     cell: ({ id, clusterId }) => <EditLink cluster={clusterId} stack={id} />,
     breakpoint: 'm',
   },
@@ -165,6 +184,6 @@ export const stackColumnsWithGit = stackColumns.toSpliced(
       source?.runningCommit && (
         <code title={source.runningCommit.subject}>{shortenCommitId(source.runningCommit.id)}</code>
       ),
-    breakpoint: 'm',
+    breakpoint: 'ww',
   },
 );

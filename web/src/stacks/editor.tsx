@@ -239,6 +239,7 @@ export const StackEditor = ({
           )}
           <ReferencedFiles
             references={references}
+            isPlanValid={plan?.steps.every(({ problems }) => problems.length === 0) ?? false}
             attachments={source.attachments}
             opened={opened}
             onAdd={(added) =>

@@ -73,12 +73,15 @@ export const ReferencedFiles = ({
   references,
   attachments,
   opened: { source, deployedPaths },
+  isPlanValid,
   onAdd,
   onRemove,
 }: {
   references: readonly FileReference[];
   attachments: readonly Attachment[];
   opened: OpenedStack;
+  /** A valid plan needs no further file, for example because the secret exists. */
+  isPlanValid: boolean;
   onAdd: (added: Attachment[]) => void;
   onRemove: (attachment: Attachment) => void;
 }) => {
@@ -108,8 +111,14 @@ export const ReferencedFiles = ({
               <span>
                 <code>{name}</code> <span className="quiet">{kind}</span>
               </span>
-              <span className={isUploaded ? 'busy' : isKnown ? 'quiet' : 'bad'}>
-                {isUploaded ? 'Uploaded' : isKnown ? 'Unchanged' : 'Not uploaded'}
+              <span className={isUploaded ? 'busy' : isKnown || isPlanValid ? 'quiet' : 'bad'}>
+                {isUploaded
+                  ? 'Uploaded'
+                  : isKnown
+                    ? 'Unchanged'
+                    : isPlanValid
+                      ? 'Not needed'
+                      : 'Not uploaded'}
               </span>
               <FileButton
                 text={isKnown ? 'Replace' : 'Upload'}

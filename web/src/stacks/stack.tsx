@@ -1,4 +1,4 @@
-// The page of a stack: its problems, its services, their combined logs, and its history.
+// The page of a stack: its problems, its summary, its combined logs, and its history.
 import { RemoveStackDocument, RollbackStackDocument } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -9,17 +9,16 @@ import { useClusterId } from '../frame/cluster.ts';
 import { useRequest } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { ProblemList } from '../overview/problems.tsx';
-import { serviceColumns } from '../services/columns.tsx';
 import { StaleBanner } from '../services/stale-banner.tsx';
 import { useServices } from '../services/use-services.ts';
 import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
+import { StackSummary } from '../summary/stack-summary.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import { Table } from '../ui/table.tsx';
 import { Tabs } from '../ui/tabs.tsx';
 import { GitSourceSection } from './git/source-section.tsx';
 import { getFollowPath, useGitSources } from './git/sources.ts';
@@ -153,17 +152,9 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
         label={`About ${name}`}
         tabs={[
           {
-            id: 'services',
-            title: 'Services',
-            content: () => (
-              <Table
-                label={`Services of ${name}`}
-                items={services}
-                columns={serviceColumns}
-                isDense={false}
-                hasKeyboardNavigation
-              />
-            ),
+            id: 'summary',
+            title: 'Summary',
+            content: () => <StackSummary cluster={place.cluster} stack={name} services={services} />,
           },
           { id: 'logs', title: 'Logs', content: () => <Logs cluster={cluster} stack={name} place={place} /> },
           { id: 'history', title: 'History', content: () => <StackHistory cluster={cluster} name={name} /> },

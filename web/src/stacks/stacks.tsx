@@ -1,10 +1,8 @@
 // The Stacks page. It lists a cluster's stacks, including those deployed with the Docker CLI.
-import { useMemo } from 'react';
 import { useCluster } from '../frame/cluster.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { ServicesUnavailable } from '../services/services-unavailable.tsx';
 import { StaleBanner } from '../services/stale-banner.tsx';
-import { useServices } from '../services/use-services.ts';
 import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
@@ -12,8 +10,9 @@ import { useFilter } from '../ui/filter.tsx';
 import { EmptyState, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { Table } from '../ui/table.tsx';
-import { groupIntoStacks, type StackRow, stackColumns, stackColumnsWithGit } from './columns.tsx';
-import { getFollowPath, useGitSources } from './git/sources.ts';
+import type { StackRow } from './columns.tsx';
+import { getFollowPath } from './git/sources.ts';
+import { useStacks } from './use-stacks.ts';
 
 const getSearchText = ({ id, services }: StackRow): string =>
   [id, ...services.map(({ name }) => name)].join(' ');
@@ -21,13 +20,8 @@ const getSearchText = ({ id, services }: StackRow): string =>
 export default () => {
   const cluster = useCluster();
   const permissionError = usePermission()('service:write', { cluster: cluster?.id });
-  const { services, errors, loading, reload } = useServices(cluster?.id);
+  const { services, errors, loading, reload, rows, columns } = useStacks(cluster?.id);
   const followError = usePermission()('repository:write', wholeCluster(cluster?.id));
-  const { sources } = useGitSources(cluster?.id);
-  const rows = useMemo(
-    () => (services ? groupIntoStacks(cluster?.id ?? '', services, sources) : []),
-    [cluster?.id, services, sources],
-  );
   const { filteredItems, filter } = useFilter({
     items: rows,
     getSearchText,
@@ -73,7 +67,7 @@ export default () => {
           <Table
             label="Stacks"
             items={filteredItems}
-            columns={sources.length > 0 ? stackColumnsWithGit : stackColumns}
+            columns={columns}
             isDense={false}
             hasKeyboardNavigation
           />

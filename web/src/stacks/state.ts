@@ -66,17 +66,17 @@ export const getServiceState = ({
 };
 
 /**
- * Returns `209 of 212`, or `212` if none is missing. Docker counts a task on a node that is down as running,
+ * Sums the tasks of the services that are not between runs. Docker counts a task on a node that is down as running,
  * and counts both tasks during a replacement. A service can therefore exceed its desired count, so it is
  * capped to avoid hiding tasks that another service lacks.
  */
-export const formatTaskCounts = (services: readonly Counts[]): string => {
+export const countTasks = (services: readonly Counts[]): { running: number; desired: number } => {
   let [running, desired] = [0, 0];
   for (const { runningTasks, desiredTasks } of services.filter((service) => !isBetweenRuns(service))) {
     running += Math.min(runningTasks ?? 0, desiredTasks ?? 0);
     desired += desiredTasks ?? 0;
   }
-  return running === desired ? String(running) : `${running} of ${desired}`;
+  return { running, desired };
 };
 
 /** Returns a job's progress, such as `2 of 3 completed`, or null if the service is not a job. */
@@ -88,9 +88,14 @@ export const formatJobProgress = ({
 
 /** Returns text such as `209 of 212 tasks are running`. */
 export const describeRunningTasks = (services: readonly Counts[]): string => {
-  const text = formatTaskCounts(services);
+  const { running, desired } = countTasks(services);
+  const text = running === desired ? String(running) : `${running} of ${desired}`;
   return text === '1' ? '1 task is running' : `${text} tasks are running`;
 };
+
+/** Drops the stack's prefix: `shop_web` gives `web`. */
+export const getNameInStack = ({ name, stack }: Pick<Service, 'name' | 'stack'>): string =>
+  stack !== null && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name;
 
 /** Drops the registry and the digest: `registry/web:2.42.0@sha256:…` gives `web:2.42.0`. */
 export const getShortImage = (image: string): string => image.replace(/@.*/, '').replace(/.*\//, '');

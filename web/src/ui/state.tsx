@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 
 /**
- * `ok` has no colour. `bad` is broken, `warn` works but is at risk, `busy` is changing, and `off` is disabled
+ * `ok` is healthy. `bad` is broken, `warn` works but is at risk, `busy` is changing, and `off` is disabled
  * on purpose.
  */
 export type StateName = 'ok' | 'off' | 'bad' | 'warn' | 'busy';

@@ -1,0 +1,102 @@
+// Shows who or which commit last deployed a stack, and opens what that changed.
+import type { ReactNode } from 'react';
+import { Link } from 'wouter';
+import { usePermission } from '../session/viewer.tsx';
+import { DeploymentLine } from '../stacks/deployment-line.tsx';
+import { getImageVersion, getNameInStack, getShortImage } from '../stacks/state.ts';
+import { useStackVersions } from '../stacks/use-versions.ts';
+import { Button } from '../ui/button.tsx';
+import { CommitSummary } from '../ui/commit.tsx';
+import { useDialog } from '../ui/dialog.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
+import { TimeSpan } from '../ui/time.tsx';
+import { VersionDiffDialog } from '../versions/diff-dialog.tsx';
+import type { Version } from '../versions/version-table.tsx';
+import { Card, CardList } from './card.tsx';
+
+type StackProps = { cluster: string; stack: string };
+
+/** Returns texts such as `web 1.4.0 → 1.5.0`. */
+const listImageChanges = (stack: string, previous: Version, { images }: Version): string[] =>
+  images.flatMap(({ service: name, image }) => {
+    const before = getShortImage(previous.images.find(({ service }) => service === name)?.image ?? image);
+    const after = getShortImage(image);
+    const format = before.split(':')[0] === after.split(':')[0] ? getImageVersion : getShortImage;
+    return format(before) === format(after)
+      ? []
+      : `${getNameInStack({ name, stack })} ${format(before)} → ${format(after)}`;
+  });
+
+const VersionSummary = ({
+  cluster,
+  stack,
+  version,
+  versions,
+}: StackProps & { version: Version; versions: readonly Version[] }): ReactNode => {
+  const openDialog = useDialog();
+  const permissionError = usePermission()('service:write', { cluster, stack });
+  const { number, cause, commit, reason, actor, operationId, createdAt } = version;
+  const previous = versions.find((other) => other.number === number - 1);
+  const imageChanges = previous ? listImageChanges(stack, previous, version) : [];
+  const showChanges = (): void =>
+    openDialog((close) => (
+      <VersionDiffDialog
+        subject={{ cluster, kind: 'STACK', name: stack }}
+        numbers={versions.map((other) => other.number)}
+        from={number - 1}
+        to={number}
+        onClose={close}
+      />
+    ));
+  return (
+    <div className="deployment">
+      <p>
+        <b>Version {number}</b>
+        {' · '}
+        {cause === 'OBSERVED' ? (
+          <span className="quiet">
+            found in the cluster <TimeSpan at={createdAt} /> ago
+          </span>
+        ) : (
+          <DeploymentLine version={version} />
+        )}
+      </p>
+      {commit && <CommitSummary commit={commit} />}
+      {reason && actor.kind !== 'GIT_SOURCE' && <q className="because">{reason}</q>}
+      {imageChanges.length > 0 && <CardList items={imageChanges.map((text) => <li key={text}>{text}</li>)} />}
+      <div className="acts">
+        {previous && (
+          <Button disabledReason={permissionError} onClick={showChanges}>
+            What changed
+          </Button>
+        )}
+        {cause !== 'OBSERVED' && <Link href={`/activity/${operationId}`}>View operation</Link>}
+      </div>
+    </div>
+  );
+};
+
+/** A later change to single services, or by docker, is shown above Skep's last deployment. */
+export const DeploymentCard = ({ cluster, stack }: StackProps): ReactNode => {
+  const { versions, errors, loading, reload } = useStackVersions(cluster, stack, { pollSeconds: 15 });
+  const written = versions.find(({ cause }) => cause !== 'OBSERVED');
+  const shown = versions.filter(
+    (version, index) => (index === 0 || version === written) && version.cause !== 'REMOVE',
+  );
+  return (
+    <Card title="Last deployment">
+      <ErrorList errors={errors} onRetry={reload} />
+      {loading && <Loading what="the last deployment" />}
+      {!loading && errors.length + shown.length === 0 && <p className="quiet">Skep has no record of it.</p>}
+      {shown.map((version) => (
+        <VersionSummary
+          key={version.number}
+          cluster={cluster}
+          stack={stack}
+          version={version}
+          versions={versions}
+        />
+      ))}
+    </Card>
+  );
+};
