@@ -1,18 +1,30 @@
 // `npm run screenshots` captures the images of README.md and docs/console.md from a simulated production
-// cluster. `npm run screenshots -- FOLDER` also saves every page there, in light and dark, at 1280, 768 and
-// 390 pixels.
+// cluster. `npm run screenshots -- FOLDER [PATTERN]` instead saves every page whose name matches, with long names,
+// in light and dark, at 1360 and 390 pixels. It fails if a page scrolls sideways.
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
-import { getConsoleUrl, openBrowser, openBrowserSession, signIn } from './support/browser.ts';
+import {
+  getConsoleUrl,
+  measureOverflow,
+  openBrowser,
+  openBrowserSession,
+  signIn,
+} from './support/browser.ts';
 import { chooseAction } from './support/console-actions.ts';
-import { type ScreenshotScene, startScreenshotScene } from './support/screenshot-scene.ts';
+import { createPerform } from './support/perform.ts';
+import {
+  longService,
+  longStack,
+  type ScreenshotScene,
+  startScreenshotScene,
+} from './support/screenshot-scene.ts';
 import type { System } from './support/system.ts';
 
-/** The default matches the design prototype. Use fewer on a busy machine. */
-const hostCount = Number(process.env.SKEP_HOSTS ?? 50);
+const hostCount = Number(process.env.SKEP_HOSTS ?? 9);
 const print = (line: string): void => console.log(line);
-const [, , folder] = process.argv;
+const [, , folder, pattern = ''] = process.argv;
 
 type PageShot = {
   path: string;
@@ -32,18 +44,33 @@ const listPageShots = async ({
   const getNodePath = (name: string): string =>
     `/nodes/${nodes.edges.find(({ node }: { node: { hostname: string } }) => node.hostname === name)?.node.id}`;
   const getServicePath = (name: string): string => `/services/${cluster}/${name}`;
+  const longServicePath = getServicePath(`${longStack}_${longService}`);
+  const { networks, operations } = await system.graphql(
+    '{ networks { edges { node { id } } } operations(first: 1) { edges { node { id } } } }',
+  );
   return {
     overview: { path: '/' },
     search: { path: '/', open: (page) => page.keyboard.press('Control+k') },
     stacks: { path: '/stacks' },
     stack: { path: `/stacks/${cluster}/shop` },
+    'stack-long': { path: `/stacks/${cluster}/${longStack}` },
+    'stack-changes': { path: `/stacks/${cluster}/shop`, open: clickButton('What changed') },
+    'stack-logs': { path: `/stacks/${cluster}/shop?tab=logs` },
+    'stack-history': { path: `/stacks/${cluster}/${longStack}?tab=history` },
+    'stack-approvals': { path: `/stacks/${cluster}/shop?tab=approvals` },
+    'follow-git': { path: `/deploy/${cluster}/git` },
     deploy: { path: `/deploy/${cluster}?name=shop` },
     services: { path: '/services' },
     service: { path: getServicePath('shop_web') },
-    'service-missing': { path: getServicePath('shop_api') },
+    'service-missing': { path: getServicePath('search_indexer') },
+    'service-long': { path: longServicePath },
+    'service-configuration': { path: `${longServicePath}?tab=configuration` },
+    'service-history': { path: `${longServicePath}?tab=history` },
+    'services-by-node': { path: '/services?tab=tasks' },
     'service-edit': { path: getServicePath('shop_cart'), open: clickButton('Edit') },
     'service-new': { path: '/services', open: clickButton('Create service') },
     networks: { path: '/networks' },
+    network: { path: `/networks/${cluster}/${networks.edges[0].node.id}` },
     volumes: { path: '/volumes' },
     secrets: { path: '/secrets' },
     nodes: { path: '/nodes' },
@@ -59,8 +86,12 @@ const listPageShots = async ({
     'what-if': { path: '/nodes/what-if' },
     fleet: { path: '/fleet' },
     activity: { path: '/activity' },
+    operation: { path: `/activity/${operations.edges[0].node.id}` },
+    record: { path: '/activity/1' },
     settings: { path: '/settings' },
     keys: { path: '/settings/keys' },
+    notifications: { path: '/settings/notifications' },
+    repositories: { path: '/settings/repositories' },
     webhooks: { path: '/settings/webhooks' },
     registries: { path: '/settings/registries' },
     shell: { path: `${getServicePath('shop_web')}/shell` },
@@ -76,26 +107,42 @@ const waitUntilLoaded = async (page: Page): Promise<void> => {
   await page.getByRole('status').filter({ hasText: 'Loading' }).first().waitFor({ state: 'detached' });
 };
 
+/** Waits until the overview has its problem, and the usage of every stack. */
+const waitForScene = async (page: Page): Promise<void> => {
+  await page.locator('[data-problem=TASKS_MISSING]').getByText('relabel').first().waitFor();
+  await page.getByText('Highest:').nth(2).waitFor();
+  await page.locator('tr[data-id=shop]').getByText('cores').waitFor();
+  await page.locator('.side [data-connection=live]').waitFor();
+};
+
 const captureAllPages = async (browser: Browser, scene: ScreenshotScene, outDir: string): Promise<void> => {
-  const pages = Object.entries(await listPageShots(scene));
-  for (const colorScheme of ['light', 'dark'] as const)
-    for (const width of [1280, 768, 390]) {
-      const { page, context } = await openBrowserSession(browser, {
-        colorScheme,
-        viewport: { width, height: 860 },
-      });
-      page.setDefaultTimeout(120_000);
-      await signIn(page, getConsoleUrl(scene.system), scene.system.server.adminKey);
-      await page.locator('.side [data-connection=live]').waitFor({ state: 'attached' });
-      for (const [name, { path, open }] of pages) {
-        await page.goto(new URL(path, getConsoleUrl(scene.system)).href);
-        await waitUntilLoaded(page);
-        await open?.(page);
-        await page.waitForLoadState('networkidle');
-        await saveScreenshot(page, outDir, `${name}-${width}-${colorScheme}`);
+  const shots = Object.entries(await listPageShots(scene)).filter(([name]) => new RegExp(pattern).test(name));
+  const { page, context } = await openBrowserSession(browser, { reducedMotion: 'reduce' });
+  const { url, adminKey } = scene.system.server;
+  const { payload } = await createPerform(url, adminKey)('createApiKey', {
+    name: 'alexandra.featherstonehaugh',
+    role: 'ADMIN',
+  });
+  await signIn(page, getConsoleUrl(scene.system), payload.key);
+  await waitForScene(page);
+  for (const [name, { path, open }] of shots) {
+    await page.goto(new URL(path, url).href);
+    await waitUntilLoaded(page);
+    await open?.(page);
+    await page.waitForLoadState('networkidle');
+    for (const width of [390, 1360]) {
+      await page.setViewportSize({ width, height: 860 });
+      for (const colorScheme of ['light', 'dark'] as const) {
+        await page.emulateMedia({ colorScheme });
+        await page.screenshot({ path: join(outDir, `${name}-${width}-${colorScheme}.png`), fullPage: !open });
       }
-      await context.close();
+      const overflow = await measureOverflow(page);
+      if (overflow === 0) continue;
+      print(`${name} scrolls sideways by ${overflow} pixels at ${width}`);
+      process.exitCode = 1;
     }
+  }
+  await context.close();
 };
 
 /** Captures the pages that are shown before any host exists. */
@@ -113,15 +160,14 @@ const captureFirstStart = async (browser: Browser, system: System, outDir: strin
 
 const captureDocsImages = async (browser: Browser, { system, manager }: ScreenshotScene): Promise<void> => {
   const { page, context } = await openBrowserSession(browser, {
-    viewport: { width: 1280, height: 860 },
+    viewport: { width: 1360, height: 960 },
     colorScheme: 'light',
   });
   page.setDefaultTimeout(120_000);
   await signIn(page, getConsoleUrl(system), system.server.adminKey);
-  await page.locator('[data-problem=TASKS_MISSING]').getByText('relabel').waitFor({ timeout: 300_000 });
-  await page.getByText('Highest:').nth(2).waitFor();
-  await page.locator('.side [data-connection=live]').waitFor();
+  await waitForScene(page);
   await saveScreenshot(page, 'docs', 'console-overview');
+  await page.setViewportSize({ width: 1280, height: 860 });
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.locator(`.comb a[title^="${manager}:"]`).click();
   const dialog = await chooseAction(page, `Actions for ${manager}`, 'Demote');
@@ -138,13 +184,12 @@ await setup();
 print(`starting ${hostCount} simulated hosts`);
 const browser = await openBrowser();
 try {
-  const scene = await startScreenshotScene(hostCount, async (system) => {
+  const scene = await startScreenshotScene(hostCount, folder !== undefined, async (system) => {
     if (folder) await captureFirstStart(browser, system, folder);
   });
   try {
-    await captureDocsImages(browser, scene);
-    print('taken: docs/console-overview.png, docs/console-demote.png');
-    if (folder) await captureAllPages(browser, scene, folder);
+    await (folder ? captureAllPages(browser, scene, folder) : captureDocsImages(browser, scene));
+    print(`saved in ${folder ?? 'docs'}`);
   } finally {
     await scene.stop();
   }

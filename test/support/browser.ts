@@ -103,3 +103,7 @@ export const findViolations = async (
     scope === 'all' ? [] : colourRules,
   );
 };
+
+/** Returns by how many pixels the page scrolls sideways. */
+export const measureOverflow = (page: Page): Promise<number> =>
+  page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);

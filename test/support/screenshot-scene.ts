@@ -1,5 +1,5 @@
-// A production scene for screenshots of the console: 50 simulated hosts, five stacks, a removed label and a
-// node that is down.
+// A production scene for screenshots of the console: simulated hosts, six stacks, a removed label and a drained
+// node.
 import { setTimeout as delay } from 'node:timers/promises';
 import { createPerform, type Perform, type PerformResult } from './perform.ts';
 import { createSimulatedUsage, type SimulatedUsage } from './screenshot-usage.ts';
@@ -11,52 +11,78 @@ const enrolBatchSize = 10;
 const logScript =
   'while true; do echo GET /cart 201 17 ms; sleep 1; echo GET /item/902 200 11 ms; sleep 2; done';
 
-type SceneService = { name: string; replicas?: number; version: string; port?: number; constraint?: string };
+type SceneService = {
+  name: string;
+  replicas?: number;
+  version: string;
+  image?: string;
+  port?: number;
+  constraint?: string;
+  domain?: string;
+  volume?: string;
+};
+type SceneStacks = Readonly<Record<string, readonly SceneService[]>>;
 
-/** The numbers of services and tasks match the design prototype. */
-const stacks: Readonly<Record<string, readonly SceneService[]>> = {
-  shop: [
-    { name: 'web', replicas: 6, version: '2.41.3', port: 443 },
-    { name: 'checkout', replicas: 8, version: '5.8.1' },
-    { name: 'cart', replicas: 6, version: '3.12.0' },
-    { name: 'search', replicas: 8, version: '1.30.2' },
-    { name: 'cache', replicas: 1, version: '7.4' },
-    { name: 'api', replicas: 3, version: '2.41.3', constraint: 'node.labels.disk == ssd' },
-  ],
-  media: [
-    { name: 'thumbs', replicas: 4, version: '1.9.0' },
-    { name: 'upload', replicas: 12, version: '0.22.4' },
-    { name: 'transcode', replicas: 60, version: '4.0.1' },
+const stacks: SceneStacks = {
+  edge: [{ name: 'proxy', image: 'traefik', version: '3.6', port: 443 }],
+  monitoring: [
+    { name: 'prometheus', replicas: 1, version: '2.53', volume: 'metrics' },
+    { name: 'grafana', replicas: 1, version: '11.2', port: 3000 },
+    { name: 'promtail', version: '2.9' },
   ],
   billing: [
     { name: 'ledger', replicas: 3, version: '88' },
     { name: 'invoices', replicas: 2, version: '88' },
-    { name: 'mail', replicas: 2, version: '12' },
   ],
-  edge: [{ name: 'proxy', version: '3.6', port: 80 }],
-  watch: [
-    { name: 'metrics', replicas: 1, version: '2.53' },
-    { name: 'dashboards', replicas: 1, version: '11.2', port: 3000 },
-    { name: 'log-shipper', version: '2.9' },
+  media: [
+    { name: 'upload', replicas: 2, version: '0.22.4' },
+    { name: 'transcode', replicas: 12, version: '4.0.1' },
+  ],
+  search: [
+    { name: 'api', replicas: 4, version: '1.30.2' },
+    { name: 'indexer', replicas: 2, version: '1.30.2', constraint: 'node.labels.disk == ssd' },
+  ],
+  shop: [
+    { name: 'web', replicas: 6, version: '2.41.3', domain: 'shop.example.com' },
+    { name: 'checkout', replicas: 4, version: '5.8.1', domain: 'pay.example.com', port: 8443 },
+    { name: 'cart', replicas: 3, version: '3.12.0' },
+    { name: 'db', image: 'postgres', replicas: 1, version: '16', volume: 'pgdata' },
   ],
 };
 
-export const formatStackFile = (stack: string, services: readonly SceneService[]): string =>
+export const longStack = 'customer_portal_preproduction_eu';
+export const longService = 'notification_dispatch_worker';
+const longStacks: SceneStacks = {
+  [longStack]: [
+    {
+      name: longService,
+      replicas: 1,
+      version: '9f2c1d7e4b8a6f3c5d0e1a2b7c4d8e6f0a3b5c9d',
+      domain: 'notifications.customerportal.preproduction.eucentral.example.com',
+      volume: 'undelivered_notification_attachments',
+    },
+  ],
+};
+
+const formatStackFile = (stack: string, services: readonly SceneService[]): string =>
   [
     'services:',
-    ...services.flatMap(({ name, replicas, version, port, constraint }) => [
+    ...services.flatMap(({ name, image = name, replicas, version, port, constraint, domain, volume }) => [
       `  ${name}:`,
-      `    image: 127.0.0.1:5000/${stack}/${name}:${version}`,
+      `    image: 127.0.0.1:5000/${stack}/${image}:${version}`,
       `    command: [sh, -c, ${JSON.stringify(logScript)}]`,
       ...(port ? [`    ports: ["${port}:8080"]`] : []),
+      ...(volume ? [`    volumes: ["${volume}:/data"]`] : []),
       '    networks: [data]',
       '    deploy:',
       replicas === undefined ? '      mode: global' : `      replicas: ${replicas}`,
       ...(constraint ? [`      placement: { constraints: [${constraint}] }`] : []),
-      '      update_config: { parallelism: 1, delay: 10m, order: start-first }',
+      ...(domain ? [`      labels: ['traefik.http.routers.${name}.rule=Host("${domain}")']`] : []),
+      '      update_config: { parallelism: 1, monitor: 1s }',
     ]),
     'networks:',
     '  data:',
+    `volumes: { ${services.flatMap(({ volume }) => (volume ? `${volume}: {}` : [])).join(', ')} }`,
   ].join('\n');
 
 export const createDeployInput = (
@@ -145,24 +171,26 @@ const formCluster = async (
 };
 
 /**
- * @param count the number of hosts; the prototype has 50.
+ * @param count the number of hosts, at least 7.
+ * @param isWorstCase adds long names, many stacks and a node that is down.
  * @param onEmpty is called before any host is enrolled.
  */
 export const startScreenshotScene = async (
   count: number,
+  isWorstCase: boolean,
   onEmpty: (system: System) => Promise<void> = async () => undefined,
 ): Promise<ScreenshotScene> => {
   const usages: SimulatedUsage[] = Array.from({ length: count }, (_, index) => createSimulatedUsage(index));
   const system = await startSystem({
-    engines: { kind: 'simulated', version: '28.5', speed: 2 },
+    engines: { kind: 'simulated', version: '28.5', speed: 1 },
     hosts: 0,
-    prefix: 'w-',
+    prefix: isWorstCase ? 'swarm-production-eu-central-general-' : 'node-',
     agentEnv: ({ index }) => ({ SKEP_AGENT_HOST_ROOT: usages[index - 1]?.path ?? '' }),
   });
   const tick = (): void => {
     for (const [index, usage] of usages.entries()) usage.tick(system.members[index]?.host);
   };
-  const timer = setInterval(tick, 10_000);
+  const timer = setInterval(tick, 3_000);
   const stop = async (): Promise<void> => {
     clearInterval(timer);
     await system.stop();
@@ -172,12 +200,16 @@ export const startScreenshotScene = async (
     await enrolAll(system, count);
     tick();
     const perform = withRetries(createPerform(system.server.url, system.server.adminKey));
-    const cluster = await formCluster(perform, system.members, 'production');
+    const cluster = await formCluster(
+      perform,
+      system.members,
+      isWorstCase ? 'production-eu-central-frankfurt' : 'production',
+    );
     const performAs = createPerformAs(system, perform);
     const getHostname = (index: number): string => system.members[index]?.host.hostname ?? '';
-    const labelled = [getHostname(8), getHostname(9)];
+    const labelled = [getHostname(3), getHostname(4)];
     const platform = await performAs('platform');
-    const pipeline = await performAs('release pipeline');
+    const pipeline = await performAs(isWorstCase ? 'release.pipeline.customer.portal' : 'release pipeline');
     for (const [index, zone] of ['a', 'b', 'c'].entries())
       await platform('updateNodeLabels', {
         cluster,
@@ -197,12 +229,28 @@ export const startScreenshotScene = async (
       reason: 'these have fast disks',
       set: [{ key: 'disk', value: 'ssd' }],
     });
-    for (const [stack, services] of Object.entries(stacks))
-      await pipeline('deployStack', { ...createDeployInput(cluster, stack, services), reason: 'Release 88' });
-    await platform('drainNodes', { cluster, nodes: [getHostname(22)], reason: 'kernel update' });
-    const lost = system.members[16];
-    await lost?.host.powerOff();
-    await lost?.agent.stop();
+    await platform('drainNodes', { cluster, nodes: [getHostname(5)], reason: 'kernel update' });
+    const authors = [platform, platform, await performAs('maria'), pipeline, await performAs('jonas')];
+    for (const [index, [stack, services]] of Object.entries({
+      ...stacks,
+      ...(isWorstCase && longStacks),
+    }).entries())
+      await (authors[index] ?? pipeline)('deployStack', {
+        ...createDeployInput(cluster, stack, services),
+        reason: 'Release 88',
+      });
+    if (isWorstCase) {
+      system.machines.world
+        ?.engines()[0]
+        ?.disk.volumes.set(`${longStack}_attachments_before_migration`, { bytes: 2 ** 30 });
+      for (let number = 1; number <= 20; number++)
+        await pipeline('deployStack', {
+          ...createDeployInput(cluster, `preview-${number}`, [{ name: 'web', replicas: 1, version: '1' }]),
+          detach: true,
+        });
+      await system.members[6]?.host.powerOff();
+      await system.members[6]?.agent.stop();
+    }
     await platform('updateNodeLabels', { ...ssd, remove: ['disk'], reason: 'relabel after disk swap' });
     const shop =
       stacks.shop?.map((service) => (service.name === 'web' ? { ...service, version: '2.42.0' } : service)) ??
@@ -216,7 +264,7 @@ export const startScreenshotScene = async (
     // Usage is the difference between two readings.
     await delay(2_000);
     tick();
-    return { system, cluster, manager: getHostname(1), down: getHostname(16), stop };
+    return { system, cluster, manager: getHostname(1), down: getHostname(6), stop };
   } catch (error) {
     await stop();
     throw error;
