@@ -1,6 +1,8 @@
 // A production scene for screenshots of the console: simulated hosts, six stacks, a removed label and a drained
 // node.
+
 import { setTimeout as delay } from 'node:timers/promises';
+import { queryDatabase } from './database.ts';
 import { createPerform, type Perform, type PerformResult } from './perform.ts';
 import { createSimulatedUsage, type SimulatedUsage } from './screenshot-usage.ts';
 import { type Member, type System, startSystem } from './system.ts';
@@ -138,6 +140,18 @@ const createPerformAs = (
   };
 };
 
+/** No real cluster has all its stacks deployed in the same minute. */
+const backdateDeployments = async (system: System): Promise<void> => {
+  const hoursByStack = { edge: 530, monitoring: 210, billing: 50, media: 5, search: 22, shop: 0.2 };
+  for (const [stack, hours] of Object.entries(hoursByStack))
+    await queryDatabase(
+      system.dir,
+      'UPDATE "Version" SET "createdAt" = ? WHERE "name" = ?',
+      new Date(Date.now() - hours * 3_600_000).toISOString(),
+      stack,
+    );
+};
+
 const enrolAll = async (system: System, count: number): Promise<void> => {
   while (system.members.length < count) {
     const batchSize = Math.min(enrolBatchSize, count - system.members.length);
@@ -260,6 +274,7 @@ export const startScreenshotScene = async (
       detach: true,
       reason: 'Release 2.42: faster search',
     });
+    if (!isWorstCase) await backdateDeployments(system);
     tick();
     // Usage is the difference between two readings.
     await delay(2_000);

@@ -64,8 +64,9 @@ describe.skipIf(browserSkipReason)(
       await swarm?.system.stop();
     });
 
-    it('shows the addresses and the node with the data after one click', async () => {
+    it('shows the charts, the addresses and the node with the data after one click', async () => {
       await open('shop');
+      await region('Usage').waitFor();
       await region('Volumes')
         .getByText(`shop_data on ${hostname(1)}`)
         .waitFor();

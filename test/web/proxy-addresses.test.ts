@@ -51,12 +51,9 @@ it.each([
   '*.a.test',
   'a.test:99999',
 ])('shows %s as text', (text) => {
-  for (const labels of [
-    { caddy: text },
-    { [rule]: `Host("${text}")` },
-    { 'traefik.frontend.rule': `Host:${text}` },
-  ])
-    expect(list(labels)).toEqual([{ text, href: null }]);
+  const labels = { caddy: text, [rule]: `Host("${text}")`, 'traefik.frontend.rule': `Host:${text}` };
+  for (const [key, value] of Object.entries(labels))
+    expect(list({ [key]: value })).toEqual([{ text, href: null }]);
 });
 
 it('does not link the host of a TCP router', () => {

@@ -141,6 +141,23 @@ describe.skipIf(isSkipped)(`an owner in the console (${enginesLabel})`, () => {
     },
   });
 
+  it('finds the data, the usage and the last change of a stack from Overview', async () => {
+    const { page } = first;
+    const [database] = await installation.swarm.listContainers('shop_db');
+    await page.goto(url);
+    await page
+      .getByRole('table', { name: 'Stacks' })
+      .getByRole('link', { name: 'shop', exact: true })
+      .click();
+    await page
+      .getByRole('region', { name: 'Volumes' })
+      .getByText(`shop_db_data on ${database?.host.hostname}`)
+      .waitFor();
+    await page.getByRole('region', { name: 'Usage', exact: true }).waitFor();
+    await page.getByRole('button', { name: 'What changed' }).last().click();
+    await page.locator('[data-difference=shop_app]').waitFor();
+  });
+
   it('meets no script error', () => {
     expect([first, ...windows.values()].flatMap(({ faults }) => faults)).toEqual([]);
   });

@@ -1,8 +1,10 @@
 // The first tab of a service: its tasks, usage, latest logs, addresses and volumes.
+
 import type { ReactNode } from 'react';
 import type { ServiceSummary } from '../services/service-actions.ts';
 import { ServiceTasks } from '../services/service-tasks.tsx';
 import { ErrorList } from '../ui/notice.tsx';
+import { ServiceUsageCharts } from '../usage/usage-charts.tsx';
 import { AddressesCard } from './addresses-card.tsx';
 import { LatestLogs } from './latest-logs.tsx';
 import { useServiceFacts } from './use-service-facts.ts';
@@ -13,6 +15,7 @@ export const ServiceSummaryTab = ({ service }: { service: ServiceSummary }): Rea
   return (
     <>
       <ServiceTasks service={service} />
+      <ServiceUsageCharts cluster={service.clusterId} serviceId={service.id} />
       <div className="split">
         <LatestLogs service={service} />
         <div className="summary-cards">

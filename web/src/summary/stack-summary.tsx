@@ -1,4 +1,5 @@
 // The first tab of a stack: its last deployment, addresses, volumes, services and usage.
+
 import { type ReactNode, useMemo } from 'react';
 import { serviceColumns } from '../services/columns.tsx';
 import { isCurrentTask } from '../services/task-state.ts';
@@ -8,6 +9,7 @@ import { ErrorList } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
+import { StackUsageCharts } from '../usage/usage-charts.tsx';
 import { AddressesCard } from './addresses-card.tsx';
 import { DeploymentCard } from './deployment-card.tsx';
 import { type ServiceFacts, useServiceFacts } from './use-service-facts.ts';
@@ -70,6 +72,7 @@ export const StackSummary = ({
           hasKeyboardNavigation
         />
       </Section>
+      <StackUsageCharts cluster={cluster} stack={stack} />
     </>
   );
 };
