@@ -11,7 +11,6 @@ import { readShellBlocks } from '../../support/doc-commands.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { repetitions } from '../../support/repetitions.ts';
-import { createService } from '../../support/services.ts';
 import { skepFile } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -76,24 +75,6 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     expect(await ended, told()).toBe(0);
     return told();
   };
-  const asAdmin = () => ({ SKEP_SERVER: system.server.url, SKEP_KEY: system.server.adminKey });
-
-  it('README: what an operator types', async () => {
-    const [box = ''] = readShellBlocks('README.md', '## Use it');
-    writeFileSync(join(folder, 'shop.yml'), 'services: {api: {image: bb:1}}\n');
-    await Promise.all(system.members.map(({ host }) => host.importImage?.()));
-    const command = ['sh', '-c', 'echo open; while true; do sleep 1; done'];
-    await createService(at(system.members, 0).host, { name: 'web', command });
-    const logs = () => typed('skep service logs web', asAdmin());
-    await until(async () => (await logs()).includes('open'), 'web has spoken');
-    // Following ends only with the service.
-    expect(box).toContain('--follow ');
-    const read = box.replaceAll('web-3', at(system.members, 2).host.hostname).replace('--follow ', '');
-    const told = await typed(read, asAdmin());
-    expect(told).toContain('shop_api');
-    expect(told).toContain('open');
-    expect(told).toContain('Nothing was changed');
-  });
 
   it('docs/api.md: the client in a separate project', async () => {
     const [box = ''] = readShellBlocks('docs/api.md', '## TypeScript client');

@@ -1,8 +1,17 @@
-// Installs the programs outside the checkout as users do: with the README's command from a git URL, and from
-// the packed packages. Each installation adds real hosts, forms a swarm and drains a node.
+// Installs the programs outside the checkout as users do: from the packed packages as in the README, and
+// from a git URL. Each installation adds real hosts, forms a swarm and drains a node.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -23,9 +32,10 @@ const run = promisify(execFile);
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 const readme = readShellBlocks('README.md', '## Install it').join('');
-const [installFromGit = ''] = findCommands(readme, 'npm install');
+const [installPackages = ''] = findCommands(readme, 'npm install');
 const [startServer = ''] = findCommands(readme, 'SKEP_HOST=');
-const [installPackages = ''] = readShellBlocks('docs/install.md', '## Server with systemd');
+const [installFromGit = ''] =
+  /npm install [^`]* git\+https:\/\/…/.exec(readFileSync(join(root, 'docs/install.md'), 'utf8')) ?? [];
 
 /** Commits the working tree to a new repository, so that uncommitted changes are tested too. @returns its URL */
 const publishRepository = async (folder: string): Promise<string> => {
@@ -47,8 +57,7 @@ const publishRepository = async (folder: string): Promise<string> => {
 
 /** Each prepares its source in a folder, and returns the command to type there. */
 const sources = {
-  'the README’s install line': async (folder: string) =>
-    installFromGit.replace('https://…', await publishRepository(folder)),
+  'a git URL': async (folder: string) => installFromGit.replace('https://…', await publishRepository(folder)),
   'the packed packages': async (folder: string) =>
     `(cd '${root}' && npm run pack -- --to '${folder}/dist/npm')\n${installPackages}`,
 };
