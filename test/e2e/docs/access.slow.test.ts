@@ -6,8 +6,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { send } from '../../server/api/raw.ts';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { getOrigin, requestSession, signIn } from '../../support/console-session.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
+import { createManualShell } from '../../support/manual-shell.ts';
 import { runServerCommand } from '../../support/server-command.ts';
 import { createCliRunner } from '../../support/skep.ts';
 import { readSnippets, snippet } from '../../support/snippets.ts';
@@ -53,9 +55,21 @@ describe('access as documented, on no engines', () => {
     expect((await graphql('{ sessions { id } }')).sessions).toEqual([]);
   });
 
-  it.each(['docs/access.md', 'docs/sign-in.md'])('%s: accounts and keys, as typed', async (page) => {
+  it('docs/access.md', async () => {
+    const shell = createManualShell({ dir, members: [], server });
+    await checkConsoleExamples(
+      'docs/access.md',
+      {
+        ...shell,
+        paste: (command) => shell.paste(`${command} <<< 'a long password'`),
+      },
+      { varying: [/^\w{8}(?= {3})|\(\w{8}\)/] },
+    );
+  });
+
+  it('docs/sign-in.md: accounts and keys, as typed', async () => {
     const skep = createCliRunner(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey });
-    const lines = readSnippets(page)
+    const lines = readSnippets('docs/sign-in.md')
       .filter(({ language }) => language === 'bash')
       .flatMap(({ text }) => text.trim().split('\n'));
     expect(lines.length).toBeGreaterThan(5);

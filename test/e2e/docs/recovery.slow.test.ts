@@ -2,8 +2,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { waitForClusterState } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
-import { readShellBlocks } from '../../support/doc-commands.ts';
-import { createManualShell, type ManualShell } from '../../support/manual-shell.ts';
+import { parseConsoleBlock } from '../../support/console-block.ts';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
+import { createManualShell, type ManualShell, prepare } from '../../support/manual-shell.ts';
+import { readSnippets } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -13,15 +15,16 @@ describe('recovery as documented, on SIMULATED engines', () => {
   let cluster: string;
 
   beforeAll(async () => {
-    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
+    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 }, prefix: 'web-' });
     cluster = await system.formSwarm({ managers: 3 });
     reader = createManualShell(system);
+    await prepare(reader, `skep cluster rename ${cluster} production`);
   });
   afterAll(() => system?.stop());
 
   it('is refused until a majority is permanently lost', async () => {
-    const [box = ''] = readShellBlocks('docs/recovery.md', '## Recover a cluster without a majority');
-    const [advice = '', recover = ''] = box.replaceAll('production', 'test').split('\n');
+    const { text } = at(readSnippets('docs/recovery.md'), 0);
+    const [advice = '', recover = ''] = parseConsoleBlock(text).map(({ command }) => command);
     const refused = async (code: string) => {
       const told = await reader.paste(recover);
       expect(told.code, told.output).toBe(3);
@@ -44,8 +47,11 @@ describe('recovery as documented, on SIMULATED engines', () => {
       const away = hosts.edges.filter(({ node }: any) => node.status !== 'CONNECTED');
       return away.length === lost.length;
     }, 'their agents are away');
-    const done = await reader.paste(recover);
-    expect(done.code, done.output).toBe(0);
+    await until(
+      async () => /web-\d, web-\d: no connected agent/.test((await reader.paste(advice)).output),
+      'the advice names both',
+    );
+    await checkConsoleExamples('docs/recovery.md', reader, { varying: [/web-[23]/] });
     const seen = await waitForClusterState(system.graphql, cluster, 'AT_RISK');
     expect(seen).toMatchObject({ id: cluster, quorum: { managers: 1, reachable: 1 } });
     const next = await reader.paste(advice);
