@@ -21,6 +21,7 @@ import { createMergeObservedChanges, type FindObservedChanges } from './observed
 import type { Operation } from './operation.ts';
 import { findClusterRefusal, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { createOperationRunner, type OperationRunner } from './operation-runner.ts';
+import { type FindTargetName, toRefusedTargets } from './refused-targets.ts';
 import { createOperationStore } from './store.ts';
 import { validateOperation } from './validation.ts';
 
@@ -51,6 +52,7 @@ export const createOperations = ({
   onEnd = () => undefined,
   getLimits = () => null,
   findObservedChanges = async () => [],
+  findTargetName = async () => undefined,
   inputHashKey = null,
   rehashInput = (hash) => hash,
   waitForAgents = async () => undefined,
@@ -69,6 +71,7 @@ export const createOperations = ({
   /** Returns the check for a requester's limits other than clusters, or null if there are none. */
   getLimits?: (requester: Requester, action: AnyAction) => CheckLimits | null;
   findObservedChanges?: FindObservedChanges;
+  findTargetName?: FindTargetName;
   /**
    * The HMAC key for input hashes, stored outside the database. Without a key, a short password in an input
    * could be guessed from its hash.
@@ -212,14 +215,11 @@ export const createOperations = ({
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       if (error.code === 'BAD_USER_INPUT') throw error;
-      operation.targets = (action.namedTargets?.(actionInput) ?? []).map((target) => ({
-        kind: target.kind,
-        // The name is raw user input, so it could contain a secret.
-        name: redactText(target.name),
-        id: null,
-        state: 'PENDING',
-        failure: null,
-      }));
+      operation.targets = await toRefusedTargets(
+        findTargetName,
+        actor,
+        action.namedTargets?.(actionInput) ?? [],
+      );
       Object.assign(
         operation,
         toRefusedFields(

@@ -1,6 +1,8 @@
 // Collects what an operation changed per object, from its own record or those of its child operations.
+
 import type { Operation } from '../../operations/operation.ts';
 import type { Change } from '../../platform/events/event.ts';
+import { isEnvValueChange } from '../../swarm/services/env-changes.ts';
 
 /** If several operations changed one object, the first old value and the last new value are used. */
 export type ChangedObject = {
@@ -45,7 +47,9 @@ export const collectChangedObjects = (leaves: readonly Operation[]): ChangedObje
       if (id === null) continue;
       const objectChanges = leaf.changes
         .filter(({ path }) => path.startsWith(`${id}.`))
-        .map((change) => ({ ...change, path: change.path.slice(id.length + 1) }));
+        .map((change) => ({ ...change, path: change.path.slice(id.length + 1) }))
+        // These have no values to restore. Undo takes the environment from a stored spec.
+        .filter((change) => !isEnvValueChange(change));
       const before = objects.get(id);
       objects.set(id, {
         kind,

@@ -16,6 +16,7 @@ import { expectObjects } from '../clusters/changes/object-expectations.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { emptyRegistryAuth, getCredentialNeeds, resolveRegistryAuth } from '../registries/credentials.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
+import { diffEnvValues } from './env-changes.ts';
 import { keepTemporaryChanges } from './keep-temporary.ts';
 import { forceIfPortsWouldStay, hasMovedTaskWithData, predictSpec } from './moved-tasks.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
@@ -196,6 +197,7 @@ export const changeService = async (
       ...(run.resumed && !unchanged
         ? diffFromPreviousSpec(observed.service, write)
         : diffValues(getUserSetFields(before.service), getUserSetFields(observed.service))),
+      ...diffEnvValues(before.service.env, observed.service.env),
       ...(write.kind === 'UpdateService' && write.before
         ? diffUnmappedFields(write.before, write.change)
         : []),

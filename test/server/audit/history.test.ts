@@ -7,6 +7,7 @@ import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readAuditRecords } from '../../support/transcript.ts';
+import { until } from '../../support/until.ts';
 
 describe(`the audit log (${enginesLabel})`, () => {
   let system: System;
@@ -81,6 +82,36 @@ describe(`the audit log (${enginesLabel})`, () => {
       for (const record of await readAuditRecords(system.graphql, { operation: id }))
         expect(record.targets, `${mutation} ${record.phase}`).toEqual([{ kind, id: null, name }]);
     }
+  });
+
+  it('a refusal has the name for an id, but only if the caller may see the object', async () => {
+    const listNames = async (request: ReturnType<Perform>): Promise<string[]> => {
+      const [, outcome] = await readAuditRecords(system.graphql, { operation: (await request).id });
+      expect(outcome?.outcome).toBe('REFUSED');
+      return outcome?.targets.map(({ name }: { name: string }) => name);
+    };
+    expect(await listNames(perform('promoteNodes', { nodes: [node.id, 'nosuch'] }))).toEqual([
+      node.hostname,
+      'nosuch',
+    ]);
+    expect(await listNames(perform('leaveSwarm', { hosts: [system.members[0]?.hostId, 'nosuch'] }))).toEqual([
+      node.hostname,
+      'nosuch',
+    ]);
+    const created = await perform('createService', { cluster, name: 'other', image: 'bb:1', replicas: 0 });
+    const id = created.targets[0]?.id;
+    const input = { cluster, services: [id, 'nosuch'].map((service) => ({ service, replicas: 1 })) };
+    await until(
+      async () => (await listNames(perform('scaleService', input)))[0] === 'other',
+      'the service is named',
+    );
+    const team = await perform('createApiKey', {
+      name: 'team',
+      grants: [{ role: 'OPERATOR', clusters: [cluster], stacks: ['shop'] }],
+    });
+    expect(
+      await listNames(createPerform(system.server.url, team.payload.key)('scaleService', input)),
+    ).toEqual([id, 'nosuch']);
   });
 
   it('is found by actor, action, target, cluster, operation, outcome, phase and time', async () => {
