@@ -7,6 +7,7 @@ export type CompletedAction = {
   outcome: string | null;
   targets: readonly Target[];
   changes: readonly Change[];
+  failure?: { message: string } | null;
 };
 export type FieldChange = { target: Target | undefined; field: string; old: unknown; new: unknown };
 
@@ -14,7 +15,7 @@ export type TargetChanges = {
   target: Target | undefined;
   lifecycle: 'created' | 'removed' | null;
   changes: ValueChange[];
-  /** Whether the same operation reverted all of it. `changes` then has what it attempted. */
+  /** Whether all of it was reverted during the operation. `changes` then has what it attempted. */
   isRolledBack: boolean;
 };
 
@@ -47,6 +48,10 @@ const isCreation = ({ path, old }: Change): boolean => path === 'name' && old ==
 const isRemoval = ({ path, new: next }: Change): boolean =>
   (path === 'listed' && next === false) || (path === 'name' && next === null);
 
+/** With `failure_action: rollback`, Docker reverts a service itself. A record has that only in its message. */
+const isRolledBackByDocker = ({ failure }: CompletedAction, target: Target | undefined): boolean =>
+  failure?.message.split(': ').includes(`${target?.name} was rolled back`) ?? false;
+
 export const groupChangesByTarget = (completed: CompletedAction): TargetChanges[] => {
   const byTarget = new Map<Target | undefined, Change[]>();
   for (const { target, field, ...values } of toFieldChanges(completed)) {
@@ -64,7 +69,10 @@ export const groupChangesByTarget = (completed: CompletedAction): TargetChanges[
         target,
         lifecycle: isCreated ? 'created' : isRemoved ? 'removed' : null,
         changes: reverted ?? changes,
-        isRolledBack: reverted !== null || (canRollBack && isCreated && isRemoved),
+        isRolledBack:
+          reverted !== null ||
+          (canRollBack && isCreated && isRemoved) ||
+          isRolledBackByDocker(completed, target),
       };
     })
     .filter(({ lifecycle, changes }) => lifecycle !== null || changes.length > 0);

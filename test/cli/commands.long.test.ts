@@ -140,6 +140,9 @@ describe('skep, on SIMULATED engines', () => {
     expect(JSON.parse(await type(`audit --until 1h --format json`))).toEqual([]);
     const byKey = JSON.parse(await type(`audit --actor ${records[0].actor.id} -n 1 --format json`));
     expect(byKey).toHaveLength(1);
+    expect(
+      JSON.parse(await type(`audit --operation ${records[0].operationId} --summary --format json`)),
+    ).toMatchObject([{ phase: 'OUTCOME', summary: expect.stringMatching(/^first admin added the label/) }]);
     const followed = skep.start('audit -f -n 1 --action renameHost --format json');
     let out = '';
     followed.stdout?.setEncoding('utf8').on('data', (text: string) => {

@@ -77,6 +77,76 @@ describe.skipIf(browserSkipReason)(
       expect(await log.locator('pre').textContent()).toBe('<b>no database</b>');
     });
 
+    it('says what a deployment changed, finds it by a variable or tag, and wraps long values', async () => {
+      const { cluster, perform, goto, page } = signed;
+      const deploy = (tag: string, fields: object) => {
+        const web = {
+          image: `bb:${tag}`,
+          command: 'sleep 1d',
+          environment: { DB_URL: `hunter2-${tag}` },
+          deploy: { update_config: { monitor: '1s' } },
+          ...fields,
+        };
+        const files = [
+          { name: 'shop.yml', content: JSON.stringify({ services: { web }, volumes: { data: {} } }) },
+        ];
+        return perform('deployStack', {
+          cluster,
+          stack: 'shop',
+          files,
+          resolveImage: 'NEVER',
+          rollbackOnFailure: true,
+        });
+      };
+      await deploy('1', {});
+      const release = await deploy('2', {
+        command: ['sh', '-c', `echo ${'x'.repeat(140)}; sleep 1d`],
+        ports: ['8080:80'],
+        volumes: ['data:/data:ro'],
+      });
+      const failed = await deploy('3', { command: ['sh', '-c', 'exit 1'] });
+      expect([release.state, failed.state]).toEqual(['SUCCEEDED', 'FAILED']);
+      await goto('/activity?text=DB_URL');
+      await rows().filter({ hasText: 'Deployed shop web 1 → 2' }).waitFor();
+      await page.getByRole('searchbox').fill('bb:3');
+      await rows().filter({ hasText: 'Deployed shop' }).waitFor({ state: 'detached' });
+      await rows()
+        .filter({ hasText: /Tried to deploy shop web 2 → 3.*rolled back/ })
+        .click();
+      const changes = page.locator('[data-changed="shop_web"]');
+      await changes.getByText('changed and then rolled back').waitFor();
+      expect((await changes.innerText()).match(/bb:\d/g)).toEqual(['bb:2', 'bb:3']);
+      await goto(`/activity/${release.id}`);
+      for (const line of [
+        'Image: bb:1 → bb:2',
+        'Ports: added 8080:80',
+        'Mounts: added shop_data:/data:ro',
+        'Env.DB_URL: changed',
+      ])
+        await changes.getByText(line, { exact: true }).waitFor();
+      expect(await changes.locator('pre').evaluate((pre) => pre.scrollWidth - pre.clientWidth)).toBe(0);
+      expect(await page.content()).not.toContain('hunter2');
+      await deploy('4', {
+        command: ['sh', '-c', 'exit 1'],
+        deploy: { update_config: { failure_action: 'rollback' } },
+      });
+      await goto('/activity');
+      await rows()
+        .filter({ hasText: /Tried to deploy shop web 2 → 4.*rolled back/ })
+        .waitFor();
+    });
+
+    it('names a variable of a service that got another value', async () => {
+      const { cluster, perform, goto } = signed;
+      await perform('updateService', {
+        cluster,
+        service: 'shop_web',
+        env: [{ name: 'DB_URL', value: 'other' }],
+      });
+      await goto('/activity?text=DB_URL');
+      await rows().filter({ hasText: 'Updated shop_web variable DB_URL changed' }).waitFor();
+    });
+
     it('finds records on later pages, verifies the log, and exports it', async () => {
       const { page, goto } = signed;
       for (let turn = 0; turn < 55; turn += 1) await label(`turn-${turn}`);

@@ -1,7 +1,7 @@
 // The page of an operation: its progress, its changes, and buttons to stop or undo it.
 
 import { Link } from 'wouter';
-import { describeRecord, formatActor } from '../../../shared/activity/describe-record.ts';
+import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { isFinal } from '../../../shared/operation-states.ts';
 import {
   OperationPageDocument,
@@ -12,7 +12,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
 import { anywhere } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
-import { formatDuration, formatEnum, formatStepName, parseTargetName } from '../ui/format.ts';
+import { formatDuration, formatEnum, parseTargetName } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
@@ -22,6 +22,7 @@ import { State, type StateName } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import { RecordChanges } from './record-changes.tsx';
 import { ChangeRow } from './rows.tsx';
+import { formatStepName } from './step-names.ts';
 import { StopButton } from './stop.tsx';
 import { canUndo, UndoButton } from './undo.tsx';
 import { capitalize, describeAction } from './verbs.ts';
@@ -81,7 +82,7 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
               end={<State is={toStateName(state)}>{formatEnum(state)}</State>}
             >
               {capitalize(formatStepName(name))}
-              {subject && !name.endsWith(`:${subject}`) && ` ${subject}`}
+              {subject && !name.endsWith(`:${subject}`) && `: ${subject}`}
               {detail && (
                 <StepDetail detail={detail} childOperationId={state === 'FAILED' ? null : childOperationId} />
               )}
@@ -115,7 +116,6 @@ const OperationChanges = ({ id }: { id: string }) => {
   return (
     <Section
       title="What changed"
-      text={outcome && capitalize(describeRecord(outcome))}
       end={records.map(({ seq }) => (
         <span key={seq}>
           {' '}
@@ -155,6 +155,12 @@ export const OperationPage = ({ id }: { id: string }) => {
     );
   const { state, actor, startedAt, endedAt, reason, progress, failure, guards, warnings, overrides } =
     operation;
+  // The failure of an operation repeats that of its first target.
+  const hasOtherFailures = operation.targets.some(
+    (target) =>
+      target.failure &&
+      !(failure?.message.includes(target.failure.message) && failure.message.includes(target.name)),
+  );
   const durationMs = endedAt === null ? null : Date.parse(endedAt) - Date.parse(startedAt);
   return (
     <Page
@@ -171,7 +177,7 @@ export const OperationPage = ({ id }: { id: string }) => {
       }
       actions={<OperationButtons operation={operation} />}
     >
-      <div data-operation={state}>
+      <div className="operation-notices" data-operation={state}>
         <Progress progress={progress} isRunning={!isFinal(state)} />
         {failure && (
           <div className="warning bad" role="alert" data-code={failure.code}>
@@ -197,7 +203,8 @@ export const OperationPage = ({ id }: { id: string }) => {
           </div>
         ))}
       </div>
-      {operation.targets.some((target) => target.failure) && (
+      <OperationChanges id={id} />
+      {hasOtherFailures && (
         <Section title="Failed">
           <ul className="list">
             {operation.targets.flatMap(({ id: target, name, failure: targetFailure }) =>
@@ -216,7 +223,6 @@ export const OperationPage = ({ id }: { id: string }) => {
           </ul>
         </Section>
       )}
-      <OperationChanges id={id} />
       {operation.children.length > 0 && (
         <Section title="Parts">
           <ul className="lately">

@@ -1,5 +1,5 @@
 // Formats numbers, times and enum values for display.
-import { formatEnum, plural } from '../../../shared/wording.ts';
+import { plural } from '../../../shared/wording.ts';
 
 export { formatEnum, formatList, formatNames, plural } from '../../../shared/wording.ts';
 
@@ -30,15 +30,6 @@ export const parseTargetName = (action: string, name: string): { action: string 
   return rest.length === 0
     ? { action: null, name }
     : { action: formatActionName(mutation), name: rest.join(' ') };
-};
-
-/**
- * Formats a step such as `await turn`, or a fleet step such as `labels: Web_2`. The part after the colon is a
- * name and stays unchanged.
- */
-export const formatStepName = (step: string): string => {
-  const [stepType = '', ...name] = step.split(':');
-  return [stepType === 'observe' ? 'check the result' : formatEnum(stepType), ...name].join(': ');
 };
 
 const relativeFormat = new Intl.RelativeTimeFormat('en', { numeric: 'auto', style: 'short' });
