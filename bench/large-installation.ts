@@ -14,7 +14,7 @@ import type { MeasureContext } from './measure.ts';
 
 export type InstallationSize = { hosts: number; records: number };
 
-const cacheFolder = fileURLToPath(new URL('./.data', import.meta.url));
+export const cacheFolder = fileURLToPath(new URL('./.data', import.meta.url));
 const migrationsFolder = fileURLToPath(new URL('../prisma/migrations', import.meta.url));
 const clusterId = 'c'.repeat(25);
 
@@ -77,17 +77,10 @@ const createNode = (
   hostId,
 });
 
-/** Writes the data folder into `dir`. Every host is a drained worker; no manager has an agent. */
-export const createLargeInstallation = async (
-  context: MeasureContext,
-  dir: string,
-  size: InstallationSize,
-): Promise<{ adminKey: string; hosts: FleetHost[] }> => {
-  const cached = await getCachedAuditLog(context, size);
-  cpSync(join(cached, 'data'), join(dir, 'data'), { recursive: true });
-  const file = join(dir, 'data/skep.db');
-  const nodeIds = listNodeIds(size.hosts);
-  const hosts = seedFleet(file, size.hosts, { nodeIds });
+/** Adds a cluster to the database of a stopped server. Every host is a drained worker; no manager has an agent. */
+export const seedWorkers = (file: string, count: number): FleetHost[] => {
+  const nodeIds = listNodeIds(count);
+  const hosts = seedFleet(file, count, { nodeIds });
   const database = openSqlite(file);
   const now = new Date();
   const at = formatTimestamp(now);
@@ -106,5 +99,17 @@ export const createLargeInstallation = async (
   }
   database.exec('COMMIT');
   database.close();
+  return hosts;
+};
+
+/** Writes the data folder into `dir`. */
+export const createLargeInstallation = async (
+  context: MeasureContext,
+  dir: string,
+  size: InstallationSize,
+): Promise<{ adminKey: string; hosts: FleetHost[] }> => {
+  const cached = await getCachedAuditLog(context, size);
+  cpSync(join(cached, 'data'), join(dir, 'data'), { recursive: true });
+  const hosts = seedWorkers(join(dir, 'data/skep.db'), size.hosts);
   return { adminKey: readFileSync(join(cached, 'admin-key'), 'utf8'), hosts };
 };

@@ -19,6 +19,8 @@ import { services } from './measures/services.ts';
 import { stackDeploy } from './measures/stack-deploy.ts';
 import { stackLimits } from './measures/stack-limits.ts';
 import { storm } from './measures/storm.ts';
+import { usageFleet } from './measures/usage-fleet.ts';
+import { usageHistory } from './measures/usage-history.ts';
 import { whatIf } from './measures/what-if.ts';
 
 export const measures: readonly Measure[] = [
@@ -30,6 +32,8 @@ export const measures: readonly Measure[] = [
   largeFleet,
   storm,
   hostLimit,
+  usageHistory,
+  usageFleet,
   nodes,
   fanOut,
   services,

@@ -1,13 +1,20 @@
 // Simulates the agents of a fleet in a separate process. POST /dial connects them and POST /cut disconnects
-// them.
+// them. POST /usage-reports counts the usage reports that the server has accepted.
 import { createServer } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { HostAmounts } from '../../protocol/usage.ts';
 import { startInSlices } from '../../server/platform/time-slices.ts';
 import { deserializeFleetHost, type SerializedFleetHost } from '../../test/support/fleet.ts';
 import { type AgentConnection, HandshakeTimeoutError, prepareAgent } from './lightweight-agent.ts';
 import { listenAndPrintPort, readInput } from './startup.ts';
 
-const { url, hosts } = await readInput<{ url: string; hosts: readonly SerializedFleetHost[] }>();
+type UsageOptions = { intervalMs: number; amounts: HostAmounts };
+
+const { url, hosts, usage } = await readInput<{
+  url: string;
+  hosts: readonly SerializedFleetHost[];
+  usage?: UsageOptions;
+}>();
 const fleet = hosts.map((host) => prepareAgent(url, deserializeFleetHost(host)));
 const connections: AgentConnection[] = [];
 
@@ -31,6 +38,34 @@ const connectAgent = async (connectHost: (typeof fleet)[number], index: number):
   }
 };
 
+const tasksPerHost = 4;
+const serviceCount = 2_000;
+
+/** The agents report at evenly spread times, until their connection is replaced. */
+const reportUsage = async (
+  connection: AgentConnection,
+  index: number,
+  { intervalMs, amounts }: UsageOptions,
+): Promise<void> => {
+  const tasks = Array.from({ length: tasksPerHost }, (_, slot) => {
+    const number = index * tasksPerHost + slot;
+    const service = String(number % serviceCount).padStart(25, 's');
+    return {
+      id: String(number).padStart(25, 't'),
+      service,
+      serviceName: service,
+      cpuPercent: 12.5,
+      memoryUsedBytes: 2e8,
+      memoryLimitBytes: 1e9,
+    };
+  });
+  await delay((intervalMs * index) / fleet.length);
+  while (connections[index] === connection) {
+    connection.reportUsage({ host: amounts, tasks, clockMs: Date.now() });
+    await delay(intervalMs);
+  }
+};
+
 /**
  * Connects all agents at once.
  * @returns the time until the last one was attached, and until the last one had reported.
@@ -39,6 +74,8 @@ const connectAll = async (): Promise<{ attachedMs: number; readyMs: number }> =>
   const startedAtMs = performance.now();
   // Opening all sockets in one loop would keep this process from answering the first handshakes for seconds.
   await startInSlices(fleet.entries(), ([index, connectHost]) => connectAgent(connectHost, index));
+  if (usage)
+    for (const [index, connection] of connections.entries()) void reportUsage(connection, index, usage);
   const attachedAtMs = Math.max(...connections.map((connection) => connection.attachedAtMs() ?? 0));
   return { attachedMs: attachedAtMs - startedAtMs, readyMs: performance.now() - startedAtMs };
 };
@@ -49,8 +86,11 @@ const disconnectAll = (): void => {
 
 listenAndPrintPort(
   createServer((request, response) => {
-    const runCommand = async (): Promise<unknown> =>
-      request.url === '/dial' ? connectAll() : disconnectAll();
+    const runCommand = async (): Promise<unknown> => {
+      if (request.url === '/usage-reports')
+        return connections.reduce((sum, connection) => sum + connection.countAcceptedUsage(), 0);
+      return request.url === '/dial' ? connectAll() : disconnectAll();
+    };
     runCommand().then(
       (result) => response.end(JSON.stringify(result ?? null)),
       (error: unknown) => response.writeHead(500).end(String(error)),

@@ -4,10 +4,14 @@
 import { randomBytes, sign } from 'node:crypto';
 import { connect } from 'node:net';
 import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
+import type { Usage } from '../../protocol/usage.ts';
 import type { FleetConnection, FleetHost } from '../../test/support/fleet.ts';
 import { createFrameReader, encodeFrame, encodeTextFrame, opcodes } from './frames.ts';
 
-export type AgentConnection = Pick<FleetConnection, 'ready' | 'attachedAtMs' | 'head' | 'ping' | 'cut'>;
+export type AgentConnection = Pick<FleetConnection, 'ready' | 'attachedAtMs' | 'head' | 'ping' | 'cut'> & {
+  reportUsage(usage: Usage): void;
+  countAcceptedUsage(): number;
+};
 
 export class HandshakeTimeoutError extends Error {}
 const handshakeTimeoutCode = 4408;
@@ -16,7 +20,7 @@ const createRequestFrame = (id: number, name: string, input: object = {}): Buffe
   encodeTextFrame({ id, ask: name, input });
 
 const pingFrame = encodeFrame(opcodes.ping, Buffer.alloc(0));
-const [attachId, reportId, listenId, witnessId] = [1, 2, 3, 4];
+const [attachId, reportId, listenId, witnessId, usageId] = [1, 2, 3, 4, 5];
 const listenFrame = createRequestFrame(listenId, 'listen');
 
 /** Builds everything that does not depend on the server's messages before any agent connects. */
@@ -38,11 +42,13 @@ export const prepareAgent = (
     const socket = connect({ host: hostname, port: Number(port), noDelay: true });
     let attachedAtMs: number | null = null;
     let witnessedHead: object | null = null;
+    let acceptedUsage = 0;
     const ready = new Promise<void>((resolve, reject) => {
       const fail = (reason: unknown): void => reject(new Error(String(reason)));
       const onMessage = (text: string): void => {
         const { welcome, id, failure, head: headMessage } = JSON.parse(text);
         if (failure) fail(failure.code);
+        else if (id === usageId) acceptedUsage += 1;
         else if (welcome) {
           const opening = { host, nonce, serverNonce: welcome.nonce, channel: 'none' };
           const proof = formatAgentProof(opening, { bootId, engineId });
@@ -84,6 +90,8 @@ export const prepareAgent = (
       ready,
       attachedAtMs: () => attachedAtMs,
       head: () => witnessedHead,
+      reportUsage: (usage) => void socket.write(createRequestFrame(usageId, 'usage', usage)),
+      countAcceptedUsage: () => acceptedUsage,
       ping: () => void socket.write(pingFrame),
       cut: () => void socket.destroy(),
     };

@@ -1,7 +1,15 @@
 // The fixtures of earlier releases (see test/fixtures/make-release.ts), and a simulated release that is newer
 // than this checkout.
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
@@ -20,6 +28,16 @@ export const getReleaseFile = (name: string, file: string): string =>
 
 export const readReleaseInfo = (name: string): ReleaseInfo =>
   JSON.parse(readFileSync(getReleaseFile(name, 'about.json'), 'utf8'));
+
+/** Builds a release from the git history, in the empty folder `tree`. */
+export const buildRelease = (release: string, tree: string): void => {
+  const run = (cwd: string, command: string, ...args: string[]) =>
+    execFileSync(command, args, { cwd, stdio: 'pipe' });
+  run(checkout, 'git', 'archive', '--output', join(tree, 'source.tar'), readReleaseInfo(release).revision);
+  run(tree, 'tar', '-xf', 'source.tar');
+  symlinkSync(realpathSync(join(checkout, 'node_modules')), join(tree, 'node_modules'));
+  for (const script of ['generate', 'build']) run(tree, 'npm', 'run', script);
+};
 
 export const readRecordedResponses = (name: string): RecordedResponse[] =>
   JSON.parse(gunzipSync(readFileSync(getReleaseFile(name, 'answers.json.gz'))).toString());

@@ -1,7 +1,6 @@
 // Builds the server of release 8663e03 from the git history, deploys with it, and upgrades it in the middle of
 // its operations. The fixtures have its data, but not the swarm that the data describes.
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +11,7 @@ import { createEngineApi } from '../../support/engine-api.ts';
 import { restartKilledServer } from '../../support/kill-at-failpoint.ts';
 import { startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
-import { extractReleaseProgram, readReleaseInfo } from '../../support/releases.ts';
+import { buildRelease, extractReleaseProgram } from '../../support/releases.ts';
 import { startSystem } from '../../support/system.ts';
 
 const release = '8663e03';
@@ -21,12 +20,7 @@ let tree: string;
 
 beforeAll(() => {
   tree = mkdtempSync(join(tmpdir(), 'skep-release-'));
-  const run = (cwd: string, command: string, ...args: string[]) =>
-    execFileSync(command, args, { cwd, stdio: 'pipe' });
-  run(checkout, 'git', 'archive', '--output', join(tree, 'source.tar'), readReleaseInfo(release).revision);
-  run(tree, 'tar', '-xf', 'source.tar');
-  symlinkSync(realpathSync(join(checkout, 'node_modules')), join(tree, 'node_modules'));
-  for (const script of ['generate', 'build']) run(tree, 'npm', 'run', script);
+  buildRelease(release, tree);
 }, 900_000);
 afterAll(() => rmSync(tree, { recursive: true, force: true }));
 

@@ -1,0 +1,153 @@
+// Measures a server to which 5,000 hosts report their usage, against release 0.2.0, which stores none. The servers run
+// one after the other. No manager has an agent, so tasks are added up, but only the hosts get a history.
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { startServer } from '../../lab/processes.ts';
+import { queryDatabase } from '../../test/support/database.ts';
+import { serializeFleetHost } from '../../test/support/fleet.ts';
+import { buildRelease } from '../../test/support/releases.ts';
+import { createUsageAmounts } from '../../test/support/usage-week.ts';
+import { readPeakMemoryMb } from '../cpu.ts';
+import { sendFleetCommand } from '../fleet-server.ts';
+import { cacheFolder, seedWorkers } from '../large-installation.ts';
+import type { Measure, MeasureContext } from '../measure.ts';
+import { startOtherCaller } from '../other-caller.ts';
+import { startPeer } from '../peer.ts';
+
+const release = '0.2.0';
+/** Each round contains one flush, which writes a fifth of the hosts. */
+const roundMs = 60_000;
+
+/** The fixtures have no server, so it is built from the git history and cached. */
+const getReleaseServer = ({ log }: MeasureContext): string => {
+  const tree = join(cacheFolder, `release-${release}`);
+  if (!existsSync(join(tree, 'built'))) {
+    log(`building release ${release} in ${tree}, once`);
+    rmSync(tree, { recursive: true, force: true });
+    mkdirSync(tree, { recursive: true });
+    const source = mkdtempSync(join(tmpdir(), 'skep-release-'));
+    try {
+      buildRelease(release, source);
+      cpSync(join(source, 'dist'), join(tree, 'dist'), { recursive: true });
+    } finally {
+      rmSync(source, { recursive: true, force: true });
+    }
+    writeFileSync(join(tree, 'built'), '');
+  }
+  return join(tree, 'dist/server.cjs');
+};
+
+/** Disposes of the resources of `run` when it ends, so that they do not slow down the other side. */
+const runScoped = async <Result>(
+  context: MeasureContext,
+  run: (scoped: MeasureContext) => Promise<Result>,
+): Promise<Result> => {
+  const disposers: (() => Promise<void> | void)[] = [];
+  const disposeAll = async (): Promise<void> => {
+    while (disposers.length > 0) await disposers.pop()?.();
+  };
+  await context.manage(async () => null, disposeAll);
+  const result = await run({
+    ...context,
+    manage: async (start, dispose) => {
+      const resource = await start();
+      disposers.push(() => dispose(resource));
+      return resource;
+    },
+  });
+  await disposeAll();
+  return result;
+};
+
+/** @param entry the server of the release. The default is this build. */
+const measureServer = async (
+  context: MeasureContext,
+  entry?: string,
+): Promise<{ waitsMs: number[]; memoryMb: number }> => {
+  const { short, rounds, log } = context;
+  const [count, intervalMs] = short ? [50, 500] : [5_000, 10_000];
+  const dir = await context.manage(
+    async () => mkdtempSync(join(tmpdir(), 'skep-usage-')),
+    (path) => rmSync(path, { recursive: true, force: true }),
+  );
+  const server = await context.manage(
+    () => startServer({ dir, ...(entry && { entry }) }),
+    (started) => started.stop(),
+  );
+  await server.stop();
+  const hosts = seedWorkers(join(dir, 'data/skep.db'), count).map(serializeFleetHost);
+  await server.start();
+  const url = server.socketUrl.replace(/graphql$/, 'agent');
+  const fleet = await startPeer(context, 'fleet', {
+    url,
+    hosts,
+    usage: { intervalMs, amounts: createUsageAmounts(0.5) },
+  });
+  await sendFleetCommand(fleet, 'dial');
+  const countReports = (): Promise<number> => sendFleetCommand<number>(fleet, 'usage-reports');
+  const checkStoredHosts = async (expected: number): Promise<void> => {
+    if (entry) return;
+    const { length } = await queryDatabase(dir, 'SELECT DISTINCT "subject" FROM "UsageBlock"');
+    log(`${length} hosts are stored`);
+    if (length < expected) throw new Error(`expected ${expected} stored hosts`);
+  };
+
+  const { waitsMs, memoryMb } = await runScoped(context, async (scoped) => {
+    const measureWait = await startOtherCaller(scoped, { ...server, pid: server.pid() });
+    // A flush writes only completed minutes, so one that comes earlier could find nothing.
+    await delay(short ? intervalMs : intervalMs + roundMs - ((Date.now() + intervalMs) % roundMs));
+    const waits: number[] = [];
+    const durationMs = short ? 4 * intervalMs : roundMs;
+    while (waits.length < rounds) {
+      const reportsBefore = await countReports();
+      const { ours: waitMs, reference: cpuMs } = await measureWait(() => delay(durationMs));
+      const reports = (await countReports()) - reportsBefore;
+      log(
+        `${entry ? release : 'this build'}: ${reports} reports, longest wait ${Math.round(waitMs)} ms, most CPU in a wait ${Math.round(cpuMs)} ms`,
+      );
+      if (reports < (short ? count : (0.9 * count * durationMs) / intervalMs))
+        throw new Error('too few reports were accepted');
+      waits.push(waitMs);
+    }
+    return { waitsMs: waits, memoryMb: readPeakMemoryMb(server.pid()) };
+  });
+  // The last flush may still be running.
+  if (!short) await checkStoredHosts(((rounds - 1) * count) / 5 + 1);
+  await server.stop();
+  await checkStoredHosts(count);
+  return { waitsMs, memoryMb };
+};
+
+export const usageFleet: Measure = {
+  rows: [
+    {
+      id: 'usageWait5000',
+      what: `Longest wait of a caller in a minute while 5,000 hosts report 20,000 tasks, against release ${release}`,
+      unit: 'ms',
+      compare: 'ratio',
+      goal: 1,
+    },
+    {
+      id: 'usageMemory5000',
+      what: `Peak memory (RSS) of the server while 5,000 hosts connect and report usage; reference: release ${release}`,
+      unit: 'MB',
+      compare: 'ours',
+      goal: 1_000,
+    },
+  ],
+  maxRounds: 2,
+  run: async (context) => {
+    const entry = getReleaseServer(context);
+    const ours = await runScoped(context, measureServer);
+    const reference = await runScoped(context, (scoped) => measureServer(scoped, entry));
+    return {
+      usageWait5000: ours.waitsMs.map((waitMs, round) => ({
+        ours: waitMs,
+        reference: reference.waitsMs[round] ?? 0,
+      })),
+      usageMemory5000: [{ ours: ours.memoryMb, reference: reference.memoryMb }],
+    };
+  },
+};
