@@ -136,7 +136,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           <p>Skep ignores its agent until you release it.</p>
         </div>
       )}
-      {node && <NodeUsage id={node.id} cpus={node.resources.cpus} />}
+      {node && !isDown && <NodeUsage id={node.id} cpus={node.resources.cpus} />}
       <div className="split">
         <div>
           {isDown && !isBeingPatched && (
@@ -146,6 +146,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
             <>
               <NodeLastChanges id={node.id} />
               <NodeTasks id={node.id} cluster={node.cluster.id} isDown={isDown} />
+              {isDown && <NodeUsage id={node.id} cpus={node.resources.cpus} />}
             </>
           ) : (
             <MachineSection node={null} host={host} />

@@ -47,7 +47,9 @@ const drawMarks = (plot: uPlot, timeline: Timeline, colors: { deployment: string
   for (const mark of timeline.marks) {
     const x = Math.round(plot.valToPos(plot.data[0][getMarkStep(timeline, mark)] ?? 0, 'x', true));
     ctx.fillStyle = mark.kind === 'DEPLOYMENT' ? colors.deployment : colors.kill;
+    ctx.globalAlpha = 0.4;
     ctx.fillRect(x, bbox.top, pixel, bbox.height);
+    ctx.globalAlpha = 1;
     ctx.beginPath();
     if (mark.kind === 'DEPLOYMENT') {
       ctx.moveTo(x - 4 * pixel, bbox.top - 6 * pixel);
