@@ -19,7 +19,8 @@ const subscribe = () =>
 let liveStreams: ReturnType<typeof subscribe>;
 
 beforeAll(async () => {
-  lab = await startStackSystem({ hosts: 3, env: { SKEP_MAX_VERSIONS: '2' } });
+  // Versions and the usage history have limits, so filling them is not part of the lasting growth.
+  lab = await startStackSystem({ hosts: 3, env: { SKEP_MAX_VERSIONS: '2', SKEP_USAGE_HISTORY: 'no' } });
   cursor = (await lab.system.graphql('{ eventCursor }')).eventCursor;
   liveStreams = subscribe();
 });
