@@ -82,7 +82,7 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
               end={<State is={toStateName(state)}>{formatEnum(state)}</State>}
             >
               {capitalize(formatStepName(name))}
-              {subject && !name.endsWith(`:${subject}`) && `: ${subject}`}
+              {subject && !name.endsWith(`:${subject}`) && `${name.includes(':') ? '' : ':'} ${subject}`}
               {detail && (
                 <StepDetail detail={detail} childOperationId={state === 'FAILED' ? null : childOperationId} />
               )}
