@@ -83,6 +83,8 @@ const measureServer = async (
   const fleet = await startPeer(context, 'fleet', {
     url,
     hosts,
+    // On a busy machine, handshakes time out if all agents connect at once. host-limit.ts measures that.
+    batchSize: 100,
     usage: { intervalMs, amounts: createUsageAmounts(0.5) },
   });
   await sendFleetCommand(fleet, 'dial');
@@ -131,7 +133,7 @@ export const usageFleet: Measure = {
     },
     {
       id: 'usageMemory5000',
-      what: `Peak memory (RSS) of the server while 5,000 hosts connect and report usage; reference: release ${release}`,
+      what: `Peak memory (RSS) of the server while 5,000 hosts report usage; reference: release ${release}`,
       unit: 'MB',
       compare: 'ours',
       goal: 1_000,

@@ -10,10 +10,16 @@ import { listenAndPrintPort, readInput } from './startup.ts';
 
 type UsageOptions = { intervalMs: number; amounts: HostAmounts };
 
-const { url, hosts, usage } = await readInput<{
+const {
+  url,
+  hosts,
+  usage,
+  batchSize = hosts.length,
+} = await readInput<{
   url: string;
   hosts: readonly SerializedFleetHost[];
   usage?: UsageOptions;
+  batchSize?: number;
 }>();
 const fleet = hosts.map((host) => prepareAgent(url, deserializeFleetHost(host)));
 const connections: AgentConnection[] = [];
@@ -67,13 +73,16 @@ const reportUsage = async (
 };
 
 /**
- * Connects all agents at once.
+ * Connects all agents at once, or in batches of `batchSize`.
  * @returns the time until the last one was attached, and until the last one had reported.
  */
 const connectAll = async (): Promise<{ attachedMs: number; readyMs: number }> => {
   const startedAtMs = performance.now();
   // Opening all sockets in one loop would keep this process from answering the first handshakes for seconds.
-  await startInSlices(fleet.entries(), ([index, connectHost]) => connectAgent(connectHost, index));
+  for (let start = 0; start < fleet.length; start += batchSize)
+    await startInSlices(fleet.slice(start, start + batchSize).entries(), ([index, connectHost]) =>
+      connectAgent(connectHost, start + index),
+    );
   if (usage)
     for (const [index, connection] of connections.entries()) void reportUsage(connection, index, usage);
   const attachedAtMs = Math.max(...connections.map((connection) => connection.attachedAtMs() ?? 0));
