@@ -107,6 +107,15 @@ const waitUntilLoaded = async (page: Page): Promise<void> => {
   await page.getByRole('status').filter({ hasText: 'Loading' }).first().waitFor({ state: 'detached' });
 };
 
+/** The first key would be asked to set up an account. */
+const signInAs = async (page: Page, { server }: System, name: string): Promise<void> => {
+  const { payload } = await createPerform(server.url, server.adminKey)('createApiKey', {
+    name,
+    role: 'ADMIN',
+  });
+  await signIn(page, getConsoleUrl({ server }), payload.key);
+};
+
 /** Waits until the overview has its problem, and the usage of every stack. */
 const waitForScene = async (page: Page): Promise<void> => {
   await page.locator('[data-problem=TASKS_MISSING]').getByText('relabel').first().waitFor();
@@ -118,15 +127,10 @@ const waitForScene = async (page: Page): Promise<void> => {
 const captureAllPages = async (browser: Browser, scene: ScreenshotScene, outDir: string): Promise<void> => {
   const shots = Object.entries(await listPageShots(scene)).filter(([name]) => new RegExp(pattern).test(name));
   const { page, context } = await openBrowserSession(browser, { reducedMotion: 'reduce' });
-  const { url, adminKey } = scene.system.server;
-  const { payload } = await createPerform(url, adminKey)('createApiKey', {
-    name: 'alexandra.featherstonehaugh',
-    role: 'ADMIN',
-  });
-  await signIn(page, getConsoleUrl(scene.system), payload.key);
+  await signInAs(page, scene.system, 'alexandra.featherstonehaugh');
   await waitForScene(page);
   for (const [name, { path, open }] of shots) {
-    await page.goto(new URL(path, url).href);
+    await page.goto(new URL(path, getConsoleUrl(scene.system)).href);
     await waitUntilLoaded(page);
     await open?.(page);
     await page.waitForLoadState('networkidle');
@@ -160,11 +164,10 @@ const captureFirstStart = async (browser: Browser, system: System, outDir: strin
 
 const captureDocsImages = async (browser: Browser, { system, manager }: ScreenshotScene): Promise<void> => {
   const { page, context } = await openBrowserSession(browser, {
-    viewport: { width: 1360, height: 960 },
+    viewport: { width: 1360, height: 900 },
     colorScheme: 'light',
   });
-  page.setDefaultTimeout(120_000);
-  await signIn(page, getConsoleUrl(system), system.server.adminKey);
+  await signInAs(page, system, 'olivia');
   await waitForScene(page);
   await saveScreenshot(page, 'docs', 'console-overview');
   await page.setViewportSize({ width: 1280, height: 860 });

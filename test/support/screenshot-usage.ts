@@ -20,7 +20,7 @@ const toSeed = (id: string): number => Number.parseInt(id.replaceAll(/\W/g, '').
 
 export const createSimulatedUsage = (index: number): SimulatedUsage => {
   const root = createHostRoot(2, 'system.slice');
-  const memory = index === 19 ? 0.91 : pickInRange(index, 34, 76) / 100;
+  const memory = pickInRange(index, 34, 76) / 100;
   const containerLoads = new Map<string, number>();
   const syncContainers = async (host: LabHost): Promise<void> => {
     const containers = await callDocker<{ Id: string }[]>(host, 'GET', '/containers/json');
@@ -40,13 +40,13 @@ export const createSimulatedUsage = (index: number): SimulatedUsage => {
     path: root.path,
     tick: (host) => {
       root.advance(10, {
-        busyPercent: pickInRange(index, 12, 67),
+        busyPercent: containerLoads.size === 0 ? 2 : pickInRange(index, 12, 67),
         receivedBytes: 4e6 * (1 + (index % 7)),
         tasks: Object.fromEntries(containerLoads),
       });
       writeFileSync(
         join(root.path, 'proc/meminfo'),
-        `MemTotal:       ${totalKb} kB\nMemFree:         100000 kB\nMemAvailable:   ${Math.round(totalKb * (1 - memory))} kB\n`,
+        `MemTotal:       ${totalKb} kB\nMemFree:         100000 kB\nMemAvailable:   ${Math.round(totalKb * (1 - (containerLoads.size === 0 ? 0.04 : memory)))} kB\n`,
       );
       // A host that is down has no containers to report.
       if (host) syncContainers(host).catch(() => undefined);

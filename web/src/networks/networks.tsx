@@ -26,7 +26,11 @@ import {
 const columns: readonly Column<NetworkSummary>[] = [
   {
     title: 'Name',
-    cell: ({ id, name, cluster }) => <Link href={`/networks/${cluster.id}/${id}`}>{name}</Link>,
+    cell: ({ id, name, cluster }) => (
+      <Link href={`/networks/${cluster.id}/${id}`} title={name}>
+        {name}
+      </Link>
+    ),
     sortValue: ({ name }) => name,
   },
   {
@@ -36,7 +40,7 @@ const columns: readonly Column<NetworkSummary>[] = [
         <span className="quiet">None</span>
       ) : (
         services.map(({ id, name }, index) => (
-          <span key={id}>
+          <span key={id} className="long">
             {index > 0 && ', '}
             <Link href={`/services/${cluster.id}/${encodeURIComponent(name)}`}>{name}</Link>
           </span>

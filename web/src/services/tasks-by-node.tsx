@@ -63,7 +63,14 @@ const countRunning = ({ tasks }: NodeRow): number => tasks.filter(({ mark }) => 
 const columns: readonly Column<NodeRow>[] = [
   {
     title: 'Node',
-    cell: ({ name, href }) => (href ? <Link href={href}>{name}</Link> : name),
+    cell: ({ name, href }) =>
+      href ? (
+        <Link href={href} title={name}>
+          {name}
+        </Link>
+      ) : (
+        name
+      ),
     sortValue: ({ name }) => name,
   },
   { title: 'State', cell: ({ state }) => state && <State is={state[0]}>{state[1]}</State>, breakpoint: 'm' },
