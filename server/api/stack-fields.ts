@@ -37,6 +37,7 @@ const legacyTypes: ReadonlySet<string> = new Set([
   'LocalData',
   'Progress',
   'NextStep',
+  'StepView',
   'MutationCall',
   'Operation',
   'OperationConnection',

@@ -1,5 +1,36 @@
-// A suggested fix for a problem, as text, as a command to paste and as a mutation.
+// A suggested fix for a problem, as text, as a command to paste, and as a mutation or a view to open.
 import type { Json } from '../../shared/json.ts';
+
+export const stepViewKinds = [
+  'SERVICE',
+  'SERVICE_LOGS',
+  'SERVICE_EDITOR',
+  'STACK',
+  'NODE',
+  'NODE_DISK',
+  'NODE_ACTIVATION',
+  'NODE_REMOVAL',
+  'NODE_DECOMMISSION',
+  'NODE_WHAT_IF',
+  'NODES',
+  'ADD_HOST',
+  'MAINTENANCE',
+  'PREFLIGHT',
+  'NETWORKS',
+  'FLEET',
+  'OPERATION',
+  'AUDIT_LOG',
+  'API_KEYS',
+  'NOTIFICATIONS',
+  'WEBHOOKS',
+  'REGISTRIES',
+  'REPOSITORIES',
+] as const;
+
+/** `ref` names the object to show, unless that is the subject of the problem. */
+export type StepView = { kind: (typeof stepViewKinds)[number]; ref: string | null };
+
+export const stepView = (kind: StepView['kind'], ref: string | null = null): StepView => ({ kind, ref });
 
 export type NextStep = {
   text: string;
@@ -7,13 +38,18 @@ export type NextStep = {
   command: string | null;
   /** A mutation that can be sent unchanged, or null if there is none. */
   mutation: { name: string; input: Json } | null;
+  /** The page or form for a step that only reads, or that needs input. */
+  view?: StepView;
 };
 
 export const nextStep = (
   text: string,
   command: string | null = null,
-  mutation: NextStep['mutation'] = null,
-): NextStep => ({ text, command, mutation });
+  action: NextStep['mutation'] | StepView = null,
+): NextStep =>
+  action && 'kind' in action
+    ? { text, command, mutation: null, view: action }
+    : { text, command, mutation: action };
 
 /** Formats the step as one human-readable line. */
 export const formatNextStep = ({ text, command }: NextStep): string =>

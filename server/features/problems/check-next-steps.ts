@@ -2,7 +2,7 @@
 // data behind says so, and a promotion avoids it.
 import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { quoteForShell } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getFateRank } from '../../operations/service-impact.ts';
 import { getNames, withEffectWarnings } from '../../operations/task-effect.ts';
@@ -74,6 +74,7 @@ const choosePromotion = async (
           .map(({ hostname }) => quoteForShell(hostname))
           .sort()
           .join(' ')}`,
+        { name: 'promoteNodes', input: { cluster: cluster.id, nodes: chosen.map(({ id }) => id).sort() } },
       );
   }
   if (harmed.size === 0) return step;
@@ -83,6 +84,7 @@ const choosePromotion = async (
   return nextStep(
     `Add ${count === 1 ? 'a machine as a manager' : 'two machines as managers'}, because promoting workers would stop or move ${formatNames([...harmed].sort(), 3)}. This command enrols ${count === 1 ? 'it' : 'them'}; then run skep swarm join --role manager`,
     `skep host add --hosts ${count} --allow full`,
+    stepView('ADD_HOST'),
   );
 };
 

@@ -1,6 +1,6 @@
 // Detects API keys that expire soon. Only a key that is in use gets a warning; any other is a note.
 import { type ApiKey, isSignInLinkKey } from '../../access/api-keys.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import { formatTime } from '../../platform/format-time.ts';
 import type { Finding } from './problem.ts';
 
@@ -37,6 +37,7 @@ const detectExpiringKey = (key: ApiKey, now: Date): Finding[] => {
       next: nextStep(
         'Create a new key, put it wherever this one is used, then revoke this one',
         `skep key revoke ${id}`,
+        stepView('API_KEYS'),
       ),
       graceMs: 0,
     },

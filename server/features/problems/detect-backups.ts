@@ -1,6 +1,6 @@
 // Detects backups that are missing, fail or are late, and a changed audit log that a backup has found.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import { formatTime } from '../../platform/format-time.ts';
 import type { BackupSchedule } from '../backup/schedule.ts';
 import type { Finding } from './problem.ts';
@@ -66,7 +66,11 @@ export const detectBackupProblems = (backups: BackupSource, now: Date): Finding[
       kind: 'AUDIT_CHECK_FAILED',
       what: 'the audit log failed its check during the last backup',
       cause: auditFault,
-      next: nextStep('Keep your older backups, and check the log', 'skep audit verify'),
+      next: nextStep(
+        'Keep your older backups, and check the log',
+        'skep audit verify',
+        stepView('AUDIT_LOG'),
+      ),
     });
   return findings;
 };

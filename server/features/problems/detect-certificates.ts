@@ -2,7 +2,7 @@
 // server's own.
 import { X509Certificate } from 'node:crypto';
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import { formatTime } from '../../platform/format-time.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';
@@ -48,6 +48,7 @@ const detectNodeCertificate = (
           ? 'Remove the node'
           : `Start ${hostname} before then; later it must join again. If it does not come back, remove it`,
         sh`skep decommission ${id}`,
+        stepView('NODE_DECOMMISSION'),
       ),
       graceMs: 0,
     },

@@ -2,7 +2,7 @@
 
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import { type Cluster, getClusterQuorum, getClusterState } from '../../swarm/clusters/cluster.ts';
 import { getClusterAdvice } from '../../swarm/clusters/health/advice.ts';
 import { findOfflineMajority, listManagers } from '../../swarm/clusters/health/manager-states.ts';
@@ -106,7 +106,11 @@ const detectDrift = (
           what: `${name} differs from its fleet document`,
           since: declaration?.drift.since ?? null,
           cause: `${count === 1 ? 'one difference' : `${count} differences`}, such as in ${first?.kind.toLowerCase()} ${first?.name}`,
-          next: nextStep('See the differences, then apply the document again', 'skep fleet show'),
+          next: nextStep(
+            'See the differences, then apply the document again',
+            'skep fleet show',
+            stepView('FLEET'),
+          ),
           graceMs: 0,
           ...(isOnlyAvailability && { unavailableNodeIds: differences.map(({ id }) => id ?? '') }),
         },

@@ -1,7 +1,7 @@
 // Detects tasks that run on another node than the one with their data.
 
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
@@ -37,6 +37,7 @@ const suggestReplicaReturn = (
     return nextStep(
       `Activate ${home.hostname}, so that ${replica} can return`,
       sh`skep node update --availability active ${target.id}`,
+      stepView('NODE_ACTIVATION', target.id),
     );
   const restartsAlways = toCachedImpactService(service, tasks).restarts === 'ALWAYS';
   if (!container || !restartsAlways || !matchesAllConstraints(service.constraints, target))
@@ -58,6 +59,10 @@ const suggestReplicaReturn = (
     return nextStep(
       `Pause ${listNames(rivals.map(({ hostname }) => hostname))} until ${replica} is back on ${home.hostname}. This problem then shows the next step`,
       `skep node update --availability pause ${rivals.map(({ id }) => id).join(' ')}`,
+      {
+        name: 'setNodeAvailability',
+        input: { cluster: cluster.id, nodes: rivals.map(({ id }) => id), availability: 'PAUSE' },
+      },
     );
   // With the restart condition on-failure, Docker does not replace a task that exits cleanly.
   const verb = service.restartPolicy?.condition === 'on-failure' ? 'kill' : 'stop';
@@ -112,6 +117,7 @@ const suggestWayBack = (
     ...service.constraints.filter((other) => !conflicting.includes(other)),
     ...(isNew ? [constraint] : []),
   ];
+  const prerequisite = inactive[0] && down.length === 0 ? stepView('NODE_ACTIVATION', inactive[0].id) : null;
   return nextStep(
     down.length > 0
       ? `When ${listNames(down)} is up again, move it back (if you do it now, ${service.name} stops until then)`
@@ -119,7 +125,7 @@ const suggestWayBack = (
     commands.join(' && '),
     commands.length === 1 && down.length === 0
       ? { name: 'updateService', input: { cluster: cluster.id, service: service.name, constraints } }
-      : null,
+      : prerequisite,
   );
 };
 

@@ -1,6 +1,6 @@
 // Detects notification channels and webhooks that cannot deliver. The other channels report it.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import type { Finding } from './problem.ts';
 
 /** The fields of a webhook or channel that are needed here. Their slice comes after this one. */
@@ -19,20 +19,24 @@ const graceMsByKind = { channel: 600_000, webhook: 3_600_000 } as const;
 
 export const getDeliverySubjectId = (webhookId: string): string => `delivery-${webhookId}`;
 
-const diagnose = ({ name, host, url, failingSince, disabled, channel }: DeliveryTarget) => {
+const diagnose = ({ id, name, host, url, failingSince, disabled, channel }: DeliveryTarget) => {
   const group = channel ? 'notify' : 'webhook';
+  const settings = stepView(channel ? 'NOTIFICATIONS' : 'WEBHOOKS');
   if (url === null)
     return {
       since: null,
       cause: 'its address was encrypted with another server key',
-      next: nextStep('Save its address again', sh`skep ${group} update ${name} --url-file FILE`),
+      next: nextStep('Save its address again', sh`skep ${group} update ${name} --url-file FILE`, settings),
       graceMs: 0,
     };
   if (disabled)
     return {
       since: disabled.at,
       cause: `Skep disabled it, because ${host} ${disabled.reason === 'GONE' ? 'answered that it is gone' : 'accepted nothing for too long'}`,
-      next: nextStep('Repair the receiver, then enable it', sh`skep ${group} update ${name} --enable`),
+      next: nextStep('Repair the receiver, then enable it', sh`skep ${group} update ${name} --enable`, {
+        name: channel ? 'updateNotificationChannel' : 'updateWebhook',
+        input: { id, enabled: true },
+      }),
       graceMs: 0,
     };
   return (
@@ -42,6 +46,7 @@ const diagnose = ({ name, host, url, failingSince, disabled, channel }: Delivery
       next: nextStep(
         'Send a test message, which shows the reason or ends this problem',
         sh`skep ${group} test ${name}`,
+        settings,
       ),
       graceMs: graceMsByKind[channel ? 'channel' : 'webhook'],
     }

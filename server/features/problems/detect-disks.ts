@@ -1,7 +1,7 @@
 // Detects disks that are nearly full. Only such a disk is measured, to name what fills it.
 import { sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
@@ -135,7 +135,7 @@ export const createDiskDetector = ({
         if (ratio < nearlyFullRatio - changeRatio) measurements.delete(host.id);
         const inodeRatio = getRatio(usage.inodesUsed, usage.inodesTotal);
         if (inodeRatio < nearlyFullRatio) return [];
-        const next = nextStep(`Free space on ${name}`, sh`skep host prune ${name}`);
+        const next = nextStep(`Free space on ${name}`, sh`skep host prune ${name}`, stepView('NODE_DISK'));
         return [toFinding(host, 'inode table', inodeRatio, { cause: formatLevel(inodeRatio), next })];
       }
       const excessBytes = usedBytes - nearlyFullRatio * totalBytes;
@@ -143,7 +143,8 @@ export const createDiskDetector = ({
       const { diagnosis, end } = getMeasurement(host, space);
       const finding = toFinding(host, 'disk', ratio, {
         cause: diagnosis ? `${diagnosis.cause}; ${formatLevel(ratio)}` : formatLevel(ratio),
-        next: diagnosis?.next ?? nextStep('See what uses it', sh`skep host df ${name}`),
+        next:
+          diagnosis?.next ?? nextStep('See what uses it', sh`skep host df ${name}`, stepView('NODE_DISK')),
       });
       return [!end && !diagnosis ? { ...finding, graceMs: diagnosisGraceMs } : finding];
     },

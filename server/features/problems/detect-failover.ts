@@ -1,6 +1,6 @@
 // Detects hosts whose agents would not find the other server after a takeover.
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import type { Finding } from './problem.ts';
 
 /** @param agentUrls the addresses of all servers (SKEP_AGENT_URL). */
@@ -24,6 +24,7 @@ export const detectFailoverProblems = (host: Host, agentUrls: readonly string[])
       next: nextStep(
         `Add that in /etc/skep/agent.env on ${name} and restart the agent, or paste a new line there`,
         'skep host add',
+        stepView('ADD_HOST'),
       ),
       graceMs: 0,
     },

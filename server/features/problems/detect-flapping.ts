@@ -56,6 +56,10 @@ const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Ou
         ? nextStep(
             'Check its load and network. To tolerate short stalls, but notice real failures later',
             sh`skep swarm update --cluster ${cluster.name} --dispatcher-heartbeat ${`${suggestedHeartbeatSeconds}s`}`,
+            {
+              name: 'updateCluster',
+              input: { cluster: cluster.id, heartbeatPeriodSeconds: suggestedHeartbeatSeconds },
+            },
           )
         : nextStep(
             `Check its load and network, and read the engine’s log on ${hostname}`,

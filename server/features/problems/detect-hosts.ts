@@ -5,7 +5,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { getEngineError } from '../../hosts/engine-error.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
 import type { HostUsage } from '../usage/usage.ts';
@@ -41,7 +41,7 @@ const diagnoseDownNode = (
       // Docker reports this address for some managers.
       sh`ping -c 3 ${status.address && status.address !== '0.0.0.0' ? status.address : hostname}`,
     ),
-    alternative: nextStep('Remove it for good', sh`skep decommission ${id}`),
+    alternative: nextStep('Remove it for good', sh`skep decommission ${id}`, stepView('NODE_DECOMMISSION')),
   };
   if (!host) return { cause: 'it has no agent, and its engine sends no heartbeats', ...startOrRemove };
   if (host.status !== 'CONNECTED')
@@ -55,7 +55,11 @@ const diagnoseDownNode = (
   if (report.swarm.localState === 'INACTIVE')
     return {
       cause: 'its engine left the swarm',
-      next: nextStep('Remove the old node. To have it back, join the host again', sh`skep node rm ${id}`),
+      next: nextStep(
+        'Remove the old node. To have it back, join the host again',
+        sh`skep node rm ${id}`,
+        stepView('NODE_REMOVAL'),
+      ),
     };
   const addressChange = findAddressChange({ node, host });
   if (addressChange)
@@ -64,12 +68,13 @@ const diagnoseDownNode = (
       next: nextStep(
         'Join it again as a new node',
         sh`skep decommission ${id} && skep swarm join --host ${name} --role manager`,
+        stepView('NODE_DECOMMISSION'),
       ),
     };
   return extendCutOff({
     cause:
       'its engine runs, but the managers do not hear from it. Its tasks may run there and on other nodes, too',
-    next: nextStep('Test the ports between the hosts', sh`skep preflight ${name}`),
+    next: nextStep('Test the ports between the hosts', sh`skep preflight ${name}`, stepView('PREFLIGHT')),
   });
 };
 
@@ -111,7 +116,7 @@ export const detectNodeProblems = (
         severity: 'WARNING',
         what: `the state of ${hostname} is unknown`,
         cause: 'the managers wait for its next heartbeat',
-        next: nextStep('See it and its tasks', sh`skep node ps ${id}`),
+        next: nextStep('See it and its tasks', sh`skep node ps ${id}`, stepView('NODE')),
         graceMs: connectionGraceMs,
       },
     ];
@@ -160,7 +165,7 @@ const detectFullMemory = (base: Pick<Finding, 'clusterId' | 'subject'>, usage: H
       // The threshold is reported instead of the exact value, so that the problem does not change with
       // every reading.
       cause: `more than ${Math.floor(100 * (ratio >= fullRatio ? fullRatio : nearlyFullRatio))} % of it is in use`,
-      next: nextStep('See what uses it', sh`skep node ps ${name}`),
+      next: nextStep('See what uses it', sh`skep node ps ${name}`, stepView('NODE')),
       graceMs: warningGraceMs,
     },
   ];
@@ -242,6 +247,7 @@ export const detectHostProblems = (
             alternative: nextStep(
               'If you reinstalled Docker, accept the new engine',
               sh`skep host release ${name} --engine ${quarantine.engineId}`,
+              { name: 'releaseHost', input: { id, engine: quarantine.engineId } },
             ),
           }),
         graceMs: 0,

@@ -7,7 +7,7 @@ import {
   toConstraint,
   toTemporaryLabel,
 } from '../../../shared/temporary-changes.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -75,6 +75,7 @@ const describeLeftover = (
     next: nextStep(
       'Finish or roll back the update, and Skep removes the change',
       sh`skep service ps ${name}`,
+      stepView('SERVICE'),
     ),
   };
   if (change.kind === 'REPLICA') return { what: `${name} still has a temporary replica`, ...unfinished };
@@ -84,6 +85,7 @@ const describeLeftover = (
   const unpin = nextStep(
     'Let it start elsewhere, without its data',
     sh`skep service update --constraint-rm ${toConstraint(change)} --label-rm ${toTemporaryLabel(change)} ${name}`,
+    stepView('SERVICE_EDITOR'),
   );
   const pinned = {
     what: `${name} is still pinned to ${hostname}`,
@@ -95,6 +97,7 @@ const describeLeftover = (
       ? nextStep(
           `Bring ${hostname} back. Skep removes the pin when the task runs there`,
           sh`skep service ps ${name}`,
+          stepView('SERVICE'),
         )
       : activateStep(`Activate ${hostname} when it is up. Skep then removes the pin`, cluster.id, node);
   return { ...pinned, next, alternative: unpin };

@@ -3,7 +3,7 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import { formatSortedNames } from '../../hosts/format-names.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { Finding } from './problem.ts';
 
@@ -83,6 +83,7 @@ const toFinding = (cluster: Cluster, gaps: readonly Gap[], isLasting: boolean): 
     next: nextStep(
       'Open 7946/tcp and 7946/udp between these hosts. If they are open, restart Docker where it is cut off. Test the ports',
       sh`skep preflight --cluster ${cluster.name} ${names[0] ?? ''}`,
+      stepView('PREFLIGHT'),
     ),
     // Young gaps open no problem, because nodes that restart in turn always leave some. They keep one open.
     graceMs: isLasting ? 0 : Number.POSITIVE_INFINITY,

@@ -4,7 +4,7 @@ import { formatDirections } from '../../hosts/format-names.ts';
 import type { DataPathFault } from '../../hosts/preflight/data-path-faults.ts';
 import { mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { Finding } from './problem.ts';
 
@@ -46,7 +46,11 @@ export const detectDataPathProblems = (
       severity: 'ERROR',
       what: `overlay networks of ${cluster.name} lose all traffic between some nodes`,
       cause: `the last check found ${port} blocked ${directions}`,
-      next: nextStep(`Open ${port} in the firewalls on the way, then check again`, command),
+      next: nextStep(
+        `Open ${port} in the firewalls on the way, then check again`,
+        command,
+        stepView('PREFLIGHT'),
+      ),
     });
   }
   const narrow = faults.flatMap((fault) => (fault.kind === 'MTU_LOW' ? [fault] : []));
@@ -63,6 +67,7 @@ export const detectDataPathProblems = (
       next: nextStep(
         `Raise the MTU to ${requiredMtu}, or create the networks again with --opt ${mtuOption}=${mtu}. Then check again`,
         command,
+        stepView('PREFLIGHT'),
       ),
     });
   }

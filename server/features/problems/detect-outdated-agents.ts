@@ -2,7 +2,7 @@
 import { quoteForShell } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { allowsUpdate } from '../../hosts/update-agents.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { compareVersions } from '../../swarm/clusters/managers/suitable-managers.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
@@ -16,8 +16,13 @@ const suggestUpdate = (hosts: readonly Host[]): NextStep => {
     ? nextStep(
         `Update ${formatNames(updatable)}`,
         `skep host update ${updatable.map(quoteForShell).join(' ')}`,
+        { name: 'updateAgents', input: { hosts: updatable } },
       )
-    : nextStep(`Print an install line, and paste it on ${formatNames(listNames(hosts))}`, 'skep host add');
+    : nextStep(
+        `Print an install line, and paste it on ${formatNames(listNames(hosts))}`,
+        'skep host add',
+        stepView('ADD_HOST'),
+      );
 };
 
 export const detectOutdatedAgents = (

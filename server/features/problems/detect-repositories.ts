@@ -1,5 +1,5 @@
 // Detects git repositories that cannot be fetched.
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import type { FetchErrorKind } from '../git/repository/fetch-error.ts';
 import type { StoredRepository } from '../git/repository/store.ts';
 import type { Finding } from './problem.ts';
@@ -15,27 +15,28 @@ const permanentKinds: readonly FetchErrorKind[] = [
 const getNextStep = ({ name, secrets }: StoredRepository, kind: FetchErrorKind): NextStep => {
   const update = `skep repo update ${name}`;
   const show = `skep repo show ${name}`;
+  const settings = stepView('REPOSITORIES');
   switch (kind) {
     case 'NOT_INSTALLED':
       return nextStep('Install git and ssh on the Skep server', 'apt-get install git openssh-client');
     case 'TOO_LARGE':
-      return nextStep('Remove large files from the branch, or raise SKEP_GIT_MAX_MIB', show);
+      return nextStep('Remove large files from the branch, or raise SKEP_GIT_MAX_MIB', show, settings);
     case 'TIMEOUT':
-      return nextStep('Check the git server, or raise SKEP_GIT_SECONDS', show);
+      return nextStep('Check the git server, or raise SKEP_GIT_SECONDS', show, settings);
     case 'HOST_KEY_CHANGED':
-      return nextStep('Verify the new host keys, then pin them', `${update} --scan-host-keys`);
+      return nextStep('Verify the new host keys, then pin them', `${update} --scan-host-keys`, settings);
     case 'REF_MISSING':
-      return nextStep('Push the branch, or follow another', `${update} --branch BRANCH`);
+      return nextStep('Push the branch, or follow another', `${update} --branch BRANCH`, settings);
     case 'REDIRECTED':
-      return nextStep('Save the new URL', `${update} --url URL`);
+      return nextStep('Save the new URL', `${update} --url URL`, settings);
     case 'CERTIFICATE_INVALID':
-      return nextStep('Renew the certificate, or save its CA', `${update} --ca-file FILE`);
+      return nextStep('Renew the certificate, or save its CA', `${update} --ca-file FILE`, settings);
     case 'ACCESS_DENIED':
       return secrets?.deployKey
-        ? nextStep('Add the deploy key on the git server', show)
-        : nextStep('Save a new token', `${update} --password-stdin`);
+        ? nextStep('Add the deploy key on the git server', show, settings)
+        : nextStep('Save a new token', `${update} --password-stdin`, settings);
     default:
-      return nextStep('Check the URL and the git server', show);
+      return nextStep('Check the URL and the git server', show, settings);
   }
 };
 

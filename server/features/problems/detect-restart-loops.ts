@@ -1,7 +1,7 @@
 // Recognizes a slot whose tasks end again and again, however they end, and also while its current task runs.
 // All functions are pure.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import type { Cause } from '../../swarm/nodes/task-cause.ts';
 import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import { kindLabel, restartsAfterSuccess } from '../../swarm/services/kinds/service-kind.ts';
@@ -41,7 +41,11 @@ const explainExitZero = ({ name }: Service): Cause => {
   return {
     summary,
     text: `${summary}. A server must stay in the foreground. If it exits on purpose, add the service label ${kindLabel}=periodic; to run it only once, set --restart-condition on-failure`,
-    next: nextStep('Read its last log lines', sh`skep service logs --tail 50 ${name}`),
+    next: nextStep(
+      'Read its last log lines',
+      sh`skep service logs --tail 50 ${name}`,
+      stepView('SERVICE_LOGS'),
+    ),
   };
 };
 

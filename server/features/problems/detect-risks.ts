@@ -2,7 +2,7 @@
 // that fit nowhere else.
 import type { Clock } from '../../../shared/clock.ts';
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -47,7 +47,10 @@ const detectSharedNode = (cluster: Cluster, model: ClusterModel, service: Servic
       summary: 'all on one node',
       since: null,
       cause: `if ${hostname} fails, the service is down. Another node has room, but Docker never moves running tasks`,
-      next: nextStep('Spread the replicas', 'skep cluster rebalance'),
+      next: nextStep('Spread the replicas', 'skep cluster rebalance', {
+        name: 'rebalanceCluster',
+        input: { cluster: cluster.id },
+      }),
       graceMs,
     },
   ];
@@ -73,7 +76,7 @@ const detectLowCapacity = async (cluster: Cluster, state: ImpactState): Promise<
   const losses = await mapInSlices(state.nodes, async ({ id, hostname }) => {
     const analysis = await analyzeChange(model, { kind: 'DRAIN', nodeIds: [id] }, true);
     const waiting = analysis.services.filter(({ tasksUnplaced, isTied }) => tasksUnplaced > 0 && !isTied);
-    return { hostname, waiting: waiting.map(({ name }) => name).sort() };
+    return { id, hostname, waiting: waiting.map(({ name }) => name).sort() };
   });
   const harmful = losses
     .filter(({ waiting }) => waiting.length > 0)
@@ -93,6 +96,7 @@ const detectLowCapacity = async (cluster: Cluster, state: ImpactState): Promise<
       next: nextStep(
         'Add a node, or reserve less. See what would wait',
         sh`skep cluster what-if --lose ${worst.hostname}`,
+        stepView('NODE_WHAT_IF', worst.id),
       ),
       graceMs,
     },

@@ -1,6 +1,6 @@
 // Detects failed and overdue runs of periodic and one-time services.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import { hasCompleted, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
 import { suggestForcedUpdate } from '../../swarm/services/kinds/exited-server.ts';
 import { listSlotRuns, type SlotRuns } from '../../swarm/services/kinds/run-status.ts';
@@ -113,7 +113,11 @@ export const detectRunProblem = async (
     next:
       reason?.next ??
       (isRunning(task)
-        ? nextStep('Read its last log lines', sh`skep service logs --tail 50 ${name}`)
+        ? nextStep(
+            'Read its last log lines',
+            sh`skep service logs --tail 50 ${name}`,
+            stepView('SERVICE_LOGS'),
+          )
         : suggestForcedUpdate('Run it now', clusterId, name)),
     graceMs,
     ...(!hasCrashed(task) &&

@@ -1,7 +1,7 @@
 // Detects stacks whose sync failed or waits. What a bad commit does to its services is listed under that problem.
 import { shortenCommitId } from '../../../shared/git-wording.ts';
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
 import type { GitSource, SyncAttempt, SyncIssue } from '../git/follow/source.ts';
@@ -29,12 +29,20 @@ const suggestFix = (
 ): NextStep => {
   const { stack, repositoryId, status } = source;
   if (command)
-    return nextStep(capitalize(failure.hint?.replace(`: ${command}`, '') ?? 'Follow it again'), command);
+    return nextStep(
+      capitalize(failure.hint?.replace(`: ${command}`, '') ?? 'Follow it again'),
+      command,
+      stepView('STACK'),
+    );
   if (failure.hint && (status.inputIssue || kind === 'NEEDS_OBJECT' || kind === 'NEEDS_APPROVAL'))
     return nextStep(capitalize(failure.hint));
   return nextStep(
     kind === 'RETRYING' ? 'Wait for the next try, or sync now' : 'Push a fix, or try the same commit again',
     sh`skep repo sync ${repositories.get(repositoryId)?.name ?? repositoryId} ${stack}`,
+    {
+      name: 'syncRepository',
+      input: { repository: repositoryId, cluster: source.clusterId, stacks: [stack] },
+    },
   );
 };
 
@@ -67,7 +75,11 @@ const describeFailingSync = (
     what: `the sync of ${stack} to ${describeCommit(attempt)} is failing`,
     since: hasFailed ? null : new Date(stalledSinceMs ?? 0),
     cause: (hasFailed ? failure.message : stalled?.detail) ?? 'its new tasks do not start',
-    next: nextStep('Push a fix, or wait for the result', `skep op wait ${operation.id}`),
+    next: nextStep(
+      'Push a fix, or wait for the result',
+      `skep op wait ${operation.id}`,
+      stepView('OPERATION', operation.id),
+    ),
     graceMs: hasFailed ? 0 : stallGraceMs,
   };
 };

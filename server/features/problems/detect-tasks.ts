@@ -2,7 +2,7 @@
 // has not started yet gets a grace period.
 
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
 import { awaitRestartText, type Cause } from '../../swarm/nodes/task-cause.ts';
@@ -254,7 +254,7 @@ export const detectTaskProblem = async (
     since: new Date(Math.min(...failingSlots.map(({ since }) => since.getTime()))),
     ...(!isJob(service) && { summary: cause?.summary ?? notStartedMessage }),
     cause: cause?.text ?? notStartedMessage,
-    next: next ?? nextStep('See its tasks', sh`skep service ps ${name}`),
+    next: next ?? nextStep('See its tasks', sh`skep service ps ${name}`, stepView('SERVICE')),
     graceMs: getGraceMs(service, failingSlots, context.now),
     ...((worst.kind === 'TASKS_MISSING' || worst.kind === 'RESTART_GIVEN_UP') &&
       findVacatedNodes(

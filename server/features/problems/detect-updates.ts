@@ -1,6 +1,6 @@
 // Detects updates of a service that are paused or make no progress.
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
 import { listSlotRuns } from '../../swarm/services/kinds/run-status.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
@@ -59,7 +59,7 @@ const detectPausedUpdate = async (
       next:
         change === 'update' && kind !== 'once'
           ? suggestRollback(service, context)
-          : nextStep('Correct it and update it again', forceUpdate),
+          : nextStep('Correct it and update it again', forceUpdate, stepView('SERVICE_EDITOR')),
     };
   // The task's program did not fail, so the update itself may be correct.
   return {
@@ -70,6 +70,14 @@ const detectPausedUpdate = async (
     next: nextStep(
       'Continue it',
       kind === 'server' ? forceUpdate : sh`skep service update --update-failure-action continue ${name}`,
+      {
+        name: 'updateService',
+        input: {
+          cluster: context.clusterId,
+          service: name,
+          ...(kind === 'server' ? { forceUpdate: true } : { updateConfig: { failureAction: 'CONTINUE' } }),
+        },
+      },
     ),
   };
 };

@@ -1,6 +1,6 @@
 // Links findings to the problem that causes them, and marks those that a running maintenance explains.
 import type { Hosts } from '../../hosts/registry.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -61,7 +61,9 @@ export const findOutageManagerId = (
 
 /** Returns the drained or paused nodes that a step would activate. */
 const listAwaitedNodeIds = ({ mutation }: NextStep): string[] =>
-  mutation?.name === 'setNodeAvailability' ? [mutation.input.nodes].flat().map(String) : [];
+  mutation?.name === 'setNodeAvailability' && mutation.input.availability === 'ACTIVE'
+    ? [mutation.input.nodes].flat().map(String)
+    : [];
 
 /** Returns the nodes whose absence explains the finding. */
 const listAbsentNodeIds = (finding: Finding, cluster: Cluster, { hosts }: LinkDeps): readonly string[] => {
@@ -99,8 +101,8 @@ const findCause = (
 /** The usual advice for a waiting task is to activate its node, which would interrupt the work on it. */
 const suggestWaiting = (hostname: string, { id, action }: Operation): NextStep =>
   action === 'rollMaintenance'
-    ? nextStep(`Wait for the maintenance of ${hostname}`, 'skep maintenance show')
-    : nextStep(`Wait until ${hostname} is decommissioned`, `skep op wait ${id}`);
+    ? nextStep(`Wait for the maintenance of ${hostname}`, 'skep maintenance show', stepView('MAINTENANCE'))
+    : nextStep(`Wait until ${hostname} is decommissioned`, `skep op wait ${id}`, stepView('OPERATION', id));
 
 const listDownHostnames = ({ nodes }: Cluster, nodeIds: readonly string[]): string[] =>
   nodeIds.flatMap((id) => {

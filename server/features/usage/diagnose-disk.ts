@@ -2,7 +2,7 @@
 import { formatBytes } from '../../../shared/format-bytes.ts';
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import { getDockerBytes, type HostDisk, readHostDisk, sumBytes } from './disk.ts';
 import { type HostLogs, type LogUsage, readLogSizes, summarizeLogs } from './log-usage.ts';
 import { type PruneDeps, planHostPrune } from './prune.ts';
@@ -76,7 +76,7 @@ const diagnoseLogs = (deps: DiagnoseDeps, host: Host, logs: HostLogs, space: Dis
       running.length === 0
         ? 'Remove the containers of ended tasks, with their logs'
         : 'Limit the logs, which restarts the tasks, and remove the old ones. In a stack file, set the same under logging';
-    return { cause, services, next: nextStep(text, [...updates, prune].join(' && ')) };
+    return { cause, services, next: nextStep(text, [...updates, prune].join(' && '), stepView('NODE_DISK')) };
   }
   const paths = owners
     .flatMap(({ containers }) => containers)
@@ -127,7 +127,7 @@ export const diagnoseDisk = async (
   const otherBytes = unexplainedBytes - (logs?.bytes ?? 0);
   const [volume] = disk.volumes.named;
   const showUsage = sh`skep host df ${name}`;
-  const prune = nextStep('Remove what is unused', sh`skep host prune ${name} --all`);
+  const prune = nextStep('Remove what is unused', sh`skep host prune ${name} --all`, stepView('NODE_DISK'));
   /** Pruning is the easiest step, if it frees enough. */
   const describe = (bytes: number, subject: string, next: NextStep) => ({
     bytes,
@@ -146,8 +146,13 @@ export const diagnoseDisk = async (
         ? nextStep(
             `No container uses ${volume.name}. If you no longer need its data, remove it`,
             sh`skep host prune ${name} --volumes ${volume.name}`,
+            stepView('NODE_DISK'),
           )
-        : nextStep('Delete data in the volumes, or enlarge the disk. See their sizes', showUsage),
+        : nextStep(
+            'Delete data in the volumes, or enlarge the disk. See their sizes',
+            showUsage,
+            stepView('NODE_DISK'),
+          ),
     ),
     describe(
       Math.max(0, disk.images.bytes + disk.containers.bytes + disk.buildCache.bytes - prunableBytes),

@@ -1,12 +1,29 @@
 // The `NextStep` type: a suggested fix for a problem.
 import { builder } from '../../graphql/builder.ts';
-import type { NextStep } from '../next-step.ts';
+import { type NextStep, type StepView, stepViewKinds } from '../next-step.ts';
 
 const MutationCall = builder.objectRef<NonNullable<NextStep['mutation']>>('MutationCall').implement({
   description: 'A mutation that can be sent as it is. Add a `reason` to its input.',
   fields: (t) => ({
     name: t.exposeString('name'),
     input: t.expose('input', { type: 'JSON' }),
+  }),
+});
+
+const StepViewKindEnum = builder.enumType('StepViewKind', {
+  description: 'A page or form of a user interface. More values may be added.',
+  values: stepViewKinds,
+});
+
+const StepViewRef = builder.objectRef<StepView>('StepView').implement({
+  description: 'What to open for a step that only reads, or that needs input.',
+  fields: (t) => ({
+    kind: t.expose('kind', { type: StepViewKindEnum }),
+    ref: t.exposeString('ref', {
+      nullable: true,
+      description:
+        'The id of the node, host or operation, or the name of the stack. Null: the object that has the problem.',
+    }),
   }),
 });
 
@@ -19,5 +36,6 @@ export const NextStepRef = builder.objectRef<NextStep>('NextStep').implement({
       description: 'A command to paste into a shell. Replace words in capitals. Null: none.',
     }),
     mutation: t.expose('mutation', { type: MutationCall, nullable: true }),
+    view: t.field({ type: StepViewRef, nullable: true, resolve: ({ view }) => view }),
   }),
 });

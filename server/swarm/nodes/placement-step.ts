@@ -1,7 +1,7 @@
 // Suggests the smallest change that lets an unschedulable task run. All functions are pure.
 
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import type { ExcludedNode, Placement } from './explain-placement.ts';
 import type { Refusal } from './placement.ts';
 
@@ -94,7 +94,11 @@ export const suggestPlacementStep = (
   if (down)
     // The node may be off, hung or partitioned, and in the latter cases its tasks still run. Its own problem
     // has the details.
-    return nextStep(`Bring ${down.node.hostname} back first. Its own problem says how`, 'skep problems');
+    return nextStep(
+      `Bring ${down.node.hostname} back first. Its own problem says how`,
+      'skep problems',
+      stepView('NODE', down.node.id),
+    );
   if (nearMisses.some(({ rule }) => rule === 'RESOURCES')) {
     const [roomiest] = nearMisses
       .flatMap(({ fitting, node }) => (fitting ? [{ ...fitting, node }] : []))
@@ -103,10 +107,22 @@ export const suggestPlacementStep = (
       ? nextStep(
           `Add a node, or reserve less. ${roomiest.node.hostname} has the most left`,
           `skep service update ${roomiest.flag} ${sh`${service}`}`,
+          stepView('SERVICE_EDITOR'),
         )
-      : nextStep('Add a node, or reserve less for its services', sh`skep service inspect ${service}`);
+      : nextStep(
+          'Add a node, or reserve less for its services',
+          sh`skep service inspect ${service}`,
+          stepView('SERVICE_EDITOR'),
+        );
   }
   if (placed > 0 && nearMisses.some(({ rule }) => rule === 'HOST_PORT' || rule === 'MAX_REPLICAS'))
-    return nextStep('Add a node, or run fewer replicas', `${sh`skep service scale ${service}`}=${placed}`);
-  return nextStep('Add a node that fits, or change the service', sh`skep service inspect ${service}`);
+    return nextStep('Add a node, or run fewer replicas', `${sh`skep service scale ${service}`}=${placed}`, {
+      name: 'updateService',
+      input: { cluster, service, replicas: placed },
+    });
+  return nextStep(
+    'Add a node that fits, or change the service',
+    sh`skep service inspect ${service}`,
+    stepView('SERVICE_EDITOR'),
+  );
 };

@@ -4,7 +4,8 @@
 
 import { sh } from '../../../shared/shell-quote.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
+import { allocationGraceMs, explainAllocationWait, type ServiceEndpoints } from './allocation-wait.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 
@@ -26,12 +27,9 @@ export type TaskContext = {
   now: Date;
 };
 
-/** The service's networks and ports, which the managers allocate before a task is assigned to a node. */
-type ServiceEndpoints = { networks: readonly unknown[]; ports: readonly { mode?: string }[] };
-
 type DescribeCause = (
   groups: readonly string[],
-  context: TaskContext,
+  context: TaskContext & Pick<Task, 'nodeId'>,
 ) => readonly [summary: string, next: NextStep, detail?: string | undefined];
 
 const toCause = ([summary, next, detail]: ReturnType<DescribeCause>): Cause => ({
@@ -41,13 +39,13 @@ const toCause = ([summary, next, detail]: ReturnType<DescribeCause>): Cause => (
 });
 
 const logsStep = ({ service }: TaskContext): NextStep =>
-  nextStep('Read its last log lines', sh`skep service logs --tail 50 ${service}`);
+  nextStep('Read its last log lines', sh`skep service logs --tail 50 ${service}`, stepView('SERVICE_LOGS'));
 const updateStep = (
   text: string,
   { service }: TaskContext,
   flag: string,
   mutation: NextStep['mutation'] = null,
-) => nextStep(text, `skep service update ${flag} ${sh`${service}`}`, mutation);
+) => nextStep(text, `skep service update ${flag} ${sh`${service}`}`, mutation ?? stepView('SERVICE_EDITOR'));
 const resourcesMutation = ({ cluster, service }: TaskContext, limits: object): NextStep['mutation'] => ({
   name: 'updateService',
   input: { cluster, service, resources: limits },
@@ -70,29 +68,6 @@ const formatMegabytes = (bytes: number): string => `${Math.round(bytes / 1e5) / 
 export const describeMemoryLimitExceeded = (limitBytes: number): string =>
   `it exceeded its memory limit of ${formatMegabytes(limitBytes)}`;
 
-/** Every task is briefly NEW. Only a longer wait indicates that the allocator lacks something. */
-export const allocationGraceMs = 10_000;
-
-/** Docker's allocator reports no reason while it waits, so this infers one. */
-export const explainAllocationWait = ({
-  networks,
-  ports,
-}: ServiceEndpoints): Pick<Cause, 'summary' | 'text'> => {
-  if (networks.length > 0) {
-    const summary = 'waits for an IP address';
-    return {
-      summary,
-      text: `${summary}; one of its networks may be full. For a larger subnet, create a new network`,
-    };
-  }
-  if (ports.some(({ mode }) => mode === 'ingress')) {
-    const summary = 'waits for an IP address or a published port';
-    return { summary, text: `${summary}; the ingress network may be full` };
-  }
-  const summary = ports.length > 0 ? 'waits for a free published port' : 'waits for the managers';
-  return { summary, text: summary };
-};
-
 const exitCodeMeanings: Readonly<Record<string, string>> = {
   '126': 'a program in its image must not be executed',
   '127': 'a program in its image was not found',
@@ -103,11 +78,15 @@ const exitCodeMeanings: Readonly<Record<string, string>> = {
 };
 
 const describeOutOfMemory: DescribeCause = (_, context) => {
-  const { node, memoryLimitBytes: limit } = context;
+  const { node, nodeId, memoryLimitBytes: limit } = context;
   if (!limit)
     return [
       'killed for lack of memory',
-      nextStep('Limit the memory of the services on this node', sh`skep node ps ${node}`),
+      nextStep(
+        'Limit the memory of the services on this node',
+        sh`skep node ps ${node}`,
+        stepView('NODE', nodeId),
+      ),
       `${node} had none left`,
     ];
   const doubledLimit = limit * 2;
@@ -154,6 +133,7 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
         ? nextStep(
             'Replace the ingress network with one that has a larger subnet',
             'skep network inspect ingress',
+            stepView('NETWORKS'),
           )
         : updateStep(
             'Create a network with a larger subnet, and use it',
@@ -164,16 +144,21 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
   ],
   [
     endsWithPattern('no space left on device'),
-    (_, { node }) => [
+    (_, { node, nodeId }) => [
       `the disk of ${node} is full`,
-      nextStep(`Free space on ${node}`, sh`skep host prune ${node}`),
+      nextStep(`Free space on ${node}`, sh`skep host prune ${node}`, stepView('NODE_DISK', nodeId)),
     ],
   ],
   [
     endsWithPattern('(minimum memory limit allowed is \\S+?)'),
     ([reason], context) => [
       'its memory limit is too low',
-      updateStep('Raise it', context, '--limit-memory 64m'),
+      updateStep(
+        'Raise it',
+        context,
+        '--limit-memory 64m',
+        resourcesMutation(context, { memoryLimitBytes: 64 * 2 ** 20 }),
+      ),
       reason,
     ],
   ],
@@ -193,7 +178,11 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     endsWithPattern('assigned node no longer meets constraints'),
     (_, { node, service }) => [
       `its constraints or reservations no longer fit ${node}`,
-      nextStep('Compare them with the node', sh`skep service inspect ${service}; skep node inspect ${node}`),
+      nextStep(
+        'Compare them with the node',
+        sh`skep service inspect ${service}; skep node inspect ${node}`,
+        stepView('SERVICE_EDITOR'),
+      ),
     ],
   ],
   [
@@ -237,7 +226,10 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     endsWithPattern('failed to mount local volume: (.+?)'),
     ([reason], context) => [
       `a volume could not be mounted on ${context.node}`,
-      updateStep('Check the volume’s server and path, then try again', context, '--force'),
+      updateStep('Check the volume’s server and path, then try again', context, '--force', {
+        name: 'updateService',
+        input: { cluster: context.cluster, service: context.service, forceUpdate: true },
+      }),
       reason,
     ],
   ],
@@ -264,7 +256,7 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     /No such container: \S+$/,
     (_, { node, service }) => [
       `its container was removed, or the engine of ${node} was restarted`,
-      nextStep(awaitRestartText, sh`skep service ps ${service}`),
+      nextStep(awaitRestartText, sh`skep service ps ${service}`, stepView('SERVICE')),
     ],
   ],
   [
@@ -289,7 +281,7 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
 
 /** Explains why a task that has not ended is not running. */
 const explainWaitingTask = (
-  { state, stateAt, image }: Task,
+  { state, stateAt, image, nodeId }: Task,
   { node, service, endpoints, now }: TaskContext,
 ): Cause | null => {
   switch (state) {
@@ -297,17 +289,21 @@ const explainWaitingTask = (
       if (now.getTime() - Date.parse(stateAt) < allocationGraceMs)
         return toCause([
           'waits for the managers',
-          nextStep('See its other tasks', sh`skep service ps ${service}`),
+          nextStep('See its other tasks', sh`skep service ps ${service}`, stepView('SERVICE')),
         ]);
       return {
         ...explainAllocationWait(endpoints),
-        next: nextStep('See which networks and ports are in use', 'skep network ls; skep service ls'),
+        next: nextStep(
+          'See which networks and ports are in use',
+          'skep network ls; skep service ls',
+          stepView('NETWORKS'),
+        ),
       };
     case 'ASSIGNED':
     case 'ACCEPTED':
       return toCause([
         `waits for the engine of ${node}`,
-        nextStep('Check the node', sh`skep node ps ${node}`),
+        nextStep('Check the node', sh`skep node ps ${node}`, stepView('NODE', nodeId)),
       ]);
     case 'PREPARING':
       return toCause([
@@ -320,12 +316,16 @@ const explainWaitingTask = (
     case 'READY':
       return toCause([
         'waits for its restart delay, or for the task that it replaces',
-        nextStep('See its other tasks', sh`skep service ps ${service}`),
+        nextStep('See its other tasks', sh`skep service ps ${service}`, stepView('SERVICE')),
       ]);
     case 'STARTING':
       return toCause([
         'waits for its container to start, or for its first successful health check',
-        nextStep('Read its last log lines', sh`skep service logs --tail 50 ${service}`),
+        nextStep(
+          'Read its last log lines',
+          sh`skep service logs --tail 50 ${service}`,
+          stepView('SERVICE_LOGS'),
+        ),
       ]);
     default:
       return null;
@@ -337,6 +337,7 @@ const suggestPullFix = (image: string, error: string, context: TaskContext): Nex
     return nextStep(
       'Check the image name. If it is right, save a login for its registry',
       sh`skep registry add --update-services ${getImageRegistry(image)}`,
+      stepView('REGISTRIES'),
     );
   if (/not found|manifest unknown|no matching manifest/.test(error))
     return updateStep('Use an image that the registry has for this node', context, '--image IMAGE');
@@ -355,10 +356,11 @@ export const getTaskCause = (task: Task, context: TaskContext): Cause | null => 
   if (hasNotEnded(task)) return explainWaitingTask(task, context);
   const error = task.error?.trim();
   if (!error) return null;
-  if (task.endedByOomKill) return toCause(describeOutOfMemory([], context));
+  const ruleContext = { ...context, nodeId: task.nodeId };
+  if (task.endedByOomKill) return toCause(describeOutOfMemory([], ruleContext));
   for (const [pattern, describe] of rules) {
     const match = pattern.exec(error);
-    if (match) return toCause(describe(match.slice(1), context));
+    if (match) return toCause(describe(match.slice(1), ruleContext));
   }
   if (isPullError(error)) {
     const image = task.image ?? 'IMAGE';
@@ -372,6 +374,6 @@ export const getTaskCause = (task: Task, context: TaskContext): Cause | null => 
   return {
     summary: summarizeEngineMessage(text),
     text,
-    next: nextStep('See its other tasks', sh`skep service ps ${context.service}`),
+    next: nextStep('See its other tasks', sh`skep service ps ${context.service}`, stepView('SERVICE')),
   };
 };

@@ -3,7 +3,7 @@
 import type { Network } from '../../../protocol/results/networks.ts';
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { formatSortedNames } from '../../hosts/format-names.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import { subnetsOverlap } from '../../platform/subnet.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -106,6 +106,7 @@ export const suggestLargerSubnet = (
     return nextStep(
       `In the file of the stack ${stack}, give the network a new name and the subnet ${subnet} (ipam.config), and deploy it`,
       sh`skep stack deploy -c FILE ${stack}`,
+      stepView('STACK', stack),
     );
   const names = serviceNames.length > maxServicesInCommand ? ['SERVICE'] : serviceNames;
   const hasAliases = usage.services.some(({ tasks }) =>
@@ -123,6 +124,7 @@ export const suggestLargerSubnet = (
         (service) => sh`skep service update --network-rm ${network.name} --network-add ${name} ${service}`,
       ),
     ].join(' && '),
+    stepView('NETWORKS'),
   );
 };
 

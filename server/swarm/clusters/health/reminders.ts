@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { formatNextStep, type NextStep, nextStep } from '../../../operations/next-step.ts';
+import { formatNextStep, type NextStep, nextStep, stepView } from '../../../operations/next-step.ts';
 import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';
 import type { Cluster, TokenRole } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
@@ -148,6 +148,7 @@ const getRotationReminders = ({ swarm, nodes }: Cluster): ReminderDraft[] => {
           next: nextStep(
             'Bring these nodes back or remove them; the rotation then continues',
             'skep node ls',
+            stepView('NODES'),
           ),
           since: null,
           due: null,
@@ -197,7 +198,7 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
             code: 'SINGLE_MANAGER' as const,
             key: 'node',
             ...toTitleAndMessage('there is only one manager', '; if you lose it, you lose the cluster'),
-            next: nextStep('Promote two more nodes', 'skep node promote NODE NODE'),
+            next: nextStep('Promote two more nodes', 'skep node promote NODE NODE', stepView('NODES')),
           },
         ]
       : []),
@@ -211,7 +212,7 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
               `${managers.length} managers tolerate the loss of ${tolerates}`,
               `, the same as ${managers.length - 1}`,
             ),
-            next: nextStep('Promote one more manager', 'skep node promote NODE'),
+            next: nextStep('Promote one more manager', 'skep node promote NODE', stepView('NODES')),
           },
         ]
       : []),

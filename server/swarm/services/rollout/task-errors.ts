@@ -1,10 +1,8 @@
 // Describes why the tasks of a service do not run, for an operation's progress and its failure.
+
 import type { FailedTask } from '../../../platform/failure.ts';
-import {
-  describeMemoryLimitExceeded,
-  explainAllocationWait,
-  wasRejectedForAddress,
-} from '../../nodes/task-cause.ts';
+import { explainAllocationWait } from '../../nodes/allocation-wait.ts';
+import { describeMemoryLimitExceeded, wasRejectedForAddress } from '../../nodes/task-cause.ts';
 import { hasCompleted, type Task } from '../../nodes/tasks.ts';
 import type { Service } from '../swarm-service.ts';
 import { groupTasksBySlot, hasFailed, isFinishedRun } from './rollout-status.ts';

@@ -4,7 +4,7 @@ import type { Clock } from '../../../../shared/clock.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Failure } from '../../../platform/failure.ts';
-import { allocationGraceMs } from '../../nodes/task-cause.ts';
+import { allocationGraceMs } from '../../nodes/allocation-wait.ts';
 import { hasNotEnded, type Task } from '../../nodes/tasks.ts';
 import { getDeclaredKind, getRestartDelayMs } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
