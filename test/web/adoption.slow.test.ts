@@ -23,7 +23,7 @@ it.skipIf(browserSkipReason)('leads from the install line to an adopted swarm', 
 
   expect(await page.getByRole('radio', { name: /^Full.*root on these hosts/ }).isChecked()).toBe(true);
   await page.getByRole('radio', { name: /^Read-only/ }).check();
-  await page.getByRole('button', { name: 'Create the line' }).click();
+  await page.getByRole('button', { name: 'Create install command' }).click();
   expect(await page.getByLabel('line to run').inputValue()).toContain('SKEP_ALLOW=reads,');
 
   await page.getByRole('button', { name: 'Adopt it' }).click();

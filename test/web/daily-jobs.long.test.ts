@@ -203,7 +203,10 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     await page.getByText(`The volumes on ${hostname(2)} could not be read`).waitFor();
     await host.start();
     await goto('/');
-    await page.locator('.lately').getByText('came back after').waitFor();
+    await page
+      .locator('.lately')
+      .getByText(/came back .+ after it was marked down/)
+      .waitFor();
   });
 
   it('filters by day, and shows the time of rows from other days', async () => {

@@ -105,7 +105,7 @@ describe.skipIf(browserSkipReason)(
       await select(at(names, 2));
       let dialog = await chooseAction(page, 'More actions', 'Promote');
       await dialog.getByText('1 → 3').waitFor();
-      await dialog.getByText('can fail without harm').waitFor();
+      await dialog.getByText('manager failures tolerated').waitFor();
       await confirmAction(dialog, 'Promote', 'to lose one without loss');
       expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
       await page.getByRole('button', { name: 'Managers 3' }).waitFor();

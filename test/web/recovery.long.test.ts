@@ -117,13 +117,15 @@ describe.skipIf(browserSkipReason)(
       await findCount(hostname, '0').waitFor();
     });
 
-    it('begins a message of the server with a capital', async () => {
+    it('puts a label before a message of the server, and leaves its case alone', async () => {
       const { page, goto, perform, cluster } = fixture;
       await perform('createService', { cluster, name: 'db', image: 'bb:1', mode: 'GLOBAL' });
       const refused = await perform('createService', { cluster, name: 'db', image: 'bb:1' });
       await goto(`/activity/${refused.id}`);
       expect(refused.failure.message).toMatch(/^[a-z]/);
-      expect(await page.locator('[data-code=NAME_TAKEN] b').innerText()).toMatch(/^[A-Z]/);
+      expect(await page.locator('[data-code=NAME_TAKEN] b').innerText()).toBe(
+        `Error: ${refused.failure.message}`,
+      );
     });
 
     it('opens the console with a key for stacks, unless it is from an earlier release', async () => {

@@ -33,7 +33,7 @@ export const formSwarm = async (
   const { page } = device;
   await device.press(page.getByRole('link', { name: 'Add a host' }));
   await device.type(page.getByLabel('Number of machines'), String(hosts));
-  await device.press(page.getByRole('button', { name: 'Create the line' }));
+  await device.press(page.getByRole('button', { name: 'Create install command' }));
   await paste(await page.getByLabel('line to run').inputValue());
   await page.getByRole('heading', { name: / are here$/ }).waitFor();
   await page.locator('.checks').waitFor();

@@ -92,6 +92,7 @@ export const ActionDialog = ({
   /** The latest dry run result, with the key of the input that produced it. */
   const [lastDryRun, setLastDryRun] = useState<{ key: string; dryRun: LiveOperation } | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
+  const [checkCount, setCheckCount] = useState(0);
   const [isBusy, setBusy] = useState(false);
   /** Why the form could not be submitted. */
   const [submitError, setSubmitError] = useState<string | null>(null);
@@ -121,7 +122,7 @@ export const ActionDialog = ({
       isStale = true;
       clearTimeout(timer);
     };
-  }, [action.key, isComplete, permissionError]);
+  }, [action.key, isComplete, permissionError, checkCount]);
 
   // A stale result stays visible until the new one arrives, but does not allow submitting.
   const displayedDryRun = lastDryRun?.dryRun ?? null;
@@ -129,12 +130,17 @@ export const ActionDialog = ({
   const isChecking = permissionError === null && isComplete && dryRun === null && errors.length === 0;
   const consents = displayedDryRun ? listConsents(displayedDryRun, consentTexts) : [];
   const isReasonRequired = requiresReason || overridden.length > 0;
+  const isRefused = dryRun ? dryRun.state !== 'SUCCEEDED' && !isOverridable(dryRun) : errors.length > 0;
+  const disabledReason = permissionError ?? (isRefused ? 'This is not possible now.' : null);
+  const checkAgain = (): void => {
+    setLastDryRun(null);
+    setCheckCount(checkCount + 1);
+  };
   const findSubmitError = (): string | null => {
-    if (permissionError !== null) return permissionError;
+    if (disabledReason !== null) return disabledReason;
     if (!isComplete) return incompleteReason;
     if (dryRun === null) return 'Skep could not check what this does.';
     const isAllowed = dryRun.state === 'SUCCEEDED';
-    if (!isAllowed && !isOverridable(dryRun)) return 'This is not possible now.';
     if (!isAllowed && !dryRun.guards.every(({ guard }) => overridden.includes(guard)))
       return 'Confirm the warnings first.';
     if (isReasonRequired && reason.trim() === '') return 'Enter a reason.';
@@ -225,11 +231,13 @@ export const ActionDialog = ({
             {submitError}
           </span>
           <Button onClick={onClose}>Cancel</Button>
+          {isRefused && <Button onClick={checkAgain}>Check again</Button>}
           <Button
             type="submit"
             variant={alternative?.isPreferred ? undefined : 'main'}
             isRisky={Boolean(action.confirm) || Boolean(dryRun?.guards.length) || consents.length > 0}
             isBusy={isBusy || isChecking}
+            disabledReason={disabledReason}
           >
             {action.title}
           </Button>

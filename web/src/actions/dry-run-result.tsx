@@ -5,10 +5,10 @@ import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import type { Guard } from '../../generated/documents.ts';
 import { ImpactTable } from '../impact/impact-table.tsx';
 import type { LiveOperation } from '../live/store.ts';
+import { FailureText } from '../ui/failure-text.tsx';
 import { Checkbox } from '../ui/field.tsx';
 import { plural } from '../ui/format.ts';
-import { Hint } from '../ui/hint.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
+import { labelMessage } from '../ui/label-message.ts';
 
 type Impact = NonNullable<LiveOperation['impact']>;
 type Figure = { value: string | number; text: string; isBad?: boolean };
@@ -27,7 +27,7 @@ const getFigures = (impact: Impact): Figure[] => {
     },
     toleratesBefore !== toleratesAfter && {
       value: formatChange(toleratesBefore, toleratesAfter),
-      text: 'can fail without harm',
+      text: 'manager failures tolerated',
       isBad: (toleratesAfter ?? 1) <= 0,
     },
     Boolean(unplaceable?.length) && {
@@ -79,7 +79,7 @@ export const DryRunResult = ({
       {/* Refusals come first, because the impact can be longer than the window. */}
       {guards.map(({ guard, message }) => (
         <div key={guard} className="warning bad" data-code={guard}>
-          <b>{toSentenceCase(message)}</b>
+          <b>{labelMessage('Warning', message)}</b>
           <Checkbox
             label={guard === 'MANAGER_OUTAGE' ? 'Accept the outage' : 'Do it anyway'}
             text="The audit log will show that you overrode this warning."
@@ -92,9 +92,8 @@ export const DryRunResult = ({
       ))}
       {state !== 'SUCCEEDED' && guards.length === 0 && (
         <div className="warning bad" role="alert" data-code={failure?.code}>
-          <b>{toSentenceCase(failure?.message ?? 'This is not possible now.')}</b>
-          <Hint text={failure?.hint} />
-          {targetErrors.map((line) => line && <p key={line}>{toSentenceCase(line)}</p>)}
+          <FailureText message={failure?.message ?? 'This is not possible now.'} hint={failure?.hint} />
+          {targetErrors.map((line) => line && <p key={line}>{line}</p>)}
         </div>
       )}
       {figures.length > 0 && (
@@ -114,7 +113,7 @@ export const DryRunResult = ({
           className={requiresConfirmation({ code }) ? 'warning bad' : 'warning'}
           data-code={code}
         >
-          {toSentenceCase(message)}
+          {labelMessage('Warning', message)}
         </div>
       ))}
     </>

@@ -7,30 +7,37 @@ import { type Action, type ActionMutation, createAction } from './action.ts';
 const secretMutationPattern =
   /^(create(ApiKey|Enrolment|NotificationChannel|SignInLink|Silence|Webhook)|reveal\w+|rotateWebhookSecret)$/;
 
-/** The permissions of the mutations that problems suggest. For any other, only the server checks it. */
-const permissions: Readonly<Record<string, string>> = {
-  acceptDataMove: 'service:write',
-  releaseHost: 'host:enrol',
-  removeNodes: 'node:remove',
-  rollbackService: 'service:write',
-  rotateCA: 'secret:rotate',
-  rotateJoinToken: 'secret:rotate',
-  setNodeAvailability: 'node:availability',
-  unlockHosts: 'cluster:update',
-  updateNodeLabels: 'node:label',
-  updateService: 'service:write',
+/** The mutations that problems suggest. For any other, only the server checks the permission. */
+const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permission'>>> = {
+  acceptDataMove: { title: 'Accept the move', permission: 'service:write' },
+  promoteNodes: { title: 'Promote', permission: 'node:promote' },
+  rebalanceCluster: { title: 'Rebalance', permission: 'service:write' },
+  releaseHost: { title: 'Release', permission: 'host:enrol' },
+  removeNodes: { title: 'Remove node', permission: 'node:remove' },
+  rollbackService: { title: 'Roll back', permission: 'service:write' },
+  rotateCA: { title: 'Rotate the root CA', permission: 'secret:rotate' },
+  rotateJoinToken: { title: 'Rotate the token', permission: 'secret:rotate' },
+  setNodeAvailability: { title: 'Change availability', permission: 'node:availability' },
+  syncRepository: { title: 'Sync now', permission: 'service:write' },
+  unlockHosts: { title: 'Unlock', permission: 'cluster:update' },
+  updateAgents: { title: 'Update agents', permission: 'host:update' },
+  updateCluster: { title: 'Update swarm', permission: 'cluster:update' },
+  updateNodeLabels: { title: 'Add the label', permission: 'node:label' },
+  updateNotificationChannel: { title: 'Enable', permission: 'webhook:write' },
+  updateService: { title: 'Update service', permission: 'service:write' },
+  updateWebhook: { title: 'Enable', permission: 'webhook:write' },
 };
 
 /** @returns null if the mutation has its own dialog or the name is invalid. */
 export const createMutationAction = (
   request: RequestFn,
   { name, input }: { name: string; input: unknown },
-  details: Pick<Action, 'title' | 'meaning'>,
+  details: { title?: string; meaning: string },
 ): Action | null => {
   if (secretMutationPattern.test(name) || !/^\w+$/.test(name)) return null;
   const inputType = `${name.charAt(0).toUpperCase()}${name.slice(1)}Input`;
   const source = `mutation($input: ${inputType}!) { act: ${name}(input: $input) { ...OperationParts } } ${OperationPartsFragmentDoc}`;
   const document = source as unknown as ActionMutation<object>;
-  const permission = permissions[name] ?? null;
-  return createAction(request, document, input as object, { ...details, subject: '', permission });
+  const defaults = suggestedMutations[name] ?? { title: 'Apply', permission: null };
+  return createAction(request, document, input as object, { ...defaults, ...details, subject: '' });
 };

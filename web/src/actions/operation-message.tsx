@@ -1,4 +1,5 @@
 // A message that shows an operation's progress and then its outcome.
+
 import { useEffect } from 'react';
 import { Link } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
@@ -6,7 +7,9 @@ import { OperationProgressDocument } from '../../generated/documents.ts';
 import { capitalize, describeAction, isRotation, type VerbTense } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import { showMessage } from '../ui/message.tsx';
+import { splitFailure } from '../ui/split-failure.ts';
 import type { Action } from './action.ts';
 
 /** A success message closes by itself after this time, because it needs no response. */
@@ -37,13 +40,14 @@ export const OperationMessage = ({
   const onlyFailed = failed.length === 1 ? failed[0] : undefined;
   // The targets of a rotation include the new version, so "1 of 2 targets failed" would mislead.
   const failedService = isRotation(action) && onlyFailed?.kind === 'SERVICE' ? onlyFailed : undefined;
+  const { summary } = splitFailure((failedService?.failure ?? failure)?.message ?? 'it was cancelled');
   const text =
     state === 'SUCCEEDED'
       ? `${capitalize(describe('done'))}${retained ? `, but ${retained}` : ''}.`
       : hasEnded
         ? failure?.code === 'UPDATE_PAUSED'
-          ? `${capitalize(failure.message)}.`
-          : `Could not ${describe('base')}: ${(failedService?.failure ?? failure)?.message ?? 'it was cancelled'}.`
+          ? `${labelMessage('Error', summary)}.`
+          : `Could not ${describe('base')}: ${summary}.`
         : `${capitalize(describe('doing'))}${
             progress ? `: ${progress.done} of ${progress.total} ${progress.unit}` : ' …'
           }`;

@@ -4,8 +4,8 @@ import { Fragment, type ReactNode, useState } from 'react';
 import { describeRecord, formatActor, summarizeRecord } from '../../../shared/activity/describe-record.ts';
 import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
+import { FailureText } from '../ui/failure-text.tsx';
 import { formatDateTime, formatDuration } from '../ui/format.ts';
-import { toSentenceCase } from '../ui/sentence.ts';
 import { State, type StateName } from '../ui/state.tsx';
 import { describeOutage, getOutageKey, mergeByTime, type Outage } from './outages.tsx';
 import { RecordChanges } from './record-changes.tsx';
@@ -84,9 +84,9 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
       state={<RecordState record={record} />}
     >
       {failure && (
-        <p>
-          {toSentenceCase(failure.message)}. {failure.hint && toSentenceCase(failure.hint)}
-        </p>
+        <div>
+          <FailureText message={failure.message} hint={failure.hint} />
+        </div>
       )}
       {[record, ...steps].map((done) => (
         <RecordChanges key={done.seq} record={done} />

@@ -12,12 +12,12 @@ import { useLiveQuery } from '../live/live.tsx';
 import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
 import { anywhere } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
+import { FailureText } from '../ui/failure-text.tsx';
 import { formatDuration, formatEnum, parseTargetName } from '../ui/format.ts';
-import { Hint } from '../ui/hint.tsx';
+import { labelMessage } from '../ui/label-message.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 import { State, type StateName } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import { RecordChanges } from './record-changes.tsx';
@@ -181,8 +181,7 @@ export const OperationPage = ({ id }: { id: string }) => {
         <Progress progress={progress} isRunning={!isFinal(state)} />
         {failure && (
           <div className="warning bad" role="alert" data-code={failure.code}>
-            <b>{toSentenceCase(failure.message)}</b>
-            <Hint text={failure.hint} />
+            <FailureText message={failure.message} hint={failure.hint} />
           </div>
         )}
         {state === 'FAILED' && (
@@ -193,13 +192,13 @@ export const OperationPage = ({ id }: { id: string }) => {
         )}
         {guards.map(({ guard, message }) => (
           <div key={guard} className="warning" data-code={guard}>
-            <b>{toSentenceCase(message)}</b>
+            <b>{labelMessage('Warning', message)}</b>
             {overrides.includes(guard) && <p>{formatActor(actor)} overrode this warning.</p>}
           </div>
         ))}
         {warnings.map(({ code, message, target }) => (
           <div key={`${code} ${target}`} className="warning" data-code={code}>
-            {toSentenceCase(message)}
+            {labelMessage('Warning', message)}
           </div>
         ))}
       </div>
@@ -213,7 +212,7 @@ export const OperationPage = ({ id }: { id: string }) => {
                   <i className="mark bad" aria-hidden="true" />
                   <div>
                     <h3>{name}</h3>
-                    <p>{toSentenceCase(targetFailure.message)}</p>
+                    <FailureText message={targetFailure.message} />
                   </div>
                 </li>
               ) : (

@@ -26,11 +26,11 @@ export const useOutages = (
 
 export const getOutageKey = ({ nodeId, at, isDown }: Outage): string => `${nodeId} ${at} ${isDown}`;
 
-/** Returns the sentence without its subject. */
+/** Returns the sentence without its subject. Swarm marks a node as Down late, so the outage itself was longer. */
 export const describeOutage = ({ isDown, at, downSince }: Outage): string =>
   isDown
     ? 'went down'
-    : `came back${downSince ? ` after ${formatTimeSpan(Date.parse(at) - Date.parse(downSince))}` : ''}`;
+    : `came back${downSince ? ` ${formatTimeSpan(Date.parse(at) - Date.parse(downSince))} after it was marked down` : ''}`;
 
 export const OutageText = ({ outage }: { outage: Outage }) => (
   <>

@@ -5,11 +5,10 @@ import { describeRecord, formatActor } from '../../../shared/activity/describe-r
 import { RecordPageDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
+import { FailureText } from '../ui/failure-text.tsx';
 import { formatDateTime, formatEnum } from '../ui/format.ts';
-import { Hint } from '../ui/hint.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { DescriptionList, Page, Section } from '../ui/page.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 import { RecordChanges } from './record-changes.tsx';
 
 const path = [{ title: 'Activity', href: '/activity' }];
@@ -47,8 +46,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
     >
       {failure && (
         <div className="warning bad">
-          <b>{toSentenceCase(failure.message)}</b>
-          <Hint text={failure.hint} />
+          <FailureText message={failure.message} hint={failure.hint} />
         </div>
       )}
       {record.changes.length > 0 && (

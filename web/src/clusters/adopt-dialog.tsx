@@ -1,4 +1,5 @@
 // Adopts a cluster, after showing what runs there and what Skep still needs to manage it.
+
 import { useState } from 'react';
 import { Link } from 'wouter';
 import {
@@ -19,8 +20,8 @@ import { useDialog } from '../ui/dialog.tsx';
 import { TextField } from '../ui/field.tsx';
 import { plural } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
+import { labelMessage } from '../ui/label-message.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 
 type ReportProps = { report: AdoptionReportFieldsFragment };
 
@@ -30,7 +31,7 @@ const ServiceSummary = ({ report }: ReportProps) => {
     return (
       <div className="warning">
         <b>The services were not checked</b>
-        <p>{toSentenceCase(readError ?? '')}</p>
+        <p>{labelMessage('Cause', readError ?? '')}</p>
       </div>
     );
   const stackList = stacks.map((stack) => `${stack.name} (${plural(stack.serviceCount, 'service')})`);

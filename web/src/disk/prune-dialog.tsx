@@ -1,7 +1,7 @@
 // The dialog that frees disk space on a host. It lists what the dry run would remove.
 import { useState } from 'react';
 import { PruneHostsDocument, type PruneHostsMutation } from '../../generated/documents.ts';
-import type { Action } from '../actions/action.ts';
+import { type Action, isOverridable } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Checkbox } from '../ui/field.tsx';
@@ -117,8 +117,10 @@ export const PruneDialog = ({
       const previewLimit = volume === undefined ? null : [];
       const onlyItems = args.dryRun ? previewLimit : (preview?.itemIds ?? []);
       const { pruneHosts } = await request(PruneHostsDocument, { input: { ...input, onlyItems, ...args } });
-      if (args.dryRun) setPreviews((others) => ({ ...others, [key]: pruneHosts.hosts[0] }));
-      return pruneHosts.operation;
+      const { operation, hosts } = pruneHosts;
+      const isPossible = operation.state === 'SUCCEEDED' || isOverridable(operation);
+      if (args.dryRun) setPreviews((others) => ({ ...others, [key]: isPossible ? hosts[0] : undefined }));
+      return operation;
     },
   };
   return (

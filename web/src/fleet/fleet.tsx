@@ -17,10 +17,10 @@ import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { FailureText } from '../ui/failure-text.tsx';
 import { formatEnum, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 import { State } from '../ui/state.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { FleetDifferences } from './differences.tsx';
@@ -91,7 +91,7 @@ const ClusterSection = ({
       {failure && (
         <div className="warning bad">
           <b>The last check failed, so this may be old</b>
-          <p>{toSentenceCase(failure.message)}</p>
+          <FailureText message={failure.message} />
         </div>
       )}
       {drift.length > 0 && <FleetDifferences differences={drift} label={`Differences of ${name}`} />}

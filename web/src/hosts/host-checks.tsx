@@ -1,11 +1,12 @@
 // Runs preflight checks of ports, clocks and versions on new hosts as soon as they appear.
+
 import { useEffect, useRef, useState } from 'react';
 import { CheckHostsDocument, type CheckHostsMutation } from '../../generated/documents.ts';
-import { capitalize } from '../activity/verbs.ts';
 import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { formatList, plural } from '../ui/format.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import { ErrorList } from '../ui/notice.tsx';
 import { Mark, State } from '../ui/state.tsx';
 import type { HostSummary } from './state.ts';
@@ -36,10 +37,10 @@ const FindingLine = ({ finding: { severity, message, remedy, otherHosts } }: { f
   <div className="check">
     <Mark is={severity === 'BLOCKS' ? 'bad' : 'warn'} label={severity === 'BLOCKS' ? 'Problem' : 'Warning'} />
     <span>
-      {capitalize(message)}
+      {message}
       {otherHosts.length > 0 && `. The same on ${formatList(otherHosts)}`}.
     </span>
-    {remedy && <small>{capitalize(remedy)}.</small>}
+    {remedy && <small>{labelMessage('Hint', remedy)}.</small>}
   </div>
 );
 

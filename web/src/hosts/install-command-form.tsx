@@ -98,7 +98,7 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
       <ErrorList errors={errors} />
       <div>
         <Button type="submit" variant="main" disabledReason={permissionError} isBusy={isBusy}>
-          Create the line
+          Create install command
         </Button>
       </div>
     </form>

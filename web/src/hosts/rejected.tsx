@@ -1,8 +1,9 @@
 // Lists the agents whose connection was rejected, each with a remedy.
+
 import { RejectedDocument } from '../../generated/documents.ts';
-import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
+import { labelMessage } from '../ui/label-message.ts';
 import { Section } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 
@@ -29,7 +30,7 @@ export const RejectedAgents = ({ since }: { since?: string }) => {
                 </span>
               </h3>
               <p>
-                {capitalize(message)}. {capitalize(remedy)}.
+                {labelMessage('Cause', message)}. {labelMessage('Hint', remedy)}.
               </p>
             </div>
           </li>

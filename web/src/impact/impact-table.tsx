@@ -50,7 +50,7 @@ export const ImpactTable = ({ impact }: { impact: { services: readonly ServiceIm
         <thead>
           <tr>
             <th>Service</th>
-            <th className="m">Likely to</th>
+            <th className="m">Expected node</th>
             <th>Impact</th>
           </tr>
         </thead>

@@ -1,4 +1,5 @@
 // The last log lines of the tasks that made an operation fail. The server does not store them.
+import '../style/editor.css';
 import {
   type FailedTaskSummary,
   failedTaskLineCount,
@@ -11,7 +12,7 @@ import type { PlaceFilter } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { toDisplayText } from './line.ts';
 
-const TaskLog = ({ cluster, task }: { cluster: string; task: FailedTaskSummary }) => {
+export const TaskLog = ({ cluster, task }: { cluster: string; task: FailedTaskSummary }) => {
   const variables = { cluster, task: task.id, last: failedTaskLineCount };
   const lines = useLiveQuery(LastTaskLinesDocument, variables, { topics: [] }).data?.logs?.lines;
   if (!lines?.length) return null;

@@ -1,6 +1,6 @@
 // Shows the logs of all tasks in one list, with following, search, pause, wrapping, a task filter and
 // download.
-import { toSentenceCase } from '../ui/sentence.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import '../style/logs.css';
 import { useMemo, useState } from 'react';
 import type { PlaceFilter } from '../session/grants.ts';
@@ -100,7 +100,7 @@ const LogViewer = ({ source }: { source: LogSource }) => {
       </search>
       {[...notices.map(({ message }) => message), ...(failure ? [failure] : [])].map((message) => (
         <div key={message} className="warning" role="status">
-          {toSentenceCase(message)}
+          {labelMessage('Warning', message)}
         </div>
       ))}
       <LogLineList

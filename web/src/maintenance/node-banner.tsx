@@ -1,4 +1,5 @@
 // Shows a node's maintenance on its page: what to do next, and afterwards how it ended.
+
 import { useRef } from 'react';
 import { OperationProgressDocument } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
@@ -8,8 +9,8 @@ import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { labelMessage } from '../ui/label-message.ts';
 import { Banner } from '../ui/notice.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 import {
   cancelMaintenanceAction,
   continueMaintenanceAction,
@@ -75,7 +76,7 @@ const OutcomeBanner = ({ operation: { id, warnings: earlierWarnings }, node }: N
         title={`The maintenance of ${node.name} is done`}
         actions={details}
       >
-        {warnings.map(({ message }) => toSentenceCase(message)).join(' ')}
+        {warnings.map(({ message }) => labelMessage('Warning', message)).join(' ')}
       </Banner>
     );
   }
@@ -86,7 +87,7 @@ const OutcomeBanner = ({ operation: { id, warnings: earlierWarnings }, node }: N
       title={`The maintenance of ${node.name} did not finish`}
       actions={details}
     >
-      {failure && toSentenceCase(failure.message)}
+      {failure && labelMessage('Cause', failure.message)}
     </Banner>
   );
 };

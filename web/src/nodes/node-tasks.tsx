@@ -8,7 +8,7 @@ import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
 import { useServiceNames } from '../services/use-service-names.ts';
 import type { PlaceFilter } from '../session/grants.ts';
 import { ShellLink } from '../shell/link.tsx';
-import { getImageVersion } from '../stacks/state.ts';
+import { getShortImage } from '../stacks/state.ts';
 import { formatBytes, formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
@@ -51,10 +51,10 @@ const columns: readonly Column<TaskRow>[] = [
     sortValue: ({ state }) => state,
   },
   {
-    title: 'Version',
+    title: 'Image',
     cell: ({ image }) => (
       <span className="quiet" title={image ?? undefined}>
-        {getImageVersion(image)}
+        {image && getShortImage(image)}
       </span>
     ),
     breakpoint: 'm',

@@ -19,10 +19,10 @@ import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { labelMessage } from '../ui/label-message.ts';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 import { State } from '../ui/state.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { LabelsDialog } from './labels-dialog.tsx';
@@ -50,7 +50,7 @@ const NodeButtons = ({ node, isInMaintenance }: { node: NodeDetails; isInMainten
   const openAction = (name: keyof typeof nodeActions): void =>
     openDialog((close) => <NodeActionDialog name={name} nodes={[node]} onClose={close} />);
   useActionFromUrl(nodeActions, { isTargetLoaded: true, start: openAction });
-  const toggleAction = node.availability === 'ACTIVE' ? 'pause' : 'activate';
+  const toggleAction = node.availability === 'ACTIVE' ? 'drain' : 'activate';
   return (
     <>
       {!isInMaintenance && (
@@ -63,7 +63,7 @@ const NodeButtons = ({ node, isInMaintenance }: { node: NodeDetails; isInMainten
             Patch this node
           </Button>
           <Button
-            icon={toggleAction === 'pause' ? 'pause' : 'play'}
+            icon={toggleAction === 'activate' ? 'play' : undefined}
             disabledReason={checkPermission('node:availability')}
             onClick={() => openAction(toggleAction)}
           >
@@ -132,7 +132,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       <ProblemsSection problems={problems} isOnSubjectPage />
       {host?.quarantine && problems.length === 0 && (
         <div className="warning bad" role="alert">
-          <b>{toSentenceCase(host.quarantine.message)}</b>
+          <b>{labelMessage('Warning', host.quarantine.message)}</b>
           <p>Skep ignores its agent until you release it.</p>
         </div>
       )}

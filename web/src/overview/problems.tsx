@@ -1,16 +1,14 @@
 // Lists problems, worst first, each with its duration, its cause and a button for the next step.
 import { Link } from 'wouter';
-import { ActionDialog } from '../actions/action-dialog.tsx';
-import { createMutationAction } from '../actions/mutation.ts';
 import { capitalize } from '../activity/verbs.ts';
-import type { ProblemSummary } from '../frame/situation.tsx';
-import { useRequest } from '../live/live.tsx';
-import { getDiskUsageHref } from '../nodes/machine.ts';
+import { type ProblemSummary, useSituation } from '../frame/situation.tsx';
+import { CrashLog, isCrash } from '../problems/crash-log.tsx';
+import { isSelfExplanatory, StepButton } from '../problems/step-button.tsx';
+import { getSubjectHref } from '../problems/step-link.ts';
 import type { PlaceFilter } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
-import { CopyField } from '../ui/copy-field.tsx';
-import { Dialog, useDialog } from '../ui/dialog.tsx';
+import { useDialog } from '../ui/dialog.tsx';
 import { Mark } from '../ui/state.tsx';
 import { formatTimeOrDate, TimeSpan } from '../ui/time.tsx';
 import { SilenceDialog } from './silence-dialog.tsx';
@@ -24,110 +22,57 @@ export const selectRootProblems = (problems: readonly ProblemSummary[]): Problem
   return problems.filter(({ causedById }) => causedById === null || !ids.has(causedById));
 };
 
-/** Returns the URL of the object that has the problem. */
-export const getSubjectHref = ({
-  subject: { kind, id, name },
-  clusterId,
-}: Pick<ProblemSummary, 'subject' | 'clusterId'>): string | null => {
-  if (kind === 'NODE' || kind === 'HOST') return `/nodes/${id}`;
-  if (kind === 'REPOSITORY') return '/settings/repositories';
-  if (kind === 'SERVICE') return `/services/${clusterId}/${encodeURIComponent(name)}`;
-  if (kind === 'STACK') return `/stacks/${clusterId}/${encodeURIComponent(name)}`;
-  return null;
-};
-
 /** Converts the UTC times in a server message to local time. */
 export const localizeTimes = (text: string): string =>
   text.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d) UTC/g, (_, day: string, time: string) =>
     formatTimeOrDate(`${day}T${time}Z`),
   );
 
-/** Formats a server message as a sentence. A leading object name is not capitalized. */
-const toSentence = (text: string, { subject }: ProblemSummary): string =>
-  `${text.startsWith(subject.name) ? text : capitalize(localizeTimes(text))}${/[.!?”"]$/.test(text) ? '' : '.'}`;
+const toSentence = (text: string): string => `${localizeTimes(text)}${/[.!?”"]$/.test(text) ? '' : '.'}`;
 
 const toProblemPlace = ({ clusterId, stack }: ProblemSummary): PlaceFilter => ({ cluster: clusterId, stack });
 
 const NextStep = ({
   problem,
   isFirst,
-  isOnSubjectPage = false,
-  commandLabel = 'See what to do',
+  isOnSubjectPage,
 }: {
   problem: ProblemSummary;
   isFirst: boolean;
-  isOnSubjectPage?: boolean;
-  commandLabel?: string;
+  isOnSubjectPage: boolean;
 }) => {
-  const { what, nextStep } = problem;
-  const { text, command, mutation } = nextStep;
-  const request = useRequest();
-  const openDialog = useDialog();
-  const look = isFirst ? 'main' : undefined;
-  const action =
-    mutation && createMutationAction(request, mutation, { title: text, meaning: toSentence(what, problem) });
+  const { kind, subject, nextStep, alternativeStep } = problem;
+  const variant = isFirst ? 'main' : undefined;
   const href = getSubjectHref(problem);
-  const checkPermission = usePermission();
   // The page of a node that is down has a guide with all steps.
-  if (problem.kind === 'NODE_DOWN' && problem.alternativeStep && href)
-    return (
-      !isOnSubjectPage && (
-        <LinkButton href={href} variant={look}>
-          How to get it back
-        </LinkButton>
-      )
-    );
-  if (problem.kind === 'DISK_FULL' && !isOnSubjectPage)
-    return (
-      <LinkButton href={getDiskUsageHref(problem.subject.id)} variant={look}>
-        Free disk space
-      </LinkButton>
-    );
-  if (action)
-    return (
-      <Button
-        disabledReason={checkPermission(action.permission, toProblemPlace(problem))}
-        variant={look}
-        onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
-      >
-        {text}
-      </Button>
-    );
-  if (command)
-    return (
-      <Button
-        variant={look}
-        onClick={() =>
-          openDialog((close) => (
-            <Dialog
-              title={toSentence(what, problem)}
-              text={toSentence(text, problem)}
-              onClose={close}
-              footer={<Button onClick={close}>Close</Button>}
-            >
-              <CopyField text={command} label="command" />
-            </Dialog>
-          ))
-        }
-      >
-        {commandLabel}
-      </Button>
-    );
+  const hasGuide = kind === 'NODE_DOWN' && alternativeStep !== null;
+  // The disk's page is useful even if the step is a command for the host.
+  const view =
+    kind === 'DISK_FULL' && !isOnSubjectPage ? ({ kind: 'NODE_DISK', ref: null } as const) : nextStep.view;
+  if (!hasGuide && (nextStep.mutation || nextStep.command || view))
+    return <StepButton problem={problem} step={{ ...nextStep, view }} variant={variant} />;
   return (
     href &&
-    !isOnSubjectPage && <LinkButton href={href} variant={look}>{`Open ${problem.subject.name}`}</LinkButton>
+    !isOnSubjectPage && (
+      <LinkButton href={href} variant={variant}>
+        {hasGuide ? 'How to get it back' : `Open ${subject.name}`}
+      </LinkButton>
+    )
   );
 };
 
-/** The step that gives something up. It is never the primary button. */
-const AlternativeStep = ({ problem }: { problem: ProblemSummary }) =>
-  problem.alternativeStep && (
-    <NextStep
-      problem={{ ...problem, nextStep: problem.alternativeStep, alternativeStep: null }}
-      isFirst={false}
-      commandLabel={problem.alternativeStep.text}
-    />
-  );
+/** Each one reads from an agent and writes an audit record. The others are on the pages of their services. */
+const maxCrashLogs = 3;
+
+/** Maps the ids of listed problems to their crash, which for a bad commit is one of its symptoms. */
+const useCrashes = (listed: readonly ProblemSummary[]): Map<string, ProblemSummary> => {
+  const crashes = useSituation().problems.filter(isCrash);
+  const entries = listed.flatMap(({ id, kind }) => {
+    const crash = crashes.find((other) => (kind === 'SYNC_FAILED' ? other.causedById : other.id) === id);
+    return crash ? [[id, crash] as const] : [];
+  });
+  return new Map(entries.slice(0, maxCrashLogs));
+};
 
 const SilenceButton = ({ problem }: { problem: ProblemSummary }) => {
   const openDialog = useDialog();
@@ -146,10 +91,17 @@ const SilenceButton = ({ problem }: { problem: ProblemSummary }) => {
   );
 };
 
-const ProblemTitle = ({ problem }: { problem: Pick<ProblemSummary, 'what' | 'subject' | 'clusterId'> }) => {
+const ProblemTitle = ({
+  problem,
+}: {
+  problem: Pick<ProblemSummary, 'what' | 'subject' | 'clusterId'> & Partial<Pick<ProblemSummary, 'kind'>>;
+}) => {
   const { what, subject } = problem;
   const href = getSubjectHref(problem);
-  if (!href || !what.startsWith(subject.name)) return capitalize(what);
+  // That title begins with a hostname. All others begin with their subject's name or a word of the server.
+  if (problem.kind === 'MANAGER_LOCKED') return what;
+  if (!what.startsWith(`${subject.name} `)) return capitalize(what);
+  if (!href) return what;
   return (
     <>
       <Link href={href}>{subject.name}</Link>
@@ -186,43 +138,52 @@ export const ProblemList = ({
   isOnSubjectPage?: boolean;
   /** Returns the cluster's name. Pass it when the problems span several clusters. */
   getClusterName?: (problem: ProblemSummary) => string | undefined;
-}) => (
-  <ul className="list">
-    {problems.map((problem, index) => {
-      const { id, severity, since, cause, nextStep } = problem;
-      return (
-        <li key={id} data-problem={problem.kind}>
-          <Mark is={severityMarks[severity]} label={severityLabels[severity]} />
-          <div>
-            <h3>
-              <ProblemTitle problem={problem} />{' '}
-              <span className="since">
-                started <TimeSpan at={since} /> ago
-                {getClusterName && `, in ${getClusterName(problem)}`}
-              </span>
-            </h3>
-            <p>
-              {toSentence(cause, problem)}
-              {!nextStep.mutation && !nextStep.command && ` ${toSentence(nextStep.text, problem)}`}
-              {problem.isPlanned && ' This is part of a running maintenance.'}
-              {problem.silencedUntil && ` Silenced until ${formatTimeOrDate(problem.silencedUntil)}.`}
-            </p>
-            <Symptoms problem={problem} />
-          </div>
-          <div className="acts">
-            <NextStep
-              problem={problem}
-              isFirst={index === 0 && severity === 'ERROR'}
-              isOnSubjectPage={isOnSubjectPage}
-            />
-            <AlternativeStep problem={problem} />
-            <SilenceButton problem={problem} />
-          </div>
-        </li>
-      );
-    })}
-  </ul>
-);
+}) => {
+  const crashes = useCrashes(problems);
+  return (
+    <ul className="list">
+      {problems.map((problem, index) => {
+        const { id, severity, since, cause, nextStep, alternativeStep } = problem;
+        const crash = crashes.get(id);
+        return (
+          <li key={id} data-problem={problem.kind}>
+            <Mark is={severityMarks[severity]} label={severityLabels[severity]} />
+            <div>
+              <div className="problem-title">
+                <h3>
+                  <ProblemTitle problem={problem} />
+                </h3>
+                <span className="small quiet">
+                  Began <TimeSpan at={since} /> ago{getClusterName && `, in ${getClusterName(problem)}`}
+                </span>
+              </div>
+              <p>
+                Cause: {toSentence(cause)}
+                {problem.isPlanned && ' This is part of a running maintenance.'}
+                {problem.silencedUntil && ` Silenced until ${formatTimeOrDate(problem.silencedUntil)}.`}
+              </p>
+              {!isSelfExplanatory(nextStep) && <p>{toSentence(nextStep.text)}</p>}
+              {alternativeStep && !isSelfExplanatory(alternativeStep) && (
+                <p>Alternative: {toSentence(alternativeStep.text)}</p>
+              )}
+              <Symptoms problem={problem} />
+              {crash && <CrashLog key={`${crash.id} ${crash.cause}`} problem={crash} />}
+            </div>
+            <div className="acts">
+              <NextStep
+                problem={problem}
+                isFirst={index === 0 && severity === 'ERROR'}
+                isOnSubjectPage={isOnSubjectPage}
+              />
+              {alternativeStep && <StepButton problem={problem} step={alternativeStep} />}
+              <SilenceButton problem={problem} />
+            </div>
+          </li>
+        );
+      })}
+    </ul>
+  );
+};
 
 /** The problems at the top of a page. Renders nothing if there are none. */
 export const ProblemsSection = ({

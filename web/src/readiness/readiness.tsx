@@ -12,9 +12,9 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatDuration, formatEnum, formatNames } from '../ui/format.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 import { Mark, State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { PreflightDialog } from './check-dialog.tsx';
@@ -60,8 +60,8 @@ const Findings = ({ findings }: { findings: Readiness['findings'] }) => (
           label={severity === 'BLOCKS' ? 'Problem' : 'Warning'}
         />
         <div>
-          <h3>{toSentenceCase(message)}</h3>
-          {remedy && <p>{toSentenceCase(remedy)}</p>}
+          <h3>{message}</h3>
+          {remedy && <p>{labelMessage('Hint', remedy)}</p>}
         </div>
       </li>
     ))}
@@ -87,7 +87,7 @@ const PreflightResult = ({ id }: { id: string }) => {
   const { readiness, failure, state } = operation;
   if (!readiness)
     return isFinal(state) ? (
-      <p>{toSentenceCase(failure?.message ?? 'The check did not finish. There are no results.')}</p>
+      <p>{labelMessage('Cause', failure?.message ?? 'The check did not finish. There are no results.')}</p>
     ) : (
       <State is="busy">Checking</State>
     );

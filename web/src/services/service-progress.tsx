@@ -10,9 +10,9 @@ import { usePermission } from '../session/viewer.tsx';
 import { getShortImage } from '../stacks/state.ts';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { labelMessage } from '../ui/label-message.ts';
 import { Banner } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceSummary } from './service-actions.ts';
 import { isCurrentTask } from './task-state.ts';
@@ -103,7 +103,7 @@ export const ServiceProgress = ({
       }
       below={<Progress progress={displayedProgress} isRunning={!isStopped} />}
     >
-      {isStopped ? message && toSentenceCase(message) : operation && formatStartedBy(operation)}
+      {isStopped ? message && labelMessage('Cause', message) : operation && formatStartedBy(operation)}
     </Banner>
   );
 };

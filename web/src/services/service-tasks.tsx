@@ -56,7 +56,7 @@ const findPreviousNode = ({ past: [previous], nodeId }: TaskRow): string | null 
 const hasFailed = (task: Task): boolean => getTaskMark(task) === 'bad';
 
 const describeTaskCause = ({ cause, error, outOfMemory, exitCode, message }: Task): string => {
-  if (cause) return capitalize(localizeTimes(cause.text));
+  if (cause) return localizeTimes(cause.text);
   if (outOfMemory) return 'It ran out of memory';
   return capitalize(error ?? (exitCode ? `It ended with code ${exitCode}` : (message ?? '')));
 };

@@ -55,6 +55,9 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
     start: (action) =>
       openDialog((close) => <ServiceActionDialog name={action} services={[service]} onClose={close} />),
   });
+  const openEditor = (): void =>
+    openDialog((close) => <EditServiceDialog service={service} onClose={close} />);
+  useActionFromUrl({ edit: true }, { isTargetLoaded: true, start: openEditor });
   const serviceProblems = problems.filter(({ subject }) => subject.id === id);
   const path = stack
     ? [
@@ -77,11 +80,7 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
           >
             Scale
           </Button>
-          <Button
-            icon="edit"
-            disabledReason={permissionError}
-            onClick={() => openDialog((close) => <EditServiceDialog service={service} onClose={close} />)}
-          >
+          <Button icon="edit" disabledReason={permissionError} onClick={openEditor}>
             Edit
           </Button>
           <Menu label={`Actions for ${name}`} items={menu} />

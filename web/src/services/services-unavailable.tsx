@@ -3,8 +3,8 @@
 
 import type { ApiError } from '../live/transport.ts';
 import { CopyField } from '../ui/copy-field.tsx';
+import { labelMessage } from '../ui/label-message.ts';
 import { EmptyState, ErrorList } from '../ui/notice.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 
 export const ServicesUnavailable = ({
   errors,
@@ -24,7 +24,7 @@ export const ServicesUnavailable = ({
       <CopyField label="setting" text="SKEP_AGENT_ALLOW=default,services" />
       {errors.map(({ message }) => (
         <p key={message} className="small quiet">
-          {toSentenceCase(message)}
+          {labelMessage('Cause', message)}
         </p>
       ))}
     </EmptyState>

@@ -6,7 +6,7 @@ import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { TextField } from '../ui/field.tsx';
 import { Logo } from '../ui/icon.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import '../style/door.css';
 import { fetchSignInMethods, getProviderSignInUrl, type SignInMethods } from './provider.ts';
 import { type SignInError, signIn } from './session.ts';
@@ -109,8 +109,8 @@ export default ({ refusal: initialError, onDone }: { refusal: SignInError | null
         {refusal && (
           <div className="strip warn" role="alert" data-code={refusal.code}>
             <div>
-              <b>{toSentenceCase(refusal.message)}</b>
-              {refusal.hint && <p>{toSentenceCase(refusal.hint)}</p>}
+              <b>{labelMessage('Error', refusal.message)}</b>
+              {refusal.hint && <p>{labelMessage('Hint', refusal.hint)}</p>}
             </div>
           </div>
         )}

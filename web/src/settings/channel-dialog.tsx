@@ -18,7 +18,7 @@ import { useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Checkbox, Choice, TextField } from '../ui/field.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
+import { labelMessage } from '../ui/label-message.ts';
 
 export type Channel = NotificationsQuery['notificationChannels'][number];
 
@@ -184,7 +184,7 @@ export const sendTestMessage = async (
       .testNotificationChannel;
     if (state === 'SUCCEEDED') return `${name} accepted the test message.`;
     return failure
-      ? `The test of ${name} failed. ${toSentenceCase(failure.message)}`
+      ? `The test of ${name} failed. ${labelMessage('Cause', failure.message)}`
       : `${name} has not answered yet.`;
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;

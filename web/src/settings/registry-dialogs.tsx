@@ -1,5 +1,5 @@
 // Dialogs that save and remove a registry's credentials in one or more clusters.
-import { toSentenceCase } from '../ui/sentence.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import '../style/form.css';
 import '../style/guide.css';
 import { useState } from 'react';
@@ -108,7 +108,7 @@ export const SaveRegistryDialog = ({ saved, onClose }: { saved: Registry | null;
       onStart={({ warnings }) => {
         if (warnings.length > 0)
           showMessage(
-            `Saved. ${warnings.map(({ message }) => `${toSentenceCase(message)}.`).join(' ')}`,
+            `Saved. ${warnings.map(({ message }) => `${labelMessage('Warning', message)}.`).join(' ')}`,
             null,
           );
       }}

@@ -1,4 +1,5 @@
 // The dialog that adds or changes a git repository, and then shows what the git server needs.
+import { labelMessage } from '../ui/label-message.ts';
 import '../style/form.css';
 import { useState } from 'react';
 import { getSshHost, needsHostKeys } from '../../../shared/git-url.ts';
@@ -13,7 +14,6 @@ import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Checkbox, Choice, Field, TextField } from '../ui/field.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
 import { HostKeysField, type VariableRow, VariablesField } from './repository-fields.tsx';
 
 export type Repository = RepositorySettingsQuery['repositories'][number];
@@ -26,7 +26,7 @@ const SavedRepository = ({ saved: { operation, repository, webhookSecret } }: { 
     </p>
     {operation.warnings.map(({ code, message }) => (
       <div key={code} className="warning">
-        {toSentenceCase(message)}.
+        {labelMessage('Warning', message)}.
       </div>
     ))}
     {repository?.deployKey && operation.warnings.some(({ code }) => code === 'DEPLOY_KEY_NEEDED') && (

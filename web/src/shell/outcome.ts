@@ -1,5 +1,5 @@
 // Explains why a shell ended and what the user can do about it.
-import { toSentenceCase } from '../ui/sentence.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import type { ShellOutcome } from './connection.ts';
 
 export type OutcomeMessage = {
@@ -53,7 +53,7 @@ export const describeShellOutcome = (
     return {
       is: 'bad',
       title: toSentence(message),
-      text: hint && toSentenceCase(hint),
+      text: hint && labelMessage('Hint', hint),
       isRefused: output === '',
     };
   }

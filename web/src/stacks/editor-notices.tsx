@@ -1,10 +1,11 @@
 // Tells the user of the stack editor where its files came from, and whether they are outdated.
+
 import { Link } from 'wouter';
 import { formatActor } from '../activity/describe-changes.ts';
-import { capitalize } from '../activity/verbs.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatDateTime } from '../ui/format.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import { Banner } from '../ui/notice.tsx';
 import { VersionDiffDialog } from '../versions/diff-dialog.tsx';
 import type { Version } from '../versions/version-table.tsx';
@@ -38,7 +39,7 @@ export const ExportLimitations = ({ opened: { origin } }: { opened: OpenedStack 
   origin.kind === 'EXPORT' &&
   origin.limitations.length > 0 && (
     <Banner is="warn" title="The file differs from the running stack">
-      {origin.limitations.map((message) => `${capitalize(message)}.`).join(' ')}
+      {origin.limitations.map((message) => `${labelMessage('Note', message)}.`).join(' ')}
     </Banner>
   );
 

@@ -5,7 +5,7 @@ import type { PlanStackQuery, StackStepFieldsFragment } from '../../generated/do
 import { capitalize } from '../activity/verbs.ts';
 import { formatEnum, plural } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
-import { toSentenceCase } from '../ui/sentence.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import { FieldDiff } from '../versions/diff.tsx';
 
 export type StackPlan = NonNullable<PlanStackQuery['planStack']>;
@@ -126,7 +126,7 @@ export const StackPlanView = ({
         .filter(({ code }) => code !== 'OVERWRITES_CHANGES')
         .map(({ code, message }) => (
           <div key={message} className="warning" data-code={code}>
-            {toSentenceCase(message)}
+            {labelMessage('Warning', message)}
           </div>
         ))}
       {warnings.map(({ file, line, path, message }) => (

@@ -1,7 +1,8 @@
 // Shows the hint of a refusal: one paragraph for each thing to do, with its command ready to copy.
+
 import { Fragment } from 'react';
 import { CopyField } from './copy-field.tsx';
-import { toSentenceCase } from './sentence.ts';
+import { labelMessage } from './label-message.ts';
 
 /** The server ends a line with the command that grants access. */
 const grantPattern = /^(.+:) (skep (?:host add|host update|key create|account update) .+)$/;
@@ -11,7 +12,7 @@ export const Hint = ({ text }: { text: string | null | undefined }) =>
     const [, instruction = line, command] = grantPattern.exec(line) ?? [];
     return (
       <Fragment key={line}>
-        <p>{toSentenceCase(instruction)}</p>
+        <p>{labelMessage('Hint', instruction)}</p>
         {command && <CopyField label="command" text={command} />}
       </Fragment>
     );

@@ -3,7 +3,7 @@
 import type { ReactNode } from 'react';
 import type { ApiError } from '../live/transport.ts';
 import { Button } from './button.tsx';
-import { toSentenceCase } from './sentence.ts';
+import { FailureText } from './failure-text.tsx';
 
 /**
  * A page should have at most one banner. `busy` means that something is in progress, and `off` that it has
@@ -53,8 +53,7 @@ export const ErrorList = ({ errors, onRetry }: { errors: readonly ApiError[]; on
     <div className="warning bad" role="alert">
       {errors.map(({ code, message, hint }) => (
         <div key={`${code} ${message}`} data-code={code}>
-          <b>{toSentenceCase(message)}</b>
-          {hint && <p>{toSentenceCase(hint)}</p>}
+          <FailureText message={message} hint={hint} />
         </div>
       ))}
       {onRetry && errors.some(({ code }) => code !== 'FORBIDDEN') && (

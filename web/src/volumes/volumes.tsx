@@ -1,9 +1,9 @@
 // The Volumes page: the volumes on all nodes of a cluster, with their sizes and services.
+import { labelMessage } from '../ui/label-message.ts';
 import './volumes.css';
 import { useMemo } from 'react';
 import { VolumesDocument, type VolumesQuery } from '../../generated/documents.ts';
 import { useOnOperationEnd } from '../actions/use-on-operation-end.ts';
-import { capitalize } from '../activity/verbs.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { NoSwarm } from '../overview/no-swarm.tsx';
@@ -38,7 +38,7 @@ const GapBanner = ({ what, gaps }: { what: string; gaps: readonly Gap[] }) => {
   );
   const reasons = gaps
     .slice(0, maxReasons)
-    .map(({ failure: { message, hint } }) => `${capitalize(message)}${hint ? `; ${hint}` : ''}.`);
+    .map(({ failure: { message, hint } }) => `${labelMessage('Cause', message)}${hint ? `; ${hint}` : ''}.`);
   const others = gaps.slice(maxReasons).map(({ hostname }) => hostname);
   return (
     <Banner is="warn" title={`The ${what} on ${names} could not be read`}>

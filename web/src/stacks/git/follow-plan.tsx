@@ -16,7 +16,6 @@ import { Checkbox } from '../../ui/field.tsx';
 import { plural } from '../../ui/format.ts';
 import { Hint } from '../../ui/hint.tsx';
 import { DescriptionList } from '../../ui/page.tsx';
-import { toSentenceCase } from '../../ui/sentence.ts';
 import { StackPlanView } from '../plan.tsx';
 import type { FollowInput } from './follow-draft.ts';
 
@@ -55,7 +54,7 @@ export const StackPreview = ({ preview }: { preview: Preview }) => {
       {problems.length > 0 && (
         <div className={action === 'wait' ? 'warning' : 'warning bad'}>
           {problems.map((problem) => (
-            <div key={problem}>{toSentenceCase(problem)}</div>
+            <div key={problem}>{problem}</div>
           ))}
           <Hint text={hintsByStatus[preview.status] ?? plan.hint} />
         </div>

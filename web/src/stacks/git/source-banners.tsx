@@ -1,4 +1,5 @@
 // Says why a followed stack does not run the files of its branch, and offers the next step.
+
 import { describeSyncIssue } from '../../../../shared/git-wording.ts';
 import { GitSourceDriftDocument } from '../../../generated/documents.ts';
 import { formatActor } from '../../activity/describe-changes.ts';
@@ -9,8 +10,8 @@ import { Button, LinkButton } from '../../ui/button.tsx';
 import { CommitSummary } from '../../ui/commit.tsx';
 import { formatDateTime } from '../../ui/format.ts';
 import { Hint } from '../../ui/hint.tsx';
+import { labelMessage } from '../../ui/label-message.ts';
 import { Banner } from '../../ui/notice.tsx';
-import { toSentenceCase } from '../../ui/sentence.ts';
 import { type GitSource, getFollowPath, useGitSources } from './sources.ts';
 import { useSourceActions } from './use-source-actions.tsx';
 
@@ -65,7 +66,7 @@ const IssueBanner = ({ source }: { source: GitSource }) => {
     >
       <CommitSummary commit={commit} />
       <br />
-      <span className="long lines">{toSentenceCase(failure.message)}</span>
+      <span className="long lines">{labelMessage('Cause', failure.message)}</span>
     </Banner>
   );
 };
