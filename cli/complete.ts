@@ -4,7 +4,6 @@ import tab from '@bomb.sh/tab/commander';
 import type { Command, Option } from 'commander';
 import { guards } from './command.ts';
 import { readContexts } from './contexts.ts';
-import { toKebabCase } from './format-operation.ts';
 import {
   ChannelsDocument,
   ClusterNamesDocument,
@@ -13,6 +12,7 @@ import {
   StackNamesDocument,
   WebhookNamesDocument,
 } from './generated/documents.ts';
+import { toKebabCase } from './output/format-operation.ts';
 import { resolveCluster } from './resolve-names.ts';
 import { fetchServiceNames } from './service-names.ts';
 import { openSession, type Session } from './session.ts';

@@ -4,8 +4,8 @@ import { normalizeBooleanFlags } from './boolean-flags.ts';
 import type { ExitState } from './command.ts';
 import { toExitCode } from './command.ts';
 import type { ExitStatus } from './exit-codes.ts';
+import { printError, reportError } from './output/report-error.ts';
 import { createProgram } from './program.ts';
-import { printError, reportError } from './report-error.ts';
 
 const interrupt = new AbortController();
 const exit: ExitState = { status: 'succeeded' };

@@ -32,7 +32,7 @@ import { addVolume } from './commands/volume.ts';
 import { addWatch } from './commands/watch.ts';
 import { addWebhook } from './commands/webhook.ts';
 import { addWhoami } from './commands/whoami.ts';
-import { scrubSecrets } from './scrub.ts';
+import { scrubSecrets } from './output/scrub.ts';
 
 type AddCommand = (runtime: CliRuntime, program: Command) => void;
 

@@ -4,8 +4,8 @@ import { CliError } from './cli-error.ts';
 import { toCliWording } from './cli-wording.ts';
 import { confirm } from './confirm.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
+import { type PrintedWarnings, printWarnings } from './output/warnings.ts';
 import type { Session } from './session.ts';
-import { type PrintedWarnings, printWarnings } from './warnings.ts';
 
 const requireConfirmation = async (session: Session): Promise<void> => {
   if (!(await confirm('Continue?', 'Add --yes', session.signal)))

@@ -3,15 +3,15 @@ import { randomUUID } from 'node:crypto';
 import { isFinal } from '../shared/operation-states.ts';
 import { CliError, interruptedBeforeChange } from './cli-error.ts';
 import { type ExitStatus, exitStatusFromOperation } from './exit-codes.ts';
-import { printFailedTaskLogs } from './failed-task-logs.ts';
 import { findOperation } from './find-operation.ts';
 import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow-operation.ts';
-import { describeDryRun, describeFailure } from './format-operation.ts';
 import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
-import { createProgressReporter } from './progress.ts';
+import { printFailedTaskLogs } from './output/failed-task-logs.ts';
+import { describeDryRun, describeFailure } from './output/format-operation.ts';
+import { createProgressReporter } from './output/progress.ts';
+import { type PrintedWarnings, printWarnings } from './output/warnings.ts';
 import { reviewChange } from './review-change.ts';
 import type { Session } from './session.ts';
-import { type PrintedWarnings, printWarnings } from './warnings.ts';
 
 /** The options that every action accepts. */
 export type ActionOptions = {

@@ -1,8 +1,8 @@
 // The session that a command runs in: its server connection and its output streams.
 import type { SkepClient, TypedDocument } from '../client/client.ts';
 import { inferServerAge, type ServerAge } from './older-server.ts';
-import { toPrintable } from './printable.ts';
-import { scrubSecrets } from './scrub.ts';
+import { toPrintable } from './output/printable.ts';
+import { scrubSecrets } from './output/scrub.ts';
 import { getPlaintextWarning, type Settings } from './settings.ts';
 import { withLargestFiles } from './too-large.ts';
 import { createTransport, type Transport } from './transport.ts';

@@ -3,8 +3,8 @@ import { sh } from '../../shared/shell-quote.ts';
 import { CliError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
 import { type ExitStatus, exitStatusFromOperation } from '../exit-codes.ts';
-import { describeFailure } from '../format-operation.ts';
 import { StackRequirementsDocument } from '../generated/documents.ts';
+import { describeFailure } from '../output/format-operation.ts';
 import type { ActionOptions } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import {

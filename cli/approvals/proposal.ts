@@ -3,7 +3,7 @@ import { sh } from '../../shared/shell-quote.ts';
 import { canonicalizePath } from '../../shared/spec-policy/host-paths.ts';
 import { usageError } from '../cli-error.ts';
 import type { ApprovalResourceInput, RequirementFieldsFragment } from '../generated/documents.ts';
-import { formatTable } from '../print.ts';
+import { formatTable } from '../output/print.ts';
 
 export type Requirement = RequirementFieldsFragment;
 

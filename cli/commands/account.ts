@@ -26,8 +26,8 @@ import {
   loadGrantFormatter,
   resolveGrants,
 } from '../grants.ts';
+import { type Column, formatTimeAgo, printList } from '../output/print.ts';
 import { parseRole, resolvePermissions } from '../permissions.ts';
-import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';

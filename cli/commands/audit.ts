@@ -1,7 +1,6 @@
 // `skep audit`: lists, follows and verifies the audit log.
 
 import type { Command } from 'commander';
-import { formatSummary, isSummarized, readLastRecords, toSummaryFilter } from '../audit-summary.ts';
 import { formatTargets } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
 import {
@@ -12,8 +11,9 @@ import {
   NodeDetailsDocument,
   VerifyAuditDocument,
 } from '../generated/documents.ts';
-import { type Column, formatValue, printList } from '../print.ts';
-import { toSingleLine } from '../printable.ts';
+import { formatSummary, isSummarized, readLastRecords, toSummaryFilter } from '../output/audit-summary.ts';
+import { type Column, formatValue, printList } from '../output/print.ts';
+import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseCount, parseTime } from '../values.ts';

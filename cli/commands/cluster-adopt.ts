@@ -7,7 +7,7 @@ import {
   type AdoptionReportFieldsFragment,
 } from '../generated/documents.ts';
 import { isUnknownQueryError } from '../older-server.ts';
-import { toSingleLine } from '../printable.ts';
+import { toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';

@@ -3,11 +3,11 @@ import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, repeatableOption, repeatableParsedOption } from '../command.ts';
 import { RebuildClusterDocument } from '../generated/documents.ts';
-import { toSingleLine } from '../printable.ts';
+import { toSingleLine } from '../output/printable.ts';
+import { printWarnings } from '../output/warnings.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import { parseLabel } from '../values.ts';
-import { printWarnings } from '../warnings.ts';
 import { readValue } from './secrets-and-configs.ts';
 
 type Pair = { key: string; value: string };

@@ -4,8 +4,8 @@ import { sh } from '../../shared/shell-quote.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { toCliWording } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { formatRecoveryPlan } from '../format-recovery.ts';
 import { ClusterAdviceDocument, RecoverClusterDocument } from '../generated/documents.ts';
+import { formatRecoveryPlan } from '../output/format-recovery.ts';
 import { resolveCluster, resolveHostsOrSelected } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 

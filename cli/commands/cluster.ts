@@ -12,7 +12,7 @@ import {
   ForgetClusterDocument,
   RenameClusterDocument,
 } from '../generated/documents.ts';
-import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { noClusterHint, resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { addClusterAdopt } from './cluster-adopt.ts';

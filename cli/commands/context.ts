@@ -12,9 +12,9 @@ import {
   writeContexts,
 } from '../contexts.ts';
 import { ViewerDocument } from '../generated/documents.ts';
+import { formatTable } from '../output/print.ts';
+import { printError, reportError } from '../output/report-error.ts';
 import { parsePins, requireTlsForPins } from '../pins.ts';
-import { formatTable } from '../print.ts';
-import { printError, reportError } from '../report-error.ts';
 import { openSession } from '../session.ts';
 import { resolveSettings, toGraphqlUrls } from '../settings.ts';
 import { readOrPromptKey } from '../values.ts';

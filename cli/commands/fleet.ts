@@ -4,7 +4,6 @@ import { notFoundError } from '../cli-error.ts';
 import { formatTargetName } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import type { FleetStackOptions } from '../fleet-stacks.ts';
-import { type FleetPlan, formatFleet, formatFleetPlan, formatQuietDifference } from '../format-fleet.ts';
 import {
   ApplyFleetDocument,
   ClusterFleetDocument,
@@ -12,6 +11,12 @@ import {
   LastFleetApplyDocument,
   PlanFleetDocument,
 } from '../generated/documents.ts';
+import {
+  type FleetPlan,
+  formatFleet,
+  formatFleetPlan,
+  formatQuietDifference,
+} from '../output/format-fleet.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';

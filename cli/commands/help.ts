@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { type CliRuntime, formatExamples } from '../command.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { formatTable } from '../print.ts';
+import { formatTable } from '../output/print.ts';
 
 const environmentVariables: readonly (readonly [string, string])[] = [
   [

@@ -12,7 +12,7 @@ import {
   VersionDiffDocument,
   type VersionRowFragment,
 } from '../generated/documents.ts';
-import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parsePositiveCount } from '../values.ts';
@@ -106,7 +106,7 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
       );
       if (missing !== undefined) throw notStored;
       const subject = { cluster, kind: noun === 'stack' ? 'STACK' : 'SERVICE', name } as const;
-      const { formatVersionContent, formatVersionDiff } = await import('../format-version.ts');
+      const { formatVersionContent, formatVersionDiff } = await import('../output/format-version.ts');
       const print = <Value>(value: Value | null | undefined, format: (value: Value) => string): void => {
         if (!value) throw notStored;
         session.out(session.format === 'json' ? JSON.stringify(value, null, 2) : format(value));

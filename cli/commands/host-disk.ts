@@ -12,12 +12,12 @@ import {
   PruneHostsDocument,
   type PruneHostsMutation,
 } from '../generated/documents.ts';
-import { formatTable, pluralize, printList } from '../print.ts';
-import { toSingleLine } from '../printable.ts';
+import { formatTable, pluralize, printList } from '../output/print.ts';
+import { toSingleLine } from '../output/printable.ts';
+import { printWarnings } from '../output/warnings.ts';
 import { resolveHost, resolveHosts } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
-import { printWarnings } from '../warnings.ts';
 
 type HostPrune = PruneHostsMutation['pruneHosts']['hosts'][number];
 type HostLogs = NonNullable<NonNullable<HostDiskQuery['host']>['disk']>['containerLogs'];

@@ -13,10 +13,10 @@ import {
   RevokeHostDocument,
   UpdateAgentsDocument,
 } from '../generated/documents.ts';
-import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
+import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { fetchAllHosts, getHostAddress, resolveHost } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
-import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
 

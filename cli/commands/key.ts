@@ -24,11 +24,11 @@ import {
   loadGrantFormatter,
   resolveGrants,
 } from '../grants.ts';
+import { type Column, formatTimeAgo, printList } from '../output/print.ts';
+import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { parseRole, resolvePermissions } from '../permissions.ts';
-import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
-import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import type { Session } from '../session.ts';
 import { parseDuration } from '../values.ts';
 

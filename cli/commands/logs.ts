@@ -9,7 +9,7 @@ import {
   type LogLinesSubscription,
   type LogLinesSubscriptionVariables,
 } from '../generated/documents.ts';
-import { toPrintableLogLine, toSingleLine } from '../printable.ts';
+import { toPrintableLogLine, toSingleLine } from '../output/printable.ts';
 import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { isUnreadableError } from '../stale.ts';

@@ -2,7 +2,6 @@
 import type { Command } from 'commander';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { formatMaintenance, getWaitingNodeIds } from '../format-maintenance.ts';
 import {
   MaintenanceByIdDocument,
   OperationsDocument,
@@ -10,6 +9,7 @@ import {
   ProceedMaintenanceDocument,
   ResumeMaintenanceDocument,
 } from '../generated/documents.ts';
+import { formatMaintenance, getWaitingNodeIds } from '../output/format-maintenance.ts';
 import { getSelectedClusterId, resolveNodeRefs } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';

@@ -15,7 +15,7 @@ import {
   type ProceedOn,
   RollMaintenanceDocument,
 } from '../generated/documents.ts';
-import { printList } from '../print.ts';
+import { printList } from '../output/print.ts';
 import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { parseDuration, parseEnum, parseLabel, parsePositiveCount } from '../values.ts';

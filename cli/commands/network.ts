@@ -15,7 +15,6 @@ import {
   type NetworkWithServicesFragment,
   RemoveNetworkDocument,
 } from '../generated/documents.ts';
-import { printInspected } from '../inspect-output.ts';
 import {
   addFilterOption,
   filterRows,
@@ -24,8 +23,9 @@ import {
   type ListOptions,
   startsWith,
 } from '../list-filters.ts';
+import { printInspected } from '../output/inspect-output.ts';
+import { type Column, printList } from '../output/print.ts';
 import { fetchAllPages } from '../pagination.ts';
-import { type Column, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';

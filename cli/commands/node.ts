@@ -10,8 +10,6 @@ import {
   repeatableOption,
   repeatableParsedOption,
 } from '../command.ts';
-import { formatPrettyNode, toDockerNode } from '../format-node.ts';
-import { hasWarning } from '../format-operation.ts';
 import {
   type Availability,
   DemoteNodesDocument,
@@ -25,7 +23,6 @@ import {
   SetNodeAvailabilityDocument,
   UpdateNodeLabelsDocument,
 } from '../generated/documents.ts';
-import { addPrettyOption, type PrettyOptions, printInspected } from '../inspect-output.ts';
 import {
   addFilterOption,
   addTaskFlags,
@@ -35,8 +32,12 @@ import {
   startsWith,
 } from '../list-filters.ts';
 import { fetchLastChanges } from '../node-changes.ts';
+import { formatPrettyNode, toDockerNode } from '../output/format-node.ts';
+import { hasWarning } from '../output/format-operation.ts';
+import { addPrettyOption, type PrettyOptions, printInspected } from '../output/inspect-output.ts';
+import { type Column, capitalize, printList } from '../output/print.ts';
+import { printTasks } from '../output/tasks.ts';
 import { fetchAllPages } from '../pagination.ts';
-import { type Column, capitalize, printList } from '../print.ts';
 import {
   getSelectedClusterId,
   getSelectedHost,
@@ -48,7 +49,6 @@ import {
 import { runAction } from '../run-action.ts';
 import { runInSequence } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
-import { printTasks } from '../tasks.ts';
 import { parseEnum, parseLabel } from '../values.ts';
 import { addLogs } from './logs.ts';
 import { addNodeTop } from './top.ts';

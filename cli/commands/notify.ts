@@ -20,11 +20,11 @@ import {
   TestChannelDocument,
   UpdateChannelDocument,
 } from '../generated/documents.ts';
-import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
+import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { resolveChannel, resolveClusterIds } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
-import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import type { Session } from '../session.ts';
 import { parseEnum, readKey, readOrPromptPassword } from '../values.ts';
 import { addListDeliveries } from './webhook-deliveries.ts';

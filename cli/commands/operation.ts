@@ -5,7 +5,6 @@ import { CliError, notFoundError } from '../cli-error.ts';
 import { formatTargetName, formatTargets, toCliWording } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
 import { followOperation } from '../follow-operation.ts';
-import { describeFailure } from '../format-operation.ts';
 import {
   CancelOperationDocument,
   OperationByIdDocument,
@@ -14,8 +13,9 @@ import {
   OperationsDocument,
   UndoOperationDocument,
 } from '../generated/documents.ts';
-import { type Column, formatTimeAgo, printList } from '../print.ts';
-import { createProgressReporter } from '../progress.ts';
+import { describeFailure } from '../output/format-operation.ts';
+import { type Column, formatTimeAgo, printList } from '../output/print.ts';
+import { createProgressReporter } from '../output/progress.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import { parseCount, parseDuration, parseEnum } from '../values.ts';

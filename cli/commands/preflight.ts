@@ -2,13 +2,13 @@
 import type { Command } from 'commander';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption, repeatableParsedOption } from '../command.ts';
-import { formatPreflight, listClosedLinks, listUntestedLinks } from '../format-preflight.ts';
 import {
   type HostFieldsFragment,
   OperationReadinessDocument,
   PreflightDocument,
   type PreflightRole,
 } from '../generated/documents.ts';
+import { formatPreflight, listClosedLinks, listUntestedLinks } from '../output/format-preflight.ts';
 import { fetchAllHosts, resolveClusterOrNull, resolveHosts } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';

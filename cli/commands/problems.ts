@@ -7,8 +7,8 @@ import {
   type ProblemFieldsFragment,
   ProblemsDocument,
 } from '../generated/documents.ts';
-import { formatTable, formatTimeAgo } from '../print.ts';
-import { toSingleLine } from '../printable.ts';
+import { formatTable, formatTimeAgo } from '../output/print.ts';
+import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 

@@ -1,8 +1,8 @@
 // Chooses the SSH host keys to pin: from a file, by their fingerprints, or after the user has confirmed them.
 import { CliError, usageError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
-import { formatHostKey } from '../format-repository.ts';
 import { ScanHostKeysDocument } from '../generated/documents.ts';
+import { formatHostKey } from '../output/format-repository.ts';
 import type { ActionOptions } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { readDocument } from '../values.ts';

@@ -5,10 +5,10 @@ import { formatCommit } from '../../shared/git-wording.ts';
 import { notFoundError } from '../cli-error.ts';
 import { formatHint } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
-import { formatStackPlan, formatStackWarnings } from '../format-stack-plan.ts';
 import { PlanRepositoryDocument, type PlanRepositoryQuery } from '../generated/documents.ts';
-import { pluralize } from '../print.ts';
-import { toSingleLine } from '../printable.ts';
+import { formatStackPlan, formatStackWarnings } from '../output/format-stack-plan.ts';
+import { pluralize } from '../output/print.ts';
+import { toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
 
 type RepositoryPlan = NonNullable<PlanRepositoryQuery['planRepository']>;

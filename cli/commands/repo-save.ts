@@ -3,15 +3,15 @@ import { type Command, Option } from 'commander';
 import { needsHostKeys } from '../../shared/git-url.ts';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption, repeatableOption } from '../command.ts';
-import { formatHead } from '../format-repository.ts';
 import {
   AddRepositoryDocument,
   type AddRepositoryMutation,
   UpdateRepositoryDocument,
 } from '../generated/documents.ts';
+import { formatHead } from '../output/format-repository.ts';
+import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { resolveCluster, resolveRepository } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
-import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import type { Session } from '../session.ts';
 import { readVariables } from '../stack-source.ts';
 import { parseDuration, readDocument, readOrPromptPassword } from '../values.ts';

@@ -1,13 +1,13 @@
 // `skep repo`: manages the git repositories that stacks can follow.
 import type { Command } from 'commander';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { formatRepository, repositoryColumns } from '../format-repository.ts';
 import {
   RemoveRepositoryDocument,
   RepositoriesDocument,
   RepositoryStacksDocument,
 } from '../generated/documents.ts';
-import { printList } from '../print.ts';
+import { formatRepository, repositoryColumns } from '../output/format-repository.ts';
+import { printList } from '../output/print.ts';
 import { resolveCluster, resolveRepository } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';

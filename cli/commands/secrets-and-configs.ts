@@ -14,7 +14,6 @@ import {
   SecretsDocument,
   type SecretsQuery,
 } from '../generated/documents.ts';
-import { addPrettyOption, type PrettyOptions, printInspected } from '../inspect-output.ts';
 import {
   addFilterOption,
   filterRows,
@@ -23,8 +22,9 @@ import {
   type ListOptions,
   startsWith,
 } from '../list-filters.ts';
+import { addPrettyOption, type PrettyOptions, printInspected } from '../output/inspect-output.ts';
+import { type Column, formatTimeAgo, printList } from '../output/print.ts';
 import { fetchAllPages } from '../pagination.ts';
-import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';

@@ -12,7 +12,6 @@ import {
   ServicesDocument,
   ServiceTasksDocument,
 } from '../generated/documents.ts';
-import { addPrettyOption, type PrettyOptions, printInspected } from '../inspect-output.ts';
 import {
   addFilterOption,
   addTaskFlags,
@@ -23,8 +22,10 @@ import {
   matchesEnum,
   startsWith,
 } from '../list-filters.ts';
+import { addPrettyOption, type PrettyOptions, printInspected } from '../output/inspect-output.ts';
+import { type Column, printList } from '../output/print.ts';
+import { formatTaskCauses, printTasks } from '../output/tasks.ts';
 import { fetchAllPages } from '../pagination.ts';
-import { type Column, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
@@ -34,7 +35,6 @@ import { formatPublishedPorts } from '../service/published-ports.ts';
 import { withDockerDefaults } from '../service/with-defaults.ts';
 import type { Session } from '../session.ts';
 import { warnStale } from '../stale.ts';
-import { formatTaskCauses, printTasks } from '../tasks.ts';
 import { parseCount } from '../values.ts';
 import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';

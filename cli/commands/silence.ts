@@ -8,7 +8,7 @@ import {
   type SilenceFieldsFragment,
   SilencesDocument,
 } from '../generated/documents.ts';
-import { type Column, printList } from '../print.ts';
+import { type Column, printList } from '../output/print.ts';
 import { getSelectedClusterId, resolveCluster, resolveProblem, resolveSilence } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';

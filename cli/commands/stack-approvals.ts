@@ -9,7 +9,7 @@ import {
   StackApprovalsDocument,
   type StackApprovalsQuery,
 } from '../generated/documents.ts';
-import { type Column, formatTimeAgo, printList } from '../print.ts';
+import { type Column, formatTimeAgo, printList } from '../output/print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { parsePositiveCount } from '../values.ts';

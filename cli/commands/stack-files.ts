@@ -20,7 +20,7 @@ export const addStackConfig = (runtime: CliRuntime, stack: Command): void => {
       const { composeFile = [], skipInterpolation = false } = options;
       const { loadStackFiles, readVariables } = await import('../stack-source.ts');
       const { formatStackConfig } = await import('../../stack-file/format-config.ts');
-      const { formatStackWarnings } = await import('../format-stack-plan.ts');
+      const { formatStackWarnings } = await import('../output/format-stack-plan.ts');
       const warn = (line: string): void => void process.stderr.write(`${line}\n`);
       const variables = readVariables(options, runtime.env, warn);
       const loaded = loadStackFiles(composeFile.flat(), variables, skipInterpolation, options.hostFolder);
@@ -51,7 +51,7 @@ export const addStackExport = (runtime: CliRuntime, stack: Command): void => {
       if (exported.stale) warnStale(session, clusterName);
       for (const { message } of exported.limitations) session.err(`Warning: ${message}`);
       if (outputDir !== undefined) {
-        const paths = (await import('../write-export.ts')).writeExport(outputDir, exported);
+        const paths = (await import('../output/write-export.ts')).writeExport(outputDir, exported);
         session.out(session.format === 'json' ? JSON.stringify(paths, null, 2) : paths.join('\n'));
         return 'succeeded';
       }

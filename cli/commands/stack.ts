@@ -19,16 +19,16 @@ import { fetchGitSources, type GitSource, gitSourceColumns, printSyncIssues } fr
 import { assertStackGranted } from '../grants.ts';
 import { addTaskFlags, type ListOptions } from '../list-filters.ts';
 import { lacksDeployQueue } from '../older-server.ts';
-import { type Column, printList } from '../print.ts';
+import { type Column, printList } from '../output/print.ts';
+import { reportStackResult } from '../output/stack-result.ts';
+import { printTasks } from '../output/tasks.ts';
+import { printWarnings } from '../output/warnings.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
-import { reportStackResult } from '../stack-result.ts';
 import { warnStale } from '../stale.ts';
-import { printTasks } from '../tasks.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
-import { printWarnings } from '../warnings.ts';
 import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
@@ -139,7 +139,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
         const { planStack: plan } = await session.request(PlanStackDocument, { input });
         if (!plan) throw notFoundError(`There is no cluster ${cluster}.`, 'List clusters: skep cluster ls');
         const { isDeployable, formatStackPlan, formatStackWarnings } = await import(
-          '../format-stack-plan.ts'
+          '../output/format-stack-plan.ts'
         );
         if (session.format === 'json') session.out(JSON.stringify(plan, null, 2));
         else {
@@ -232,7 +232,7 @@ const addRollback = (runtime: CliRuntime, stack: Command): void => {
         const result = await planRollback();
         const report = result.payload.stackReport;
         if (!report || session.format === 'json') return reportResult(session, result);
-        const { formatStackPlan } = await import('../format-stack-plan.ts');
+        const { formatStackPlan } = await import('../output/format-stack-plan.ts');
         const target =
           report.restoredVersion === null ? 'Docker’s previous specs' : `version ${report.restoredVersion}`;
         session.out(`${formatStackPlan(report)}\n\nTarget: ${target}`);

@@ -10,7 +10,6 @@ import {
   repeatableOption,
   repeatableParsedOption,
 } from '../command.ts';
-import { hasWarning } from '../format-operation.ts';
 import {
   type Availability,
   type HostFieldsFragment,
@@ -23,6 +22,7 @@ import {
   SetNodeAvailabilityDocument,
   UpdateClusterDocument,
 } from '../generated/documents.ts';
+import { hasWarning } from '../output/format-operation.ts';
 import { fetchAllHosts, resolveCluster, resolveHost, resolveHostsOrSelected } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import { runInSequence } from '../run-sequence.ts';

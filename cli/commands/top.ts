@@ -9,8 +9,8 @@ import {
   ServicesTopDocument,
   TasksTopDocument,
 } from '../generated/documents.ts';
+import { type Column, printList } from '../output/print.ts';
 import { fetchAllPages } from '../pagination.ts';
-import { type Column, printList } from '../print.ts';
 import { getSelectedClusterId, resolveCluster } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseEnum } from '../values.ts';

@@ -5,8 +5,8 @@ import { notFoundError, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime } from '../command.ts';
 import { VolumesDocument, type VolumesQuery } from '../generated/documents.ts';
 import { addFilterOption, filterRows, type ListOptions } from '../list-filters.ts';
-import { type Column, printList } from '../print.ts';
-import { toSingleLine } from '../printable.ts';
+import { type Column, printList } from '../output/print.ts';
+import { toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
 
 type Volume = NonNullable<VolumesQuery['volumes']>['items'][number];

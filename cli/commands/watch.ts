@@ -8,8 +8,8 @@ import {
   OperationChangedDocument,
   ServiceChangedDocument,
 } from '../generated/documents.ts';
-import { formatValue } from '../print.ts';
-import { toSingleLine } from '../printable.ts';
+import { formatValue } from '../output/print.ts';
+import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseEnum, parsePositiveCount } from '../values.ts';

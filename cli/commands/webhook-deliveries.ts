@@ -14,7 +14,7 @@ import {
   TestWebhookDocument,
   type WebhookDeliveryState,
 } from '../generated/documents.ts';
-import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { resolveWebhook } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';

@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import { RotateWebhookSecretDocument } from '../generated/documents.ts';
-import { capitalize } from '../print.ts';
+import { capitalize } from '../output/print.ts';
+import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { performAction, reportResult } from '../run-action.ts';
-import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import type { Session } from '../session.ts';
 import { parseDuration, readKey } from '../values.ts';
 

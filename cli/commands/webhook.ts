@@ -3,7 +3,6 @@
 import { type Command, Option } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption } from '../command.ts';
-import { toKebabCase } from '../format-operation.ts';
 import {
   type AlarmKind,
   CreateWebhookDocument,
@@ -12,11 +11,12 @@ import {
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from '../generated/documents.ts';
-import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { toKebabCase } from '../output/format-operation.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
+import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { resolveClusterIds, resolveWebhook } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
-import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import { parseEnum } from '../values.ts';
 import { addWebhookDeliveries } from './webhook-deliveries.ts';
 import { addOutputOption, addRotateSecret, readUrl, requireChanges } from './webhook-shared.ts';

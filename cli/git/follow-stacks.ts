@@ -6,7 +6,7 @@ import { CliError, notFoundError, usageError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
 import type { ExitStatus } from '../exit-codes.ts';
 import { FollowStackDocument, PlanFollowDocument } from '../generated/documents.ts';
-import { toPrintable, toSingleLine } from '../printable.ts';
+import { toPrintable, toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { type ActionOptions, performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';

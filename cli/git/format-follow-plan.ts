@@ -7,10 +7,10 @@ import {
 } from '../../shared/follow-plan.ts';
 import { formatCommit } from '../../shared/git-wording.ts';
 import { formatHint, toCliWording } from '../cli-wording.ts';
-import { formatStackPlan, formatStackWarnings } from '../format-stack-plan.ts';
 import type { FollowPlanFieldsFragment } from '../generated/documents.ts';
-import { formatTable } from '../print.ts';
-import { toSingleLine } from '../printable.ts';
+import { formatStackPlan, formatStackWarnings } from '../output/format-stack-plan.ts';
+import { formatTable } from '../output/print.ts';
+import { toSingleLine } from '../output/printable.ts';
 
 export type FollowPlan = FollowPlanFieldsFragment;
 export type FollowPreview = FollowPlan['stacks'][number];

@@ -8,8 +8,8 @@ import {
   type OperationFieldsFragment,
 } from '../generated/documents.ts';
 import { isUnknownQueryError } from '../older-server.ts';
-import { type Column, capitalize } from '../print.ts';
-import { toPrintable, toSingleLine } from '../printable.ts';
+import { type Column, capitalize } from '../output/print.ts';
+import { toPrintable, toSingleLine } from '../output/printable.ts';
 import { type ActionResult, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
 

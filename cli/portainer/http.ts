@@ -3,7 +3,7 @@ import { get as getHttp, type IncomingMessage } from 'node:http';
 import { get as getHttps } from 'node:https';
 import { findProxy } from '../../shared/proxy.ts';
 import { CliError, usageError } from '../cli-error.ts';
-import { toSingleLine } from '../printable.ts';
+import { toSingleLine } from '../output/printable.ts';
 import { createServerAgent } from '../server-agent.ts';
 
 export type PortainerConnection = {

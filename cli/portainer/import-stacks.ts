@@ -3,7 +3,7 @@ import { CliError } from '../cli-error.ts';
 import { toCliWording } from '../cli-wording.ts';
 import type { ExitStatus } from '../exit-codes.ts';
 import { fetchGitSources } from '../git/sources.ts';
-import { type Column, printList } from '../print.ts';
+import { type Column, printList } from '../output/print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import type { ActionOptions } from '../run-action.ts';
 import type { Session } from '../session.ts';

@@ -9,8 +9,8 @@ import type {
   UpdateConfig,
 } from '../../shared/service-spec.ts';
 import { formatDuration } from '../../stack-file/string-formats.ts';
-import { formatGoValue } from '../go-format.ts';
-import { formatTimeAgo } from '../print.ts';
+import { formatGoValue } from '../output/go-format.ts';
+import { formatTimeAgo } from '../output/print.ts';
 
 type Line = string | false | undefined | null;
 

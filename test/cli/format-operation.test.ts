@@ -1,7 +1,7 @@
 // What the command line prints about the guards of an operation that did not succeed.
 import { expect, it } from 'vitest';
-import { describeFailure } from '../../cli/format-operation.ts';
 import type { OperationFieldsFragment } from '../../cli/generated/documents.ts';
+import { describeFailure } from '../../cli/output/format-operation.ts';
 
 const failed: OperationFieldsFragment = {
   id: 'op',

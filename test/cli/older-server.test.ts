@@ -25,7 +25,7 @@ import {
 import { fetchGitSources } from '../../cli/git/sources.ts';
 import { loadGrantFormatter, resolveGrants } from '../../cli/grants.ts';
 import { inferServerAge } from '../../cli/older-server.ts';
-import { createProgressReporter } from '../../cli/progress.ts';
+import { createProgressReporter } from '../../cli/output/progress.ts';
 import { openSession, type Session } from '../../cli/session.ts';
 import { parseGrant } from '../../shared/grants.ts';
 

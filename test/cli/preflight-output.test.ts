@@ -1,7 +1,7 @@
 // The preflight output for users, in which closed ports stand out.
 import { expect, it } from 'vitest';
-import { formatPreflight, listClosedLinks, listUntestedLinks } from '../../cli/format-preflight.ts';
 import type { ReadinessFieldsFragment } from '../../cli/generated/documents.ts';
+import { formatPreflight, listClosedLinks, listUntestedLinks } from '../../cli/output/format-preflight.ts';
 
 const end = (name: string) => ({ id: `host_${name}`, name });
 const link = (

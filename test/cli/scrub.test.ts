@@ -1,6 +1,6 @@
 // CLI error messages contain no secrets, whether in one of the server's formats or mistyped.
 import { expect, it } from 'vitest';
-import { scrubSecrets } from '../../cli/scrub.ts';
+import { scrubSecrets } from '../../cli/output/scrub.ts';
 import { secretPatterns } from '../../shared/secrets.ts';
 
 const half = 'Zm9vYmFyLXF1eGZvb2JhLWJhcnF1eC1mb29iYXI';

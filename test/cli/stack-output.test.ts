@@ -1,6 +1,6 @@
 // The plan of a deployment as `skep stack deploy --dry-run` prints it.
 import { expect, it } from 'vitest';
-import { formatStackPlan } from '../../cli/format-stack-plan.ts';
+import { formatStackPlan } from '../../cli/output/format-stack-plan.ts';
 
 const secret = (name: string, file: string) => ({ File: { Name: file, Mode: 292 }, SecretName: name });
 

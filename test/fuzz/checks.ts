@@ -5,7 +5,7 @@ import { parentPort } from 'node:worker_threads';
 import { CommandFailure } from '../../agent/commands/failure.ts';
 import { createLogParser } from '../../agent/streams/log-lines.ts';
 import { CliError } from '../../cli/cli-error.ts';
-import { parseTemplate } from '../../cli/template.ts';
+import { parseTemplate } from '../../cli/output/template.ts';
 import { parseDocument } from '../../server/features/fleet/parse.ts';
 import { Failure } from '../../server/platform/failure.ts';
 import { parseEnvFile } from '../../stack-file/env-file.ts';

@@ -1,6 +1,6 @@
 // A short run of the fuzzer, and the inputs with which longer runs found faults. `npm run fuzz` runs it for longer.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { parseTemplate } from '../../cli/template.ts';
+import { parseTemplate } from '../../cli/output/template.ts';
 import { startFuzzer, targets } from './fuzzer.ts';
 
 let fuzzer: Awaited<ReturnType<typeof startFuzzer>>;

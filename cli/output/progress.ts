@@ -1,11 +1,11 @@
 // Shows an operation's progress: as a bar on a terminal, otherwise as one line per step.
 
 import type { SingleBar } from 'cli-progress';
-import { formatAction, toCliWording } from './cli-wording.ts';
+import { formatAction, toCliWording } from '../cli-wording.ts';
+import type { OperationFieldsFragment } from '../generated/documents.ts';
+import { parseOlderServerWaitReason } from '../older-server.ts';
+import type { Session } from '../session.ts';
 import { explainQueued } from './explain-queued.ts';
-import type { OperationFieldsFragment } from './generated/documents.ts';
-import { parseOlderServerWaitReason } from './older-server.ts';
-import type { Session } from './session.ts';
 import { type PrintedWarnings, printWarnings } from './warnings.ts';
 
 type OperationProgress = NonNullable<OperationFieldsFragment['progress']>;

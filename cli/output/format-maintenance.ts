@@ -1,8 +1,8 @@
 // Formats the status of a rolling maintenance for the terminal.
 
-import { toCliWording } from './cli-wording.ts';
+import { toCliWording } from '../cli-wording.ts';
+import type { MaintenanceByIdQuery } from '../generated/documents.ts';
 import { describeFailure } from './format-operation.ts';
-import type { MaintenanceByIdQuery } from './generated/documents.ts';
 import { capitalize, formatTable } from './print.ts';
 
 export type MaintenanceOperation = NonNullable<MaintenanceByIdQuery['operation']>;

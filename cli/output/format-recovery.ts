@@ -1,5 +1,5 @@
 // Formats the ways out for a cluster that has lost all managers.
-import type { ClusterAdviceQuery } from './generated/documents.ts';
+import type { ClusterAdviceQuery } from '../generated/documents.ts';
 import { formatTimeAgo } from './print.ts';
 import { toSingleLine } from './printable.ts';
 

@@ -1,8 +1,8 @@
 // Explains why an operation is still queued, naming the operation that blocks it if that is known.
 
-import { formatAction } from './cli-wording.ts';
-import { type OperationFieldsFragment, OperationsDocument } from './generated/documents.ts';
-import type { Session } from './session.ts';
+import { formatAction } from '../cli-wording.ts';
+import { type OperationFieldsFragment, OperationsDocument } from '../generated/documents.ts';
+import type { Session } from '../session.ts';
 
 /** Returns an earlier open operation with a common target, or else the only earlier one. */
 const findBlockingOperation = async (

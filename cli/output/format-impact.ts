@@ -1,5 +1,5 @@
 // Formats what a change means for each service.
-import type { ServiceFate } from './generated/documents.ts';
+import type { ServiceFate } from '../generated/documents.ts';
 import { formatTable } from './print.ts';
 
 type ServiceImpact = { name: string; fate: ServiceFate; isCertain: boolean; summary: string };

@@ -1,7 +1,7 @@
 // Prints the output of `inspect` for services, nodes, networks, secrets and configs: as JSON, in a readable
 // format, or with a Go template.
 import type { Command } from 'commander';
-import type { Session } from './session.ts';
+import type { Session } from '../session.ts';
 import { parseTemplate } from './template.ts';
 
 export type PrettyOptions = { pretty?: boolean };

@@ -1,5 +1,5 @@
 // Removes secrets from error output, because a user may have typed one where none belongs.
-import { scrubSecrets as scrubKnownFormats } from '../shared/secrets.ts';
+import { scrubSecrets as scrubKnownFormats } from '../../shared/secrets.ts';
 import { toPrintable } from './printable.ts';
 
 /** A truncated or mistyped secret matches no known format, so everything after its prefix is hidden too. */

@@ -1,6 +1,6 @@
 // Formats the content of a version, and the differences between two versions.
-import { diffLines } from '../shared/line-diff.ts';
-import type { VersionContentQuery, VersionDiffQuery } from './generated/documents.ts';
+import { diffLines } from '../../shared/line-diff.ts';
+import type { VersionContentQuery, VersionDiffQuery } from '../generated/documents.ts';
 import { formatValue } from './print.ts';
 import { toPrintable, toSingleLine } from './printable.ts';
 

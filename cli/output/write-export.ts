@@ -1,8 +1,8 @@
 // Writes an exported stack into a folder.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { usageError } from './cli-error.ts';
-import type { ExportStackQuery } from './generated/documents.ts';
+import { usageError } from '../cli-error.ts';
+import type { ExportStackQuery } from '../generated/documents.ts';
 
 /**
  * Returns the paths of the files, which only the user can read, because they can contain passwords.

@@ -1,7 +1,7 @@
 // Formats a preflight result for the terminal: the hosts, the connectivity matrix and the findings.
 
-import type { ReadinessFieldsFragment } from './generated/documents.ts';
-import { deriveOlderServerGroupKey } from './older-server.ts';
+import type { ReadinessFieldsFragment } from '../generated/documents.ts';
+import { deriveOlderServerGroupKey } from '../older-server.ts';
 import { formatTable } from './print.ts';
 import { toSingleLine } from './printable.ts';
 

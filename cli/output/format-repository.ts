@@ -1,6 +1,6 @@
 // Formats git repositories for `skep repo`.
-import { shortenCommitId } from '../shared/git-wording.ts';
-import type { RepositoryFieldsFragment as Repository } from './generated/documents.ts';
+import { shortenCommitId } from '../../shared/git-wording.ts';
+import type { RepositoryFieldsFragment as Repository } from '../generated/documents.ts';
 import { type Column, formatTimeAgo } from './print.ts';
 
 export const formatHead = ({ head }: Pick<Repository, 'head'>): string =>

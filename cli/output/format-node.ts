@@ -1,8 +1,8 @@
 // Formats a node in the two forms of `docker node inspect`: the engine's JSON and the --pretty output.
 
-import { formatBytes } from '../shared/format-bytes.ts';
-import { describeNodeChange } from '../shared/node-change-verbs.ts';
-import type { NodeChangeFieldsFragment, NodeFieldsFragment } from './generated/documents.ts';
+import { formatBytes } from '../../shared/format-bytes.ts';
+import { describeNodeChange } from '../../shared/node-change-verbs.ts';
+import type { NodeChangeFieldsFragment, NodeFieldsFragment } from '../generated/documents.ts';
 import { capitalize } from './print.ts';
 import { toSingleLine } from './printable.ts';
 

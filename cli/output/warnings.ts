@@ -1,6 +1,6 @@
 // Prints the warnings of a change, each once, although its dry run, progress and result all contain them.
-import { toCliWording } from './cli-wording.ts';
-import type { Session } from './session.ts';
+import { toCliWording } from '../cli-wording.ts';
+import type { Session } from '../session.ts';
 
 type Warning = { code: string; message: string };
 

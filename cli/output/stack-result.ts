@@ -1,9 +1,9 @@
 // Prints what a deployment or rollback of a stack did.
 
-import type { ExitStatus } from './exit-codes.ts';
-import { StackReportDocument, type StackReportFieldsFragment } from './generated/documents.ts';
-import { type ActionResult, reportResult } from './run-action.ts';
-import type { Session } from './session.ts';
+import type { ExitStatus } from '../exit-codes.ts';
+import { StackReportDocument, type StackReportFieldsFragment } from '../generated/documents.ts';
+import { type ActionResult, reportResult } from '../run-action.ts';
+import type { Session } from '../session.ts';
 
 type Payload = { stackReport: StackReportFieldsFragment | null };
 type Step = StackReportFieldsFragment['steps'][number];

@@ -1,8 +1,8 @@
 // Prints errors with a hint on what to do next.
 import { CommanderError } from 'commander';
-import { CliError } from './cli-error.ts';
-import { formatHint, toCliWording } from './cli-wording.ts';
-import { type ExitStatus, exitStatusFromError } from './exit-codes.ts';
+import { CliError } from '../cli-error.ts';
+import { formatHint, toCliWording } from '../cli-wording.ts';
+import { type ExitStatus, exitStatusFromError } from '../exit-codes.ts';
 import { scrubSecrets } from './scrub.ts';
 
 export const printError = (text: string): void => void process.stderr.write(`${scrubSecrets(text)}\n`);

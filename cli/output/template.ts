@@ -1,6 +1,6 @@
 // Implements Go templates for --format, as the Docker CLI accepts them:
 // https://docs.docker.com/engine/cli/formatting/
-import { usageError } from './cli-error.ts';
+import { usageError } from '../cli-error.ts';
 import { formatGoValue } from './go-format.ts';
 import { templateFunctions } from './template-functions.ts';
 

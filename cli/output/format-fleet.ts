@@ -1,11 +1,11 @@
 // Formats a fleet's plan and status for the terminal.
 
-import { formatTargetName } from './cli-wording.ts';
+import { formatTargetName } from '../cli-wording.ts';
 import type {
   ClusterFleetQuery,
   FleetDifferenceFieldsFragment,
   PlanFleetQuery,
-} from './generated/documents.ts';
+} from '../generated/documents.ts';
 import { capitalize, formatTable, formatTimeAgo, formatValue } from './print.ts';
 import { toSingleLine } from './printable.ts';
 

@@ -5,13 +5,13 @@ import {
   ServicesDocument,
   type ServiceTasksQuery,
   type TaskFieldsFragment,
-} from './generated/documents.ts';
-import { filterRows, type ListOptions, matchesEnum, startsWith } from './list-filters.ts';
-import { fetchAllPages } from './pagination.ts';
+} from '../generated/documents.ts';
+import { filterRows, type ListOptions, matchesEnum, startsWith } from '../list-filters.ts';
+import { fetchAllPages } from '../pagination.ts';
+import { resolveSelfNodeId } from '../resolve-names.ts';
+import type { Session } from '../session.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from './print.ts';
 import { toSingleLine } from './printable.ts';
-import { resolveSelfNodeId } from './resolve-names.ts';
-import type { Session } from './session.ts';
 
 /** @param clusters the clusters in which service names are resolved */
 export const createTaskColumns = async (

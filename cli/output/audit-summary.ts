@@ -1,12 +1,12 @@
 // `skep audit --summary`: selects the records that are changes, and formats each as a sentence.
-import { describeRecord, formatActor, isChange } from '../shared/activity/describe-record.ts';
+import { describeRecord, formatActor, isChange } from '../../shared/activity/describe-record.ts';
 import {
   type AuditFilter,
   AuditLogDocument,
   type AuditLogQuery,
   type AuditRecordFieldsFragment,
-} from './generated/documents.ts';
-import type { Session } from './session.ts';
+} from '../generated/documents.ts';
+import type { Session } from '../session.ts';
 
 /** An action that the user asked for is listed even if it changes nothing. */
 export const isSummarized = (record: AuditRecordFieldsFragment, { action }: AuditFilter): boolean =>

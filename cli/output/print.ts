@@ -1,7 +1,7 @@
 // Prints tables in Docker's plain style, and JSON for scripts.
 
+import type { Session } from '../session.ts';
 import { toSingleLine } from './printable.ts';
-import type { Session } from './session.ts';
 import { renderRowsWithTemplate } from './template-rows.ts';
 
 /** Each column is as wide as its widest cell. Columns are three spaces apart, without borders or colors. */

@@ -1,7 +1,7 @@
 // Outputs a one-time secret: to a file that only its owner can read, or as the only line of standard output.
 import { existsSync, writeFileSync } from 'node:fs';
-import { CliError, usageError } from './cli-error.ts';
-import type { Session } from './session.ts';
+import { CliError, usageError } from '../cli-error.ts';
+import type { Session } from '../session.ts';
 
 /**
  * Call this before creating the secret, because a later error would lose it.

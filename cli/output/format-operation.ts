@@ -1,15 +1,15 @@
 // Formats the result of an operation for the terminal.
 
-import { isOpen } from '../shared/operation-states.ts';
+import { isOpen } from '../../shared/operation-states.ts';
 import {
   formatAction,
   formatFailureMessage,
   formatHint,
   formatTargetName,
   toCliWording,
-} from './cli-wording.ts';
+} from '../cli-wording.ts';
+import type { OperationFieldsFragment } from '../generated/documents.ts';
 import { formatServiceImpacts } from './format-impact.ts';
-import type { OperationFieldsFragment } from './generated/documents.ts';
 import { capitalize } from './print.ts';
 
 /** Converts an enum value to its command-line form: `NO_FAULT_TOLERANCE` becomes `no-fault-tolerance`. */
