@@ -1,4 +1,4 @@
-// Lists all measures. Each has one import and one entry.
+// Lists all measures by subject. Each has one import and one entry.
 import type { Measure } from './measure.ts';
 import { agentTraffic } from './measures/agent-traffic.ts';
 import { agentUsage } from './measures/agent-usage.ts';
@@ -9,6 +9,7 @@ import { engineToSubscriber } from './measures/engine-to-subscriber.ts';
 import { fanOut } from './measures/fan-out.ts';
 import { gitSync } from './measures/git-sync.ts';
 import { hostLimit } from './measures/host-limit.ts';
+import { idleMemory } from './measures/idle-memory.ts';
 import { largeFleet } from './measures/large-fleet.ts';
 import { mutationMeasure } from './measures/mutation.ts';
 import { nodes } from './measures/nodes.ts';
@@ -23,28 +24,15 @@ import { usageFleet } from './measures/usage-fleet.ts';
 import { usageHistory } from './measures/usage-history.ts';
 import { whatIf } from './measures/what-if.ts';
 
-export const measures: readonly Measure[] = [
-  // Keep one entry per line, so that concurrent additions merge cleanly.
-  agentTraffic,
-  agentUsage,
-  engineToSubscriber,
-  mutationMeasure,
-  largeFleet,
-  storm,
-  hostLimit,
-  usageHistory,
-  usageFleet,
-  nodes,
-  fanOut,
-  services,
-  whatIf,
-  serviceLogs,
-  deathToProblem,
-  stackDeploy,
-  pipelineWait,
-  gitSync,
-  stackLimits,
-  concurrentDeployments,
-  consoleFilter,
-  patching,
-];
+export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
+  Footprint: [idleMemory, agentTraffic, agentUsage],
+  API: [engineToSubscriber, mutationMeasure, nodes, fanOut],
+  Deployments: [stackDeploy, pipelineWait, gitSync],
+  Patching: [patching],
+  Monitoring: [serviceLogs, deathToProblem, usageHistory],
+  'Many hosts': [largeFleet, storm, hostLimit, usageFleet, whatIf],
+  'Many services and large stacks': [services, stackLimits, concurrentDeployments],
+  Console: [consoleFilter],
+};
+
+export const measures: readonly Measure[] = Object.values(measuresBySubject).flat();

@@ -1,5 +1,6 @@
 // Formats benchmark results as a table for the terminal or for bench/README.md.
 import { printTable } from '../lab/print-table.ts';
+import { measuresBySubject } from './measures.ts';
 import type { RowResult } from './rounds.ts';
 
 /** Rounds to three significant digits, but keeps all integer digits: 1,234 · 56.7 · 0.123. */
@@ -26,7 +27,7 @@ const toCells = (row: RowResult) => {
     spread:
       row.rounds === 1 ? 'one round' : spread.map((value) => formatCompared(value, compare)).join(' to '),
     goal: `≤ ${withUnit(goal)}`,
-    holds: holds ? 'yes' : 'no',
+    holds: holds ? 'yes' : 'missed',
   };
 };
 
@@ -39,14 +40,20 @@ export const printResults = (results: readonly RowResult[], print: (line: string
     print,
   );
 
+const formatMarkdownRow = (result: RowResult): string => {
+  const { what, ours, reference, compared, spread, goal, holds } = toCells(result);
+  return `| ${[what, ours, reference, compared, spread, goal, holds].join(' | ')} |`;
+};
+
 export const formatMarkdownTable = (results: readonly RowResult[]): string =>
   [
     '| what | Skep | reference | compared | spread | goal | holds |',
     '| --- | --- | --- | --- | --- | --- | --- |',
-    ...results
-      .map(toCells)
-      .map(
-        ({ what, ours, reference, compared, spread, goal, holds }) =>
-          `| ${[what, ours, reference, compared, spread, goal, holds].join(' | ')} |`,
-      ),
+    ...Object.entries(measuresBySubject).flatMap(([subject, measures]) => [
+      `| **${subject}** | | | | | | |`,
+      ...measures
+        .flatMap(({ rows }) => rows)
+        .flatMap((row) => results.filter(({ id }) => id === row.id))
+        .map(formatMarkdownRow),
+    ]),
   ].join('\n');

@@ -18,7 +18,7 @@ const resultsText = () =>
   existsSync(`${checkout}bench/results.json`) ? readFileSync(`${checkout}bench/results.json`, 'utf8') : null;
 
 const row = (compare: MeasureRow['compare'], goal: number): MeasureRow => ({
-  id: 'x',
+  id: 'agentTraffic',
   what: 'x',
   unit: 'ms',
   compare,
@@ -99,7 +99,7 @@ describe('bench/README.md', () => {
       measures: [summarizeSamples(row('ratio', 2), [{ ours: 1, reference: 2 }])],
     };
     expect(replaceResultsTable(readme, results)).toContain(
-      '| x | 1 ms | 2 ms | 0.5 × | one round | ≤ 2 × | yes |',
+      '| **Footprint** | | | | | | |\n| x | 1 ms | 2 ms | 0.5 × | one round | ≤ 2 × | yes |',
     );
   });
 
