@@ -41,6 +41,13 @@ export const engines: EngineKind = isEngineVersion(realVersion)
 export const enginesInRealTime: EngineKind =
   engines.kind === 'simulated' ? { ...engines, speed: 1 } : engines;
 
+/**
+ * For concurrent tests whose tasks exit after some seconds. They share one server, which at ten times the speed
+ * can miss the whole life of such a task on a busy machine.
+ */
+export const enginesForConcurrentTests: EngineKind =
+  engines.kind === 'simulated' ? { ...engines, speed: 3 } : engines;
+
 /** Describes the engines in test titles. */
 export const enginesLabel: string =
   engines.kind === 'real' ? `real engines ${engines.version}` : 'simulated engines';

@@ -1,6 +1,6 @@
 // Another client writes to a service while Skep waits for a change.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { enginesLabel } from '../../../support/engines.ts';
+import { enginesForConcurrentTests, enginesLabel } from '../../../support/engines.ts';
 import {
   crashingService,
   listWarningCodes,
@@ -18,7 +18,7 @@ const withRollback = { rollbackOnFailure: true };
 describe.concurrent(`a change beside another client, on ${enginesLabel}`, () => {
   let lab: StackSystem;
   beforeAll(async () => {
-    lab = await startStackSystem();
+    lab = await startStackSystem({ engines: enginesForConcurrentTests });
   });
   afterAll(() => lab?.system.stop());
 

@@ -1,6 +1,6 @@
 // What counts as a release of a stack, and to which one a rollback returns.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { engines, enginesLabel } from '../../../support/engines.ts';
+import { engines, enginesForConcurrentTests, enginesLabel } from '../../../support/engines.ts';
 import { gracefulCommand } from '../../../support/services.ts';
 import {
   crashingService,
@@ -24,7 +24,7 @@ const scheduled = (release: string, text?: string) => oneShot(release, text, 0);
 
 let lab: StackSystem;
 beforeAll(async () => {
-  lab = await startStackSystem({ env: { SKEP_MAX_VERSIONS: '5' } });
+  lab = await startStackSystem({ engines: enginesForConcurrentTests, env: { SKEP_MAX_VERSIONS: '5' } });
 });
 afterAll(() => lab?.system.stop());
 

@@ -1,6 +1,6 @@
 // A change of several services is judged as a whole, and each service by its kind.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { enginesLabel } from '../../../support/engines.ts';
+import { enginesForConcurrentTests, enginesLabel } from '../../../support/engines.ts';
 import {
   listWarningCodes,
   type StackSystem,
@@ -26,7 +26,7 @@ const crashed = (name: string) => ({
 describe.concurrent(`the verdict on a change, on ${enginesLabel}`, () => {
   let lab: StackSystem;
   beforeAll(async () => {
-    lab = await startStackSystem();
+    lab = await startStackSystem({ engines: enginesForConcurrentTests });
   });
   afterAll(() => lab?.system.stop());
 
