@@ -8,7 +8,13 @@ import {
   openBrowser,
   openBrowserSession,
 } from '../../support/browser.ts';
-import { confirmAction, openPage, runConsoleAction, waitForOutcome } from '../../support/console-actions.ts';
+import {
+  chooseAction,
+  confirmAction,
+  openPage,
+  runConsoleAction,
+  waitForOutcome,
+} from '../../support/console-actions.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { type Installation, setImageTags, startInstallation, startTimeoutMs } from './installation.ts';
 import { defineOwnerTests } from './owner-tests.ts';
@@ -141,21 +147,59 @@ describe.skipIf(isSkipped)(`an owner in the console (${enginesLabel})`, () => {
     },
   });
 
-  it('finds the data, the usage and the last change of a stack from Overview', async () => {
+  const openFromOverview = async (table: string, name: string): Promise<Page> => {
     const { page } = first;
-    const [database] = await installation.swarm.listContainers('shop_db');
     await page.goto(url);
-    await page
-      .getByRole('table', { name: 'Stacks' })
-      .getByRole('link', { name: 'shop', exact: true })
-      .click();
+    await page.getByRole('table', { name: table }).getByRole('link', { name, exact: true }).click();
+    await page.getByRole('heading', { level: 1, name }).waitFor();
+    return page;
+  };
+
+  it('finds the data, the memory and the last change of a stack in two clicks', async () => {
+    const [database] = await installation.swarm.listContainers('shop_db');
+    const page = await openFromOverview('Stacks', 'shop');
     await page
       .getByRole('region', { name: 'Volumes' })
       .getByText(`shop_db_data on ${database?.host.hostname}`)
       .waitFor();
-    await page.getByRole('region', { name: 'Usage', exact: true }).waitFor();
+    const memory = page.getByRole('slider', { name: 'Memory over time' });
+    await memory.press('Home');
+    await memory.press('PageUp');
+    await memory
+      .getByText(/deploy/i)
+      .first()
+      .waitFor();
+    await memory.press('End');
+    await memory.press('ArrowLeft');
+    await memory
+      .getByText(/\d\s*Mi?B/)
+      .first()
+      .waitFor();
     await page.getByRole('button', { name: 'What changed' }).last().click();
     await page.locator('[data-difference=shop_app]').waitFor();
+  });
+
+  it('shows on Overview why the app crashes', async () => {
+    await installation.swarm.manager.exec([
+      'sh',
+      '-c',
+      'docker service update --detach --args "shop typo" shop_writer',
+    ]);
+    await first.page.goto(url);
+    await first.page.getByText('shop: unknown command typo').first().waitFor();
+  });
+
+  it('finds who drained a node in one click', async () => {
+    const [database] = await installation.swarm.listContainers('shop_db');
+    const node = database?.host.hostname === 'worker1' ? 'worker2' : 'worker1';
+    const page = await openFromOverview('Nodes', node);
+    await confirmAction(await chooseAction(page, `Actions for ${node}`, 'Drain'), 'Drain', 'new disks');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await openFromOverview('Nodes', node);
+    await page
+      .getByText(/olivia.*new disks/)
+      .first()
+      .waitFor();
   });
 
   it('meets no script error', () => {
