@@ -100,8 +100,8 @@ const main = async (): Promise<void> => {
   const heap = slopes.find(({ field }) => field === 'heapUsedKb');
   const agentHeap = slopes.find(({ field }) => field === 'agentHeapUsedKb');
   const isFlat = [heap, agentHeap].every((growth) => growth && growth.most < maxGrowthKbPerMinute);
-  for (const { field, slope, least, most } of slopes)
-    log(`${field}: ${slope.toFixed(1)} a minute, ${least.toFixed(1)} to ${most.toFixed(1)}`);
+  for (const { field, slope, least: min, most: max } of slopes)
+    log(`${field}: ${slope.toFixed(1)} a minute, ${min.toFixed(1)} to ${max.toFixed(1)}`);
   writeFileSync(
     `${outputPath}.json`,
     `${JSON.stringify({ minutes, mostGrowthKbPerMinute: maxGrowthKbPerMinute, isFlat, slopes, counts: load.counts(), errors: load.errors(), samples }, null, 2)}\n`,

@@ -197,9 +197,9 @@ export const updateService = async (
   service.spec = isRollback && service.previousSpec ? service.previousSpec : spec;
   service.previousSpec = before;
   // An update without credentials keeps the existing ones (moby daemon/cluster/services.go).
-  const keptAuth =
+  const storedAuth =
     query.get('registryAuthFrom') === 'previous-spec' ? service.previousAuth : service.registryAuth;
-  const auth = isRollback ? service.previousAuth : registryAuth || keptAuth;
+  const auth = isRollback ? service.previousAuth : registryAuth || storedAuth;
   service.previousAuth = service.registryAuth;
   service.registryAuth = auth;
   bumpVersion(world, cluster, service);

@@ -21,7 +21,7 @@ import { until } from './until.ts';
 const world = createWorld({ version: '28.5', speed: 1_000 });
 const folder = mkdtempSync(join(tmpdir(), 'skep-any-'));
 const ownPort = await reservePort();
-const answers = new Map<string, Completion>();
+const completions = new Map<string, Completion>();
 const thrown: unknown[] = [];
 const keep = (error: unknown) => thrown.push(error);
 let nodeId = '';
@@ -48,7 +48,7 @@ beforeAll(async () => {
   commands.attached({
     // As the link sends it.
     ask: async (name: string, input: any): Promise<any> => {
-      if (name === 'complete') answers.set(input.command, JSON.parse(JSON.stringify(input)));
+      if (name === 'complete') completions.set(input.command, JSON.parse(JSON.stringify(input)));
     },
   });
 });
@@ -180,12 +180,14 @@ test('responds and stays up, whatever a command contains', async () => {
         commands.receive({ id, expiresInMs: 60_000, trace: false, body });
         return id;
       });
-      await until(() => ids.every((id) => answers.has(id)), 'an answer to each');
+      await until(() => ids.every((id) => completions.has(id)), 'an answer to each');
       expect(thrown).toEqual([]);
     }),
     { seed: 17, numRuns: 10, endOnFailure: true },
   );
-  const failures = [...answers.values()].flatMap((answer) => (answer.outcome === 'DONE' ? [] : [answer]));
+  const failures = [...completions.values()].flatMap((completion) =>
+    completion.outcome === 'DONE' ? [] : [completion],
+  );
   expect(failures.filter(({ failure }) => failure.message.includes('does not understand'))).toEqual([]);
   // The engine is well: only a join that goes on by itself is not known.
   expect(

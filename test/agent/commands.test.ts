@@ -230,10 +230,10 @@ test('no secret reaches journal, log or failure', async () => {
     'canary-to-unlock-with',
     Buffer.from('canary in base64').toString('base64'),
   ];
-  const [formless = '', token = '', key = '', given = '', padded = ''] = canaries;
-  engine.responses['POST /swarm/join'] = (asked, response) => {
+  const [formless = '', token = '', key = '', secretValue = '', padded = ''] = canaries;
+  engine.responses['POST /swarm/join'] = (request, response) => {
     response.statusCode = 500;
-    response.end(JSON.stringify({ message: `cannot join with ${JSON.stringify(asked.body)}` }));
+    response.end(JSON.stringify({ message: `cannot join with ${JSON.stringify(request.body)}` }));
   };
   engine.responses['GET /swarm/unlockkey'] = { body: { UnlockKey: key } };
   engine.responses['GET /swarm'] = {
@@ -260,11 +260,11 @@ test('no secret reaches journal, log or failure', async () => {
   engine.responses['GET /info'] = {
     body: { ...inactiveInfo, Swarm: { ...inactiveInfo.Swarm, LocalNodeState: 'locked' } },
   };
-  engine.responses['POST /swarm/unlock'] = (asked, response) => {
+  engine.responses['POST /swarm/unlock'] = (request, response) => {
     response.statusCode = 500;
-    response.end(JSON.stringify({ message: `cannot unlock with ${JSON.stringify(asked.body)}` }));
+    response.end(JSON.stringify({ message: `cannot unlock with ${JSON.stringify(request.body)}` }));
   };
-  server.send('c3', { kind: 'UnlockSwarm', unlockKey: given });
+  server.send('c3', { kind: 'UnlockSwarm', unlockKey: secretValue });
   await expect(completionOf('c3')).resolves.toMatchObject({ outcome: 'FAILED' });
   engine.responses['GET /info'] = {
     body: {
@@ -272,9 +272,9 @@ test('no secret reaches journal, log or failure', async () => {
       Swarm: { ...inactiveInfo.Swarm, NodeID: 'm1', LocalNodeState: 'active', ControlAvailable: true },
     },
   };
-  engine.responses['POST /secrets/create'] = (asked, response) => {
+  engine.responses['POST /secrets/create'] = (request, response) => {
     response.statusCode = 500;
-    response.end(JSON.stringify({ message: `cannot create ${JSON.stringify(asked.body)}` }));
+    response.end(JSON.stringify({ message: `cannot create ${JSON.stringify(request.body)}` }));
   };
   server.send('c4', { kind: 'CreateSecret', name: 'password', value: padded, labels: [] });
   await expect(completionOf('c4')).resolves.toMatchObject({ outcome: 'FAILED' });
@@ -283,9 +283,9 @@ test('no secret reaches journal, log or failure', async () => {
   await expect(completionOf('r1')).resolves.toMatchObject({ result: { unlockKey: key } });
   await expect(completionOf('r2')).resolves.toMatchObject({ result: { token, address: '10.0.0.1:2377' } });
   const failures = server.completions().filter(({ outcome }) => outcome !== 'DONE');
-  const told = [journalText(), lines.join(''), JSON.stringify(failures)].join('\n');
-  for (const canary of canaries) expect(told).not.toContain(canary);
-  expect(told).not.toContain('c2VjcmV0');
+  const output = [journalText(), lines.join(''), JSON.stringify(failures)].join('\n');
+  for (const canary of canaries) expect(output).not.toContain(canary);
+  expect(output).not.toContain('c2VjcmV0');
 });
 
 test('finishes the running command on stop and starts no other', async () => {
@@ -366,7 +366,7 @@ test('reads a node after its event, and again if another event names it meanwhil
   await start();
   await until(() => server.findReceived('report').length > 0, 'a report');
   const stream = await until(() => streams[0], 'a stream');
-  const tell = (id: string) =>
+  const emitEvent = (id: string) =>
     stream.write(
       `${JSON.stringify({ Type: 'node', Action: 'update', Actor: { ID: id, Attributes: {} } })}\n`,
     );
@@ -375,21 +375,21 @@ test('reads a node after its event, and again if another event names it meanwhil
       .findReceived('notice')
       .map(({ input }) => Object(input.input))
       .filter(({ gap }) => !gap);
-  tell('n1');
+  emitEvent('n1');
   await until(() => reads.length === 1, 'the first read');
   // It takes longer than a hint may wait.
   await until(() => notices().length === 1, 'the hint alone');
   expect(notices()[0]).toEqual({ nodes: ['n1'], gap: false, seen: [] });
-  tell('n1');
-  tell('n1');
+  emitEvent('n1');
+  emitEvent('n1');
   reads.shift()?.();
   await until(() => reads.length === 1, 'the second read');
   reads.shift()?.();
   await until(() => notices().length >= 3, 'both reads');
-  tell('n');
+  emitEvent('n');
   await until(() => notices().some(({ nodes }) => nodes[0] === 'n'), 'the hint of the other');
-  const seen = notices().flatMap((one) => one.seen.map((node: { Version: unknown }) => node.Version));
-  expect(seen).toEqual([{ Index: 1 }, { Index: 2 }]);
+  const versions = notices().flatMap((one) => one.seen.map((node: { Version: unknown }) => node.Version));
+  expect(versions).toEqual([{ Index: 1 }, { Index: 2 }]);
   expect(notices().findLast(({ nodes }) => nodes[0] === 'n')).toMatchObject({ seen: [] });
 });
 
@@ -399,7 +399,7 @@ test('ignores the event of its own write, but not that of another write', async 
     response.flushHeaders();
     streams.push(response);
   };
-  const tell = () =>
+  const emitEvent = () =>
     streams[0]?.write(
       `${JSON.stringify({ Type: 'node', Action: 'update', Actor: { ID: 'n1', Attributes: {} } })}\n`,
     );
@@ -408,7 +408,7 @@ test('ignores the event of its own write, but not that of another write', async 
     response.end(JSON.stringify({ ...node, Version: { Index: version } }));
   engine.responses['POST /nodes/n1/update'] = (_, response) => {
     version += 1;
-    tell();
+    emitEvent();
     response.end();
   };
   await start();
@@ -416,10 +416,11 @@ test('ignores the event of its own write, but not that of another write', async 
   server.send('c1', updateOf('a'));
   await expect(completionOf('c1')).resolves.toMatchObject({ seen: { Version: { Index: 5 } } });
   version += 1;
-  tell();
-  const seen = () => server.findReceived('notice').flatMap(({ input }) => Object(input.input).seen);
-  await until(() => seen().length > 0, 'the node');
-  expect(seen()).toMatchObject([{ Version: { Index: 6 } }]);
+  emitEvent();
+  const getObservedNodes = () =>
+    server.findReceived('notice').flatMap(({ input }) => Object(input.input).seen);
+  await until(() => getObservedNodes().length > 0, 'the node');
+  expect(getObservedNodes()).toMatchObject([{ Version: { Index: 6 } }]);
   expect(engine.requestsTo('GET /nodes/n1')).toHaveLength(3);
 });
 

@@ -281,8 +281,8 @@ describe.each([
       Mode: { Replicated: { Replicas: 1 } },
     };
     const manager = rig?.hosts[0]?.socketPath ?? '';
-    const made = await callEngine(manager, { method: 'POST', path: '/services/create', body });
-    expect(made.status).toBe(201);
+    const created = await callEngine(manager, { method: 'POST', path: '/services/create', body });
+    expect(created.status).toBe(201);
     await until(async () => {
       const workload = await run(0, { kind: 'ReadWorkload' });
       expect(workload).toMatchObject({
@@ -352,13 +352,13 @@ describe('with a faulty engine', () => {
       address: '10.0.0.1',
       socketPath: join(folder, 'e.sock'),
     });
-    const carryOut = createExecute({
+    const executeCommand = createExecute({
       engine: createEngine({
         socketPath: host.socketPath,
         deadlines: { readMs: 60_000, clusterReadMs: 60_000, writeMs, joinMs: 60_000 },
       }),
     });
-    const execute = (body: CommandBody): Promise<object> => carryOut(body).then(({ result }) => result);
+    const execute = (body: CommandBody): Promise<object> => executeCommand(body).then(({ result }) => result);
     const init = await execute({
       kind: 'InitSwarm',
       advertiseAddr: '10.0.0.1',
@@ -370,7 +370,7 @@ describe('with a faulty engine', () => {
       host,
       world,
       node,
-      carryOut,
+      carryOut: executeCommand,
       execute,
       label: (key: string) =>
         execute({ kind: 'UpdateNode', node, setLabels: [{ key, value: 'x' }], removeLabels: [] }),
@@ -390,12 +390,12 @@ describe('with a faulty engine', () => {
         setLabels: [{ key: 'a', value }],
         removeLabels: [],
       });
-    const told = await update('1');
-    expect(told).toMatchObject({
+    const result = await update('1');
+    expect(result).toMatchObject({
       result: { changed: true },
       seen: { ID: rig.node, Spec: { Labels: { a: '1' } } },
     });
-    expect(Object(told.seen).Version.Index).toBeGreaterThan(Object(told.result).version);
+    expect(Object(result.seen).Version.Index).toBeGreaterThan(Object(result.result).version);
     // It was so already: the read that found it so was begun after the command came.
     await expect(update('1')).resolves.toMatchObject({ result: { changed: false }, seen: { ID: rig.node } });
   });

@@ -65,7 +65,7 @@ const supervise = (host: string): string =>
 
 /** Pastes the line on a host of its own, where it leaves the agent in the foreground. */
 const paste = (line: string, host: string): { said(): string; ended: Promise<unknown>; stop(): void } => {
-  let said = '';
+  let output = '';
   const shell = spawn('sh', ['-c', line], {
     env: {
       PATH: process.env.PATH,
@@ -81,10 +81,10 @@ const paste = (line: string, host: string): { said(): string; ended: Promise<unk
   shells.push(shell);
   for (const stream of [shell.stdout, shell.stderr])
     stream.on('data', (text: Buffer) => {
-      said += text.toString();
+      output += text.toString();
     });
   const ended = new Promise((resolve) => shell.once('close', resolve));
-  return { said: () => said, ended, stop: () => process.kill(-(shell.pid ?? 0), 'SIGTERM') };
+  return { said: () => output, ended, stop: () => process.kill(-(shell.pid ?? 0), 'SIGTERM') };
 };
 
 const hosts = async (): Promise<{ id: string; name: string; status: string }[]> => {

@@ -72,9 +72,9 @@ test.each([
 ] as const)('%s: the value is sent to the engine, and no read returns it', async (create, read, remove) => {
   const value = Buffer.from('hush').toString('base64');
   const { id } = await execute({ kind: create, name: 'kept', value, labels: [] });
-  const answer = await execute({ kind: read });
-  expect(answer.kept).toMatchObject([{ id, name: 'kept', labels: {} }]);
-  expect(JSON.stringify(answer)).not.toContain(value);
+  const result = await execute({ kind: read });
+  expect(result.kept).toMatchObject([{ id, name: 'kept', labels: {} }]);
+  expect(JSON.stringify(result)).not.toContain(value);
   await expect(execute({ kind: create, name: 'kept', value, labels: [] })).rejects.toMatchObject({
     code: 'NAME_TAKEN',
     outcome: 'FAILED',

@@ -95,8 +95,8 @@ it('two preflights share a port, and ending one does not affect the other', asyn
 
 it('reports what occupies a port and which address is not the host’s; connects to an occupied port without sending data', async () => {
   const port = await reservePort();
-  const heard: Buffer[] = [];
-  const server = createServer((socket) => socket.on('data', (bytes) => heard.push(bytes)));
+  const received: Buffer[] = [];
+  const server = createServer((socket) => socket.on('data', (bytes) => received.push(bytes)));
   cleanUps.push(() => server.close());
   server.listen(port, address);
   await once(server, 'listening');
@@ -107,7 +107,7 @@ it('reports what occupies a port and which address is not the host’s; connects
   const states = await listener.answer({ nonce, points, seconds: 10 });
   expect(states.map(({ state }) => state)).toEqual(['HELD', 'NOT_LOCAL']);
   expect(await send(points.slice(0, 1), { greet: false })).toEqual(['CONNECTED']);
-  expect(heard).toEqual([]);
+  expect(received).toEqual([]);
 });
 
 it('a probe from an address that is not the host’s fails with the system error', async () => {

@@ -38,13 +38,13 @@ beforeAll(async () => {
     ),
   );
   executes = hosts.map(({ socketPath }) => createExecute({ engine: createEngine({ socketPath }) }));
-  const made = await executes[0]?.({
+  const initialized = await executes[0]?.({
     kind: 'InitSwarm',
     advertiseAddr: '10.0.0.0',
     listenAddr,
     autolock: false,
   });
-  nodeId = String(Object(made?.result).nodeId);
+  nodeId = String(Object(initialized?.result).nodeId);
 });
 afterAll(async () => {
   await world.close();

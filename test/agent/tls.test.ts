@@ -69,11 +69,11 @@ const hosts = async (): Promise<{ status: string }[]> => {
 const isAttached = async (): Promise<boolean> => (await hosts())[0]?.status === 'CONNECTED';
 
 const relay = async (to = server.app.port): Promise<TlsRelay> => {
-  const made = await openCertificate({ kind: 'self-signed' }, mkdtempSync(join(folder, 'relay-')), [
+  const certificate = await openCertificate({ kind: 'self-signed' }, mkdtempSync(join(folder, 'relay-')), [
     '127.0.0.1',
   ]);
-  if (!made) throw new Error('no certificate');
-  const started = await startTlsRelay(made, to);
+  if (!certificate) throw new Error('no certificate');
+  const started = await startTlsRelay(certificate, to);
   relays.push(started);
   return started;
 };
@@ -153,8 +153,8 @@ test('behind a TLS-terminating proxy the agent must be configured for it, and th
   await start({ ...settings, SKEP_AGENT_BINDING: 'none' });
   await until(() => lines.some((line) => /self-signed certificate/.test(line)), 'the certificate is refused');
   // Somebody who trusts it, and asks as an agent does that was told.
-  const told = await connectFakeAgent(agentUrl(proxy.port), createAgentKey(), { binding: 'none' });
-  expect(told.welcome.binding).toBe('none');
+  const fakeAgent = await connectFakeAgent(agentUrl(proxy.port), createAgentKey(), { binding: 'none' });
+  expect(fakeAgent.welcome.binding).toBe('none');
   // An agent that was not told insists, whatever the server grants.
   await start({ ...settings, SKEP_AGENT_STATE: join(folder, 'state-2') });
   await until(
@@ -208,14 +208,14 @@ test('clients: https with the server’s generated certificate, which is reused 
 });
 
 const ownCertificate = async (): Promise<void> => {
-  const made = await openCertificate({ kind: 'self-signed' }, mkdtempSync(join(folder, 'own-')), [
+  const certificate = await openCertificate({ kind: 'self-signed' }, mkdtempSync(join(folder, 'own-')), [
     '127.0.0.1',
   ]);
   writeFileSync(
     join(folder, 'own.crt'),
-    made?.cert.replace(/-----BEGIN PRIVATE.*?END PRIVATE KEY-----\n/s, '') ?? '',
+    certificate?.cert.replace(/-----BEGIN PRIVATE.*?END PRIVATE KEY-----\n/s, '') ?? '',
   );
-  writeFileSync(join(folder, 'own.key'), made?.key ?? '');
+  writeFileSync(join(folder, 'own.key'), certificate?.key ?? '');
 };
 
 test('clients and agents: the operator’s own certificate, reloaded on request', async () => {
@@ -223,20 +223,20 @@ test('clients and agents: the operator’s own certificate, reloaded on request'
   await ownCertificate();
   const env = { SKEP_TLS_CERT: join(folder, 'own.crt'), SKEP_TLS_KEY: join(folder, 'own.key') };
   server = await startSecureApp(folder, env, server.adminKey);
-  const ask = (): Promise<unknown> =>
+  const request = (): Promise<unknown> =>
     securePost(server.app.url, server.certificate(), server.adminKey, '{ viewer { name } }');
-  await expect(ask()).resolves.toMatchObject({ data: { viewer: { name: 'first admin' } } });
+  await expect(request()).resolves.toMatchObject({ data: { viewer: { name: 'first admin' } } });
   const key = createAgentKey();
   await expect(connectFakeAgent(agentUrl(), key)).resolves.toMatchObject({
     welcome: { binding: 'tls-exporter' },
   });
   await ownCertificate();
-  await expect(ask()).rejects.toThrow('self-signed certificate');
+  await expect(request()).rejects.toThrow('self-signed certificate');
   await server.app.renewCertificate();
-  await expect(ask()).resolves.toMatchObject({ data: { viewer: { name: 'first admin' } } });
+  await expect(request()).resolves.toMatchObject({ data: { viewer: { name: 'first admin' } } });
   writeFileSync(join(folder, 'own.key'), 'nothing');
   await expect(server.app.renewCertificate()).rejects.toThrow('SKEP_TLS_KEY');
-  await expect(ask()).resolves.toMatchObject({ data: { viewer: { name: 'first admin' } } });
+  await expect(request()).resolves.toMatchObject({ data: { viewer: { name: 'first admin' } } });
 });
 
 test.each([

@@ -102,25 +102,25 @@ describe('skep, on SIMULATED engines', () => {
   });
 
   it('watch prints changes, and resumes from a cursor', async () => {
-    const seen = skep.start('watch nodes --count 1');
-    let told = { out: '', err: '' };
-    seen.stdout?.setEncoding('utf8').on('data', (text: string) => {
-      told = { ...told, out: told.out + text };
+    const watcher = skep.start('watch nodes --count 1');
+    let output = { out: '', err: '' };
+    watcher.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      output = { ...output, out: output.out + text };
     });
-    seen.stderr?.setEncoding('utf8').on('data', (text: string) => {
-      told = { ...told, err: told.err + text };
+    watcher.stderr?.setEncoding('utf8').on('data', (text: string) => {
+      output = { ...output, err: output.err + text };
     });
-    const ended = new Promise((resolve) => seen.once('close', resolve));
-    await until(() => told.err.includes('Watching nodes'), 'it watches');
+    const ended = new Promise((resolve) => watcher.once('close', resolve));
+    await until(() => output.err.includes('Watching nodes'), 'it watches');
     await type(`node update --label-add watched=1 ${second} --reason 'to be seen'`);
     expect(await ended).toBe(0);
-    expect(told.out).toMatch(
+    expect(output.out).toMatch(
       new RegExp(
         `^\\S+ updated node ${second} .*labels.watched: none → 1.* \\(updateNodeLabels by first admin: to be seen\\)$`,
         'm',
       ),
     );
-    const [, cursor] = /--after (\S+)/.exec(told.err) ?? [];
+    const [, cursor] = /--after (\S+)/.exec(output.err) ?? [];
     await type(`node update --label-rm watched ${second}`);
     const next = JSON.parse(await type(`watch nodes --count 1 --after ${cursor} --format json`));
     expect(next).toMatchObject({
@@ -162,9 +162,9 @@ describe('skep, on SIMULATED engines', () => {
   });
 
   it('keys are created once, used and revoked', async () => {
-    const made = await skep('key create ci --role operator --expires 30d -q');
-    expect(made).toMatchObject({ code: 0, err: '' });
-    const key = made.out.trim();
+    const created = await skep('key create ci --role operator --expires 30d -q');
+    expect(created).toMatchObject({ code: 0, err: '' });
+    const key = created.out.trim();
     expect(key).toMatch(/^skep_key_/);
     const env = { SKEP_KEY: key };
     expect(await type('node ls -q', { env })).toMatch(/^\w{25}\n/);
@@ -307,9 +307,9 @@ describe('skep, on SIMULATED engines', () => {
     it('of services are read from a file byte for byte, and never returned', async () => {
       const file = join(system.dir, 'value');
       writeFileSync(file, 'super secret words');
-      const made = await skep(`secret create of-file ${file} --label team=a`);
-      expect(made.code).toBe(0);
-      expect(made.out + made.err).not.toContain('super secret words');
+      const created = await skep(`secret create of-file ${file} --label team=a`);
+      expect(created.code).toBe(0);
+      expect(created.out + created.err).not.toContain('super secret words');
       expect((await skep('secret ls')).out).toContain('of-file');
       expect(await skep('secret rm of-file')).toMatchObject({ code: 0, out: 'of-file\n' });
       expect(await skep('secret create nothing /nosuch')).toMatchObject({ code: 2 });
@@ -318,22 +318,22 @@ describe('skep, on SIMULATED engines', () => {
     it('that are shown once are written to a new owner-only file', async () => {
       const { env } = skep;
       const path = join(env.HOME ?? '', 'made.key');
-      const made = await skep('key create into-file --output made.key');
-      expect(made).toMatchObject({ code: 0, out: '' });
-      expect(made.err).not.toContain('skep_key_');
+      const created = await skep('key create into-file --output made.key');
+      expect(created).toMatchObject({ code: 0, out: '' });
+      expect(created.err).not.toContain('skep_key_');
       expect(statSync(path).mode & 0o777).toBe(0o600);
       expect(readFileSync(path, 'utf8')).toMatch(/^skep_key_\S+\n$/);
       // Refused before another one is made.
       expect(await skep('key create again --output made.key')).toMatchObject({ code: 2 });
       expect((await skep('key ls')).out).not.toContain('again');
       // What to type on the host, and nothing of the secret in it.
-      const told = await skep('host enrol another --output enrolment');
-      expect(told).toMatchObject({ code: 0, out: '' });
+      const result = await skep('host enrol another --output enrolment');
+      expect(result).toMatchObject({ code: 0, out: '' });
       const { port } = new URL(system.server.url);
-      expect(told.err).toMatch(
+      expect(result.err).toMatch(
         new RegExp(`SKEP_AGENT_SERVER=ws://\\S+:${port}/agent SKEP_AGENT_ENROLMENT_FILE=FILE skep-agent\n`),
       );
-      expect(told.err).not.toContain('skep_enr_');
+      expect(result.err).not.toContain('skep_enr_');
       const enrolment = await skep('host enrol new-one -q');
       expect(enrolment).toMatchObject({ code: 0, err: '' });
       expect(enrolment.out).toMatch(/^skep_enr_\S+\n$/);
@@ -344,7 +344,7 @@ describe('skep, on SIMULATED engines', () => {
     const bin = join(system.dir, 'skep');
     writeFileSync(bin, `#!/bin/sh\nexec '${process.execPath}' '${skepFile}' "$@"\n`, { mode: 0o755 });
     const { out } = await skep('completion bash');
-    const ask = (line: string): string[] => {
+    const complete = (line: string): string[] => {
       const words = line.split(' ');
       const script = `${out}
 COMP_WORDS=(${words.map((word) => `'${word}'`).join(' ')}); COMP_CWORD=${words.length - 1}
@@ -357,22 +357,22 @@ __skep_complete 2>/dev/null; printf '%s\\n' "\${COMPREPLY[@]}"`;
       });
       return ran.stdout.split('\n').map((each) => each.split(/\s/)[0] ?? '');
     };
-    expect(ask('skep node pro')).toContain('promote');
-    expect(ask('skep node update --avail')).toContain('--availability');
-    expect(ask('skep node update --availability dr')).toContain('drain');
+    expect(complete('skep node pro')).toContain('promote');
+    expect(complete('skep node update --avail')).toContain('--availability');
+    expect(complete('skep node update --availability dr')).toContain('drain');
     const options = spawnSync('bash', ['-s'], { input: `${out}\ncomplete -p skep`, encoding: 'utf8' });
     expect(options.stdout).toContain('-o default');
     for (const line of ['stack deploy -c sta', 'node ls --key-file op', 'fleet apply fle'])
       expect((await skep(`complete -- ${line}`)).out).toBe(':0\n');
     for (const shell of ['zsh', 'fish']) expect((await skep(`completion ${shell}`)).out).toContain('skep');
     expect(await skep('completion csh')).toMatchObject({ code: 2 });
-    expect(ask('skep node promote ')).toEqual(expect.arrayContaining([first, second, third]));
-    expect(ask('skep swarm join --host ')).toEqual(expect.arrayContaining([first, second, third]));
-    expect(ask('skep cluster show ')).toContain('test');
+    expect(complete('skep node promote ')).toEqual(expect.arrayContaining([first, second, third]));
+    expect(complete('skep swarm join --host ')).toEqual(expect.arrayContaining([first, second, third]));
+    expect(complete('skep cluster show ')).toContain('test');
     // bash runs what it is told may come next: nobody who names a thing may say what runs where Tab is pressed.
     const ran = join(system.dir, 'ran');
     await rename(`$(echo>${ran})`);
-    expect(ask('skep cluster show ')).not.toContain('test');
+    expect(complete('skep cluster show ')).not.toContain('test');
     expect(existsSync(ran)).toBe(false);
     await rename('test');
   });

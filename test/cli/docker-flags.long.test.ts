@@ -20,19 +20,19 @@ type Case = { flag: string; line: string };
 type By = 'docker' | 'skep';
 
 describe('commands and flags of docker, on SIMULATED engines', () => {
-  let world: SampleSwarm;
+  let fixture: SampleSwarm;
   const same = new Set<string>();
 
   beforeAll(async () => {
-    world = await startSampleSwarm();
+    fixture = await startSampleSwarm();
   });
   afterAll(async () => {
     if (isRecording) writeRecording();
-    await world?.system.stop();
+    await fixture?.system.stop();
   });
 
   const removeServices = async (): Promise<void> => {
-    for (const { ID } of await world.engine.get('/services')) await world.remove('services', ID);
+    for (const { ID } of await fixture.engine.get('/services')) await fixture.remove('services', ID);
   };
 
   /** Types a line for each flag, and says what the engine has stored otherwise than after docker. */
@@ -47,20 +47,20 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
         const typed = line.replace('NAME', `${by}-${index}`);
         // Faster, and all are looked at in the end.
         const fast = by === 'skep' && !flag.endsWith('--detach');
-        const { failure } = await world.run[by](fast ? typed.replace('--detach', '--no-wait') : typed);
+        const { failure } = await fixture.run[by](fast ? typed.replace('--detach', '--no-wait') : typed);
         if (by === 'skep' && failure !== null) failures.set(flag, failure);
       }
     };
     if (isRecording) {
       await typeAll('docker');
-      const found = await world.readStored('services');
+      const found = await fixture.readStored('services');
       for (const [index, { flag }] of cases.entries()) expected[flag] = found.get(`docker-${index}`);
       await removeServices();
     }
     await typeAll('skep');
     let different: string[] = [];
     const isSame = async (): Promise<boolean> => {
-      const found = await world.readStored('services');
+      const found = await fixture.readStored('services');
       different = cases.flatMap(({ flag }, index) => {
         const changes = diffValues(expected[flag] ?? null, found.get(`skep-${index}`) ?? null);
         const why = failures.get(flag) ?? (changes.length > 0 ? JSON.stringify(changes) : null);
@@ -88,7 +88,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
       line: `service update --detach ${line} NAME`,
     }));
     const prepare = async (name: string, line: string) => {
-      const { engine, ids } = world;
+      const { engine, ids } = fixture;
       const { ID } = JSON.parse((await engine.post('/services/create', createBaseSpec(name, ids))).text);
       if (!line.includes('--rollback ')) return;
       const { Version, Spec } = await engine.get(`/services/${ID}`);
@@ -99,7 +99,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
   }, 600_000);
 
   it('all other commands', async () => {
-    const { engine, run, names, readStored, remove } = world;
+    const { engine, run, names, readStored, remove } = fixture;
     const { text } = await engine.post('/services/create', webSpec);
     names.set(JSON.parse(text).ID, 'web');
     await until(
@@ -137,13 +137,15 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
       const isRefused = (expected[flag] as { failure?: string } | null)?.failure === 'refused';
       if (failure !== null) return { failure: by === 'docker' || isRefused ? 'refused' : failure };
       if (list === undefined) return normalizeOutput(out, names, hostnames);
-      const wanted = JSON.stringify(expected[flag]);
+      const expectedJson = JSON.stringify(expected[flag]);
       // Each run has its own certificates.
       const withoutPem = (text: string): string => text.replace(/-----BEGIN[^"]*/g, 'PEM');
       const read = async () => JSON.parse(withoutPem(JSON.stringify({ stored: await look(list, name) })));
       // What was typed with --detach is done a moment later.
       if (by === 'skep')
-        await until(async () => JSON.stringify(await read()) === wanted, flag, 3_000).catch(() => undefined);
+        await until(async () => JSON.stringify(await read()) === expectedJson, flag, 3_000).catch(
+          () => undefined,
+        );
       const result = await read();
       if (list !== 'nodes' && list !== 'swarm') await remove(list, name);
       return result;

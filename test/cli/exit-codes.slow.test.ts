@@ -145,12 +145,12 @@ describe('exit codes, on SIMULATED engines', () => {
     const child = spawn('/usr/bin/script', ['-qec', line, '/dev/null'], {
       env: { ...skep.env, TERM: 'xterm' },
     });
-    let told = '';
+    let output = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      told += text;
+      output += text;
     });
     expect(await new Promise((resolve) => child.once('close', resolve))).toBe(4);
-    expect(told).toMatch(/skep drain \[.+\] 0\/1 \w+ \| .* \| RUNNING/);
+    expect(output).toMatch(/skep drain \[.+\] 0\/1 \w+ \| .* \| RUNNING/);
     await settle();
   });
 

@@ -109,9 +109,9 @@ nodes:
       out: `node ${second} labels.zone\n`,
       err: '',
     });
-    const told = await skep(`fleet plan ${file} --format json`);
-    expect(told.code).toBe(7);
-    expect(JSON.parse(told.out)).toMatchObject({
+    const result = await skep(`fleet plan ${file} --format json`);
+    expect(result.code).toBe(7);
+    expect(JSON.parse(result.out)).toMatchObject({
       clusterId: cluster,
       inSync: false,
       steps: [{ key: `labels:${second}` }],

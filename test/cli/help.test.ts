@@ -53,12 +53,12 @@ describe('help', () => {
       const named = all.find(
         (each) => pathOf(each) === `skep ${words.slice(0, 2).join(' ')}` && each.commands.length === 0,
       );
-      const asked = named ?? all.find((each) => pathOf(each) === `skep ${words[0]}`);
-      expect(asked, example).toBeDefined();
+      const exampleCommand = named ?? all.find((each) => pathOf(each) === `skep ${words[0]}`);
+      expect(exampleCommand, example).toBeDefined();
       for (const flag of words.filter((word) => /^--?[a-z]/.test(word)))
         if (!example.includes('|'))
           expect(
-            asked?.options.some(({ long, short }) => [long, short].includes(flag)),
+            exampleCommand?.options.some(({ long, short }) => [long, short].includes(flag)),
             `${flag} of ${example}`,
           ).toBe(true);
     }

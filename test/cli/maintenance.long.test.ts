@@ -92,13 +92,13 @@ describe('skep maintenance, on SIMULATED engines', () => {
 
   it('processes one node at a time, each when it is released, and the wait ends with the maintenance', async () => {
     const child = skep.start(`maintenance roll --role worker --reason 'kernel update'`);
-    let told = '';
+    let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream?.setEncoding('utf8').on('data', (text: string) => {
-        told += text;
+        output += text;
       });
     const ended = new Promise((resolve) => child.once('close', resolve));
-    await until(() => told.includes('0 of 2 nodes, RUNNING'), 'its progress is told');
+    await until(() => output.includes('0 of 2 nodes, RUNNING'), 'its progress is told');
     const one = await waiting();
     const page = await type('maintenance show');
     expect(page).toContain('Reason:\t\tkernel update\n');
@@ -119,12 +119,12 @@ describe('skep maintenance, on SIMULATED engines', () => {
     expect(await type(`maintenance proceed ${first} --reason patched`)).toBe(`${first}\n`);
     await until(async () => (await waiting()) !== one, 'the other waits');
     expect(await type('maintenance proceed')).toBe(`${other}\n`);
-    expect(await ended, told).toBe(0);
-    expect(told).toContain(`${second}\n`);
-    expect(told).toContain(
+    expect(await ended, output).toBe(0);
+    expect(output).toContain(`${second}\n`);
+    expect(output).toContain(
       `skep maintenance roll: 0 of 2 nodes, RUNNING: ${first} is drained; when its maintenance is done, run: skep maintenance proceed ${first}\n`,
     );
-    expect(told).toMatch(/^skep maintenance roll: 1 of 2 nodes, RUNNING/m);
+    expect(output).toMatch(/^skep maintenance roll: 1 of 2 nodes, RUNNING/m);
     expect(new Set(Object.values(await availability()))).toEqual(new Set(['ACTIVE']));
     // With none open the newest is shown, and nothing can be said to it.
     expect(await type('maintenance show')).toContain('State:\t\tSUCCEEDED');

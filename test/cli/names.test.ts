@@ -33,9 +33,9 @@ describe('names, on SIMULATED engines', () => {
   afterAll(() => system?.stop());
 
   it('finds a node by the name of its host, in other letter case, and with or without a domain', async () => {
-    for (const said of ['br5', 'BR5', name(1).toUpperCase(), `${name(1)}.example.com`]) {
-      const { code, out, err } = await skep(`drain ${said} --dry-run`);
-      expect({ said, code, err }).toEqual({ said, code: 0, err: '' });
+    for (const input of ['br5', 'BR5', name(1).toUpperCase(), `${name(1)}.example.com`]) {
+      const { code, out, err } = await skep(`drain ${input} --dry-run`);
+      expect({ said: input, code, err }).toEqual({ said: input, code: 0, err: '' });
       expect(out).toContain(`Node: ${name(1)} (${ids[1]})`);
     }
     expect(await skep('host rename BR5 br5')).toMatchObject({ code: 0 });
@@ -189,5 +189,5 @@ describe('the server’s messages', () => {
       'to do it anyway, use --override local-data,hosts-skep with a reason',
     ],
     ['a preflight says more', 'a preflight says more'],
-  ])('%s', (said, told) => expect(toCliWording(said)).toBe(told));
+  ])('%s', (input, expected) => expect(toCliWording(input)).toBe(expected));
 });

@@ -108,12 +108,12 @@ it('follows git stacks manually, compares the deployed commit, and deploys nothi
     'import split: follows infra manually',
     stopped,
   ]);
-  const toKept = (stack: string): string => `keep ${stack}: follows infra already`;
+  const toKeepLine = (stack: string): string => `keep ${stack}: follows infra already`;
   expect((await runImport(url)).rows).toEqual([
-    toKept('behind'),
+    toKeepLine('behind'),
     edited,
-    toKept('shop'),
-    toKept('split'),
+    toKeepLine('shop'),
+    toKeepLine('split'),
     stopped,
   ]);
   expect(await listRepositories()).toEqual([{ name: 'infra', url: origin.url, branch: 'main' }]);

@@ -17,7 +17,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
   let viewer: { env: NodeJS.ProcessEnv };
   let [first, second, third] = ['', '', ''];
 
-  const asked = async (): Promise<Record<string, any>[]> => {
+  const readOperations = async (): Promise<Record<string, any>[]> => {
     const { operations } = await system.graphql(
       '{ operations(filter: { action: "preflight" }) { edges { node { id reason cluster { id } targets { name } readiness { ready links { result } } } } } }',
     );
@@ -40,7 +40,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
   afterAll(() => system?.stop());
 
   it('is refused for a typo, an unknown target, or a missing permission', async () => {
-    for (const [line, code, says] of [
+    for (const [line, code, message] of [
       ['preflight nosuch', 1, 'NOT_FOUND: There is no host nosuch.'],
       [`preflight ${first} ${first}`, 2, 'names a host twice'],
       ['preflight --role leader', 2, "Unknown value 'leader'; use worker or manager."],
@@ -49,19 +49,19 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
       ['preflight --data-path-port 80', 2, 'BAD_USER_INPUT'],
       ['preflight --cluster nosuch', 1, 'There is no cluster nosuch.'],
     ] as const) {
-      const told = await skep(line);
-      expect({ line, ...told }).toMatchObject({ line, code, out: '' });
-      expect(told.err).toContain(says);
+      const result = await skep(line);
+      expect({ line, ...result }).toMatchObject({ line, code, out: '' });
+      expect(result.err).toContain(message);
     }
     expect(await skep('preflight', viewer)).toMatchObject({ code: 5, out: '' });
-    expect(await asked()).toEqual([]);
+    expect(await readOperations()).toEqual([]);
   });
 
   it('a dry run probes nothing', async () => {
     const { code, out } = await skep('preflight --dry-run');
     expect({ code, out }).toMatchObject({ code: 0 });
     expect(out).toContain('Dry run: preflight would run');
-    expect(await asked()).toEqual([]);
+    expect(await readOperations()).toEqual([]);
   });
 
   // Of simulated hosts no port can be tested, and that is not taken for open.
@@ -80,9 +80,13 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
       expect(lines(out, from, to)).toEqual([from, to, result, result, result, result, 'untestable']);
     expect(out).toContain('No blocking problems found.');
     expect(out.includes('Connections that could not be tested: 12.')).toBe(!isReal);
-    const [kept] = await asked();
-    expect(kept).toMatchObject({ reason: 'three new machines', cluster: null, readiness: { ready: isReal } });
-    expect(kept?.targets.map(({ name }: any) => name).sort()).toEqual([first, second, third].sort());
+    const [operation] = await readOperations();
+    expect(operation).toMatchObject({
+      reason: 'three new machines',
+      cluster: null,
+      readiness: { ready: isReal },
+    });
+    expect(operation?.targets.map(({ name }: any) => name).sort()).toEqual([first, second, third].sort());
   });
 
   it('prints JSON, and in quiet mode only what is not proven to be open', async () => {
@@ -141,7 +145,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
     const { out, code, err } = await skep(`preflight ${second}`);
     expect(code, err).toBe(proven);
     expect(lines(out, second, first)).toBeDefined();
-    const [kept] = await asked();
-    expect(kept).toMatchObject({ cluster: { id }, targets: [{ name: second }] });
+    const [operation] = await readOperations();
+    expect(operation).toMatchObject({ cluster: { id }, targets: [{ name: second }] });
   });
 });

@@ -67,9 +67,9 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
   it('7: a quorum that is lost, with what to do; 3: its majority could come back', async () => {
     await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
     await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST', 150_000);
-    const told = await skep('cluster advice');
-    expect(told).toMatchObject({ code: 7, err: '' });
-    expect(told.out).toContain(second);
+    const result = await skep('cluster advice');
+    expect(result).toMatchObject({ code: 7, err: '' });
+    expect(result.out).toContain(second);
     const wrong = await skep(`cluster recover test --host ${first} --confirm TEST --reason x`);
     expect(wrong).toMatchObject({ code: 3, out: '' });
     expect(wrong.err).toContain('NOT_CONFIRMED');

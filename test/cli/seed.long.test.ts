@@ -17,8 +17,8 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
   /** Types a line that must succeed. @returns what it printed */
   const type = async (line: string, env: NodeJS.ProcessEnv = {}): Promise<string> => {
     const { code, out, err } = await skep(line, { env });
-    const complaints = err.split('\n').filter((each) => each !== '' && !each.startsWith('Warning: '));
-    expect({ line, code, complaints }).toEqual({ line, code: 0, complaints: [] });
+    const errors = err.split('\n').filter((each) => each !== '' && !each.startsWith('Warning: '));
+    expect({ line, code, complaints: errors }).toEqual({ line, code: 0, complaints: [] });
     return out;
   };
   /** `node ls` as rows by hostname. */
@@ -91,9 +91,9 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
 
   it('node inspect self --pretty shows the page, and without it the engine’s JSON', async () => {
     const page = await type('node inspect self --pretty');
-    const told = await manager.get(`/nodes/${cloud01}`);
+    const engineNode = await manager.get(`/nodes/${cloud01}`);
     for (const line of [
-      `ID:\t\t\t${told.ID}`,
+      `ID:\t\t\t${engineNode.ID}`,
       `Hostname:              \t${cloud01}`,
       ' State:\t\t\tReady',
       ' Availability:         \tActive',
@@ -101,15 +101,15 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
       ` Address:\t\t${address}:2377`,
       ' Raft Status:\t\tReachable',
       ' Leader:\t\tYes',
-      ` Operating System:\t${told.Description.Platform.OS}`,
-      ` CPUs:\t\t\t${told.Description.Resources.NanoCPUs / 1e9}`,
-      `Engine Version:\t\t${told.Description.Engine.EngineVersion}`,
+      ` Operating System:\t${engineNode.Description.Platform.OS}`,
+      ` CPUs:\t\t\t${engineNode.Description.Resources.NanoCPUs / 1e9}`,
+      `Engine Version:\t\t${engineNode.Description.Engine.EngineVersion}`,
     ])
       expect(page.split('\n')).toContain(line);
     expect(page).toMatch(/^ Memory:\t\t[\d.]+GiB$/m);
     expect(page).toMatch(/^ Network:\t\t.*overlay/m);
     const [node] = JSON.parse(await type('node inspect self'));
-    const { Version, CreatedAt, UpdatedAt, Status, ...rest } = told;
+    const { Version, CreatedAt, UpdatedAt, Status, ...rest } = engineNode;
     expect(node).toMatchObject({ ...rest, Status: { State: 'ready', Addr: Status.Addr } });
     expect(Version.Index).toBeGreaterThanOrEqual(node.Version.Index);
     expect([CreatedAt, UpdatedAt].map((time) => time.slice(0, 19))[0]).toBe(node.CreatedAt.slice(0, 19));

@@ -136,8 +136,8 @@ describe('mistakes, on SIMULATED engines', () => {
     ['FAILED', 'NOT_OBSERVED', 'failed'],
     ['UNRESOLVED', 'INTERRUPTED', 'open'],
     ['SOMETHING_NEW', null, 'open'],
-  ])('%s with %s exits as %s', (state, code, ending) => {
-    expect(exitStatusFromOperation({ state, failure: code === null ? null : { code } })).toBe(ending);
+  ])('%s with %s exits as %s', (state, code, exitStatus) => {
+    expect(exitStatusFromOperation({ state, failure: code === null ? null : { code } })).toBe(exitStatus);
   });
 
   it('with several clusters a change by hostname needs its cluster, and a read does not', async () => {
@@ -147,12 +147,12 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(await skep(`node ps ${second}`)).toMatchObject({ code: 0, err: '' });
     await type(`service create --name here --constraint node.hostname==${second} busybox sleep 1d`);
     const [{ ID: id }] = JSON.parse(await type(`node inspect ${second}`));
-    const told = await until(async () => {
+    const output = await until(async () => {
       const listed = await skep(`node ps ${id}`);
       expect(listed).toMatchObject({ code: 0, err: '' });
       return listed.out.includes('here.1') ? listed.out : undefined;
     }, 'the task is listed');
-    expect(told).toMatch(/^\w{12} +here\.1 +busybox:latest +/m);
+    expect(output).toMatch(/^\w{12} +here\.1 +busybox:latest +/m);
   });
 
   it('guards are reported in the terms of this command', async () => {
@@ -176,8 +176,8 @@ describe('mistakes, on SIMULATED engines', () => {
     for (const flag of [`--env-file ${file}`, `--env-file=${file}`]) {
       const name = flag.includes('=') ? 'of-file-one' : 'of-file-two';
       const line = `service create --name ${name} --cluster one ${flag} --no-wait busybox sleep 1d`;
-      const told = await skep(line, bare);
-      expect(told, told.err).toMatchObject({ code: 4 });
+      const result = await skep(line, bare);
+      expect(result, result.err).toMatchObject({ code: 4 });
       const [{ env }] = JSON.parse(await type(`service inspect ${name}`));
       expect(JSON.stringify(env)).toContain('OWN');
     }
@@ -257,10 +257,10 @@ describe('mistakes, on SIMULATED engines', () => {
     });
     await new Promise<void>((resolve) => older.listen(0, '127.0.0.1', resolve));
     const { port } = older.address() as AddressInfo;
-    const told = await skep('node ls', { env: { SKEP_SERVER: `http://127.0.0.1:${port}` } });
+    const result = await skep('node ls', { env: { SKEP_SERVER: `http://127.0.0.1:${port}` } });
     await new Promise((resolve) => older.close(resolve));
-    expect(told).toMatchObject({ code: 1, out: '' });
-    expect(told.err).toContain('The server has a different version');
+    expect(result).toMatchObject({ code: 1, out: '' });
+    expect(result.err).toContain('The server has a different version');
   });
 
   it('standard input is waited for, however slow its writer is', async () => {
@@ -270,8 +270,8 @@ describe('mistakes, on SIMULATED engines', () => {
     ] as const) {
       const child = skep.start(line);
       let err = '';
-      child.stderr?.setEncoding('utf8').on('data', (told: string) => {
-        err += told;
+      child.stderr?.setEncoding('utf8').on('data', (chunk: string) => {
+        err += chunk;
       });
       const ended = new Promise((resolve) => child.once('close', resolve));
       // It sleeps in a read of its descriptor 0, or has given up.

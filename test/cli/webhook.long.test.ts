@@ -76,9 +76,9 @@ describe('skep webhook, on SIMULATED engines', () => {
       ['update pager --enable --disable', ''],
       [`create pager --url-file - --alarm node-down --output ${address}`, receiver.url],
     ] as const) {
-      const told = await skep(`webhook ${line}`, { input });
-      expect({ line, ...told }).toMatchObject({ line, code: 2, out: '' });
-      expect(told.err).not.toContain(urlSecret);
+      const result = await skep(`webhook ${line}`, { input });
+      expect({ line, ...result }).toMatchObject({ line, code: 2, out: '' });
+      expect(result.err).not.toContain(urlSecret);
     }
     expect(await webhooks()).toEqual([]);
   });
@@ -96,10 +96,10 @@ describe('skep webhook, on SIMULATED engines', () => {
     const line = `webhook create pager --url-file ${address} --alarm node-down,quorum-lost --alarm operation-failed`;
     expect(await type(`${line} --dry-run`)).toContain('Dry run: skep webhook create would run');
     expect(await webhooks()).toEqual([]);
-    const made = await skep(`${line} --output pager.secret --reason 'the night shift'`);
-    expect(made).toMatchObject({ code: 0, out: '' });
-    expect(made.err).toContain('sends to 127.0.0.1');
-    expect(made.err).not.toMatch(new RegExp(`whsec_|${urlSecret}`));
+    const created = await skep(`${line} --output pager.secret --reason 'the night shift'`);
+    expect(created).toMatchObject({ code: 0, out: '' });
+    expect(created.err).toContain('sends to 127.0.0.1');
+    expect(created.err).not.toMatch(new RegExp(`whsec_|${urlSecret}`));
     expect(statSync(secretFile()).mode & 0o777).toBe(0o600);
     expect(readFileSync(secretFile(), 'utf8')).toMatch(/^whsec_\S+\n$/);
     expect(await webhooks()).toMatchObject([
@@ -136,9 +136,9 @@ describe('skep webhook, on SIMULATED engines', () => {
   });
 
   it('deliveries are listed by state, and sent again', async () => {
-    const told = await type('webhook deliveries pager');
-    expect(told).toMatch(/^ID +TYPE +STATE +CREATED +ATTEMPTS +LAST ANSWER +NEXT$/m);
-    expect(told).toMatch(/ webhook\.test +Failed .* 1 +500$/m);
+    const output = await type('webhook deliveries pager');
+    expect(output).toMatch(/^ID +TYPE +STATE +CREATED +ATTEMPTS +LAST ANSWER +NEXT$/m);
+    expect(output).toMatch(/ webhook\.test +Failed .* 1 +500$/m);
     const failed = (await type('webhook deliveries pager --state failed -q')).trim();
     expect(failed).toMatch(/^\S+$/);
     expect(JSON.parse(await type('webhook deliveries pager -n 1 --format json'))).toMatchObject([

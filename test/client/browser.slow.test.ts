@@ -62,12 +62,12 @@ describe.skipIf(browserSkipReason !== null)('the package in a browser', () => {
     const visited = await openBrowserSession(browser);
     page = visited.page;
     page.on('pageerror', (error) => faults.push(String(error)));
-    const told = new URLSearchParams({
+    const params = new URLSearchParams({
       url: `http://127.0.0.1:${relay.port}`,
       key: system.server.adminKey,
       node: system.members[0]?.host.hostname ?? '',
     });
-    await page.goto(`${origin}/#${told}`);
+    await page.goto(`${origin}/#${params}`);
   });
   afterAll(async () => {
     await browser?.close();
@@ -76,19 +76,19 @@ describe.skipIf(browserSkipReason !== null)('the package in a browser', () => {
     await system?.stop();
   });
 
-  const told = () => page.evaluate('window.told') as Promise<unknown[]>;
+  const readEvents = () => page.evaluate('window.told') as Promise<unknown[]>;
   const set = (value: string) => page.evaluate(`window.set(${JSON.stringify(value)})`);
 
   it('mutates, and keeps a subscription across a broken connection', async () => {
-    await until(async () => (await told()).length > 0, 'the page follows');
+    await until(async () => (await readEvents()).length > 0, 'the page follows');
     expect(await set('first')).toBe('SUCCEEDED');
-    await until(async () => (await told()).includes('first'), 'the first change is told');
+    await until(async () => (await readEvents()).includes('first'), 'the first change is told');
     relay.cut();
-    await until(async () => (await told()).length === 3, 'the line is away');
+    await until(async () => (await readEvents()).length === 3, 'the line is away');
     relay.heal();
     expect(await set('second')).toBe('SUCCEEDED');
-    await until(async () => (await told()).includes('second'), 'the second change is told');
-    expect(await told()).toEqual([{ up: true }, 'first', { up: false }, { up: true }, 'second']);
+    await until(async () => (await readEvents()).includes('second'), 'the second change is told');
+    expect(await readEvents()).toEqual([{ up: true }, 'first', { up: false }, { up: true }, 'second']);
     expect(faults).toEqual([]);
   });
 });

@@ -77,14 +77,14 @@ describe('the package in a plain Node program', () => {
     };
     const child = spawn(process.execPath, [...flags, 'follow.mjs'], { cwd: folder, env });
     children.push(child);
-    const told: unknown[] = [];
-    let complaints = '';
-    createInterface({ input: child.stdout }).on('line', (line) => told.push(JSON.parse(line)));
+    const messages: unknown[] = [];
+    let stderr = '';
+    createInterface({ input: child.stdout }).on('line', (line) => messages.push(JSON.parse(line)));
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      complaints += text;
+      stderr += text;
     });
     const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
-    return { told, ended, complaints: () => complaints };
+    return { told: messages, ended, complaints: () => stderr };
   };
 
   // Node 20 has its own socket behind a flag; newer ones have it without.
@@ -93,16 +93,16 @@ describe('the package in a plain Node program', () => {
     ['the socket of the package ws', isOld ? [] : ['--no-experimental-websocket']],
     ['Node’s own socket', isOld ? ['--experimental-websocket', '--no-warnings'] : []],
   ])('keeps a subscription across a broken connection, with %s, and exits by itself', async (_, flags) => {
-    const { told, ended, complaints } = start(flags);
-    await until(() => told.length >= 2 || complaints() !== '', 'the program listens');
+    const { told: messages, ended, complaints: stderr } = start(flags);
+    await until(() => messages.length >= 2 || stderr() !== '', 'the program listens');
     await label('first');
-    await until(() => told.length >= 3 || complaints() !== '', 'the first label is told');
+    await until(() => messages.length >= 3 || stderr() !== '', 'the first label is told');
     relay.cut();
     await label('second');
     relay.heal();
     await label('last');
-    expect([await ended, complaints()]).toEqual([0, '']);
-    expect(told).toEqual([
+    expect([await ended, stderr()]).toEqual([0, '']);
+    expect(messages).toEqual([
       { viewer: 'first admin' },
       { up: true },
       { value: 'first' },
@@ -116,9 +116,9 @@ describe('the package in a plain Node program', () => {
 
   it('reports that ws is missing', async () => {
     rmSync(join(folder, 'node_modules/ws'), { recursive: true });
-    const { ended, complaints } = start(isOld ? [] : ['--no-experimental-websocket']);
+    const { ended, complaints: stderr } = start(isOld ? [] : ['--no-experimental-websocket']);
     expect(await ended).toBe(1);
-    expect(complaints()).toContain('ws');
+    expect(stderr()).toContain('ws');
   });
 });
 
@@ -202,8 +202,8 @@ describe('the types of the package', () => {
 
   it('report incorrect usage', async () => {
     const wrong = typed.replaceAll('// @ts-expect-error', '//');
-    const complaints = (await compile(wrong)).match(/error TS\d+/g) ?? [];
-    expect(complaints).toHaveLength(typed.split('@ts-expect-error').length - 1);
+    const errors = (await compile(wrong)).match(/error TS\d+/g) ?? [];
+    expect(errors).toHaveLength(typed.split('@ts-expect-error').length - 1);
   });
 
   it('depend on no type or module of another package, except ws', () => {

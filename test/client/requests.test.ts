@@ -124,11 +124,11 @@ describe('requests of the client', () => {
   });
 
   it('waits until another server has taken over', async () => {
-    let asked = 0;
+    let requestCount = 0;
     const second = createServer((_, response) => {
-      asked += 1;
+      requestCount += 1;
       const errors = [{ message: 'waiting', extensions: { code: 'STANDBY' } }];
-      const isActive = asked > 4;
+      const isActive = requestCount > 4;
       response
         .writeHead(isActive ? 200 : 503)
         .end(JSON.stringify(isActive ? { data: { eventCursor: 'now' } } : { errors }));
@@ -173,23 +173,23 @@ describe('requests of the client', () => {
     expect(late).toBeInstanceOf(SkepUnreachable);
     expect(late).toMatchObject({ message: 'no answer within 0.05 seconds' });
     const stop = new AbortController();
-    const given = rejection(connect({ url }).request('{ eventCursor }', {}, { signal: stop.signal }));
+    const failure = rejection(connect({ url }).request('{ eventCursor }', {}, { signal: stop.signal }));
     stop.abort(new Error('not wanted any more'));
-    expect(await given).toEqual(new Error('not wanted any more'));
+    expect(await failure).toEqual(new Error('not wanted any more'));
     silent.closeAllConnections();
     silent.close();
   });
 
   it('calls the key function for each request', async () => {
-    let asked = 0;
+    let requestCount = 0;
     const key = async () => {
-      asked += 1;
+      requestCount += 1;
       return system.server.adminKey;
     };
     const asking = connect({ key });
     await asking.request('{ eventCursor }');
     await asking.request('{ eventCursor }');
-    expect(asked).toBe(2);
+    expect(requestCount).toBe(2);
   });
 
   it('accepts strings, parsed documents and predefined ones', async () => {
@@ -213,14 +213,14 @@ describe('requests of the client', () => {
 
   /** The server takes each request, and its first answer is lost on the way. */
   const lossy = () => {
-    const answers: unknown[] = [];
-    const lose: typeof fetch = async (...asked) => {
-      const response = await fetch(...asked);
-      answers.push(await response.clone().json());
-      if (answers.length === 1) throw new TypeError('terminated');
+    const responses: unknown[] = [];
+    const lose: typeof fetch = async (...args) => {
+      const response = await fetch(...args);
+      responses.push(await response.clone().json());
+      if (responses.length === 1) throw new TypeError('terminated');
       return response;
     };
-    return { answers, lossy: connect({ fetch: lose }) };
+    return { answers: responses, lossy: connect({ fetch: lose }) };
   };
 
   it('retries queries, and mutations only if they have an idempotency key', async () => {
@@ -273,10 +273,10 @@ describe('requests of the client', () => {
   });
 
   it('perform: adds an idempotency key, so that a retried mutation runs once', async () => {
-    const { answers, lossy: performing } = lossy();
+    const { answers: responses, lossy: performing } = lossy();
     const { updateNodeLabels } = await performing.perform(documents.updateNodeLabels, labels('3'));
     expect(updateNodeLabels.state).toBe('SUCCEEDED');
-    expect(answers).toHaveLength(2);
+    expect(responses).toHaveLength(2);
     const { operations } = await client.request(documents.operations, { first: 2 });
     expect(operations.edges.map((edge) => edge.node.id).indexOf(updateNodeLabels.id)).toBe(0);
     expect(operations.edges[1]?.node.action).not.toBe('updateNodeLabels');
@@ -288,16 +288,16 @@ describe('requests of the client', () => {
     }
     fragment Ended on Operation { id as: state why: failure { code message } endedAt }`;
     const variables = { input: { nodes: [node], availability: 'DRAIN', waitSeconds: 0 }, one: 1 };
-    const answers: { data: { drained?: { as: string } } }[] = [];
+    const responses: { data: { drained?: { as: string } } }[] = [];
     const seeing = connect({
-      fetch: async (...asked) => {
-        const response = await fetch(...asked);
-        answers.push(await response.clone().json());
+      fetch: async (...args) => {
+        const response = await fetch(...args);
+        responses.push(await response.clone().json());
         return response;
       },
     });
     const { drained } = (await seeing.perform(document, variables)) as { drained: object };
-    expect(['QUEUED', 'RUNNING']).toContain(answers[0]?.data.drained?.as);
+    expect(['QUEUED', 'RUNNING']).toContain(responses[0]?.data.drained?.as);
     expect(drained).toEqual({
       id: expect.any(String),
       as: 'SUCCEEDED',
@@ -309,16 +309,18 @@ describe('requests of the client', () => {
 
   it('perform: waits for a server that is temporarily offline', async () => {
     const input = { nodes: [node], availability: 'ACTIVE' as const, waitSeconds: 0 };
-    let asked = 0;
+    let requestCount = 0;
     const breaking = connect({
-      fetch: (...given) => {
-        asked += 1;
-        return asked > 1 && asked < 7 ? Promise.reject(new TypeError('fetch failed')) : fetch(...given);
+      fetch: (...args) => {
+        requestCount += 1;
+        return requestCount > 1 && requestCount < 7
+          ? Promise.reject(new TypeError('fetch failed'))
+          : fetch(...args);
       },
     });
     const { setNodeAvailability } = await breaking.perform(documents.setNodeAvailability, { input });
     expect(setNodeAvailability.state).toBe('SUCCEEDED');
-    expect(asked).toBeGreaterThan(7);
+    expect(requestCount).toBeGreaterThan(7);
   });
 
   it('perform: stops waiting on its signal and on close(), while the operation continues', async () => {

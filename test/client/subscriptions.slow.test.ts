@@ -112,14 +112,14 @@ describe('subscriptions of the client', () => {
     const { createApiKey } = await system.graphql(
       'mutation { createApiKey(input: { name: "ends", role: VIEWER }) { key apiKey { id } } }',
     );
-    const ending = connect({ key: createApiKey.key });
+    const revokedClient = connect({ key: createApiKey.key });
     const lines: boolean[] = [];
-    const told = refusal(ending.subscribe(nodeChanged, {}, { onLine: (up) => lines.push(up) }));
+    const failure = refusal(revokedClient.subscribe(nodeChanged, {}, { onLine: (up) => lines.push(up) }));
     await until(() => lines.includes(true), 'the line is up');
     await system.graphql('mutation ($id: ID!) { revokeApiKey(input: { id: $id }) { state } }', {
       id: createApiKey.apiKey.id,
     });
-    expect(await told).toMatchObject({ code: 'UNAUTHENTICATED' });
+    expect(await failure).toMatchObject({ code: 'UNAUTHENTICATED' });
   });
 
   it('rethrows an error of the key function', async () => {

@@ -135,23 +135,27 @@ describe(`npm run demo on ${enginesLabel}`, () => {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     try {
-      let told = '';
+      let commandOutput = '';
       curl.stdout.setEncoding('utf8').on('data', (text: string) => {
-        told += text;
+        commandOutput += text;
       });
-      await until(() => told.includes('labels.pasted'), 'the subscription tells of the label', 30_000);
+      await until(
+        () => commandOutput.includes('labels.pasted'),
+        'the subscription tells of the label',
+        30_000,
+      );
       // The scenario too: it begins at a cursor from before.
-      expect(told).toContain('labels.zone');
+      expect(commandOutput).toContain('labels.zone');
     } finally {
       curl.kill();
     }
 
     // It ends with 7 while something is wrong.
-    const told = await demo.run(`${next} || test $? = 7`);
-    expect(told).toContain('shop has 0 of 2 tasks');
-    expect(told).toContain('relabel after disk swap');
+    const problemsOutput = await demo.run(`${next} || test $? = 7`);
+    expect(problemsOutput).toContain('shop has 0 of 2 tasks');
+    expect(problemsOutput).toContain('relabel after disk swap');
     expect(await demo.run('skep audit --node web-2')).toContain('do we need three?');
-    await demo.run(/^ +(skep node update .*)$/m.exec(told)?.[1] ?? '');
+    await demo.run(/^ +(skep node update .*)$/m.exec(problemsOutput)?.[1] ?? '');
     await until(
       async () => !(await demo.run('skep problems || test $? = 7')).includes('shop'),
       'the command that it names has fixed it',

@@ -19,7 +19,7 @@ const pairs = (map: Record<string, string> | null): { key: string; value: string
 const milliseconds = (time: string): string => new Date(time.replace(/(\.\d{3})\d*Z$/, '$1Z')).toISOString();
 
 /** What Skep must tell of a node, made of what the engine tells. */
-const nodeAsEngineTells = (node: any) => ({
+const fromEngineNode = (node: any) => ({
   id: node.ID,
   hostname: node.Description.Hostname,
   role: node.Spec.Role.toUpperCase(),
@@ -89,11 +89,11 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
   };
   /** Once Skep has seen what the engines show now: the watcher may be a moment behind. */
   const listAsEngine = async (): Promise<Record<string, any>> => {
-    const told = Object.values(await manager.nodes()).map(nodeAsEngineTells);
+    const engineNodes = Object.values(await manager.nodes()).map(fromEngineNode);
     const listed = await listNodes();
     const byHost = (a: { hostname: string; id: string }, b: { hostname: string; id: string }) =>
       `${a.hostname}${a.id}` < `${b.hostname}${b.id}` ? -1 : 1;
-    expect(listed).toMatchObject(told.sort(byHost));
+    expect(listed).toMatchObject(engineNodes.sort(byHost));
     return Object.fromEntries(listed.map((node) => [node.hostname, node]));
   };
   const reveal = async (role: 'WORKER' | 'MANAGER') => {
@@ -140,23 +140,23 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
       ['WORKER', JoinTokens.Worker],
       ['MANAGER', JoinTokens.Manager],
     ] as const) {
-      const told = await reveal(role);
-      expect(told).toEqual({
+      const revealed = await reveal(role);
+      expect(revealed).toEqual({
         token,
         command: `docker swarm join --token ${token} ${cloud01.host.address}:2377`,
       });
-      lines[role] = told.command;
+      lines[role] = revealed.command;
     }
   });
 
   it('a revealed command joins an engine manually', async () => {
     expect(await runJoinLine(cloud04.host, lines.WORKER ?? '')).toMatchObject({ status: 200 });
     const { NodeID } = (await createEngineApi(cloud04.host).get('/info')).Swarm;
-    const seen = await until(
+    const observed = await until(
       async () => (await listNodes()).find(({ id, host }) => id === NodeID && host !== null),
       'the node is listed and known to be the host’s',
     );
-    expect(seen).toMatchObject({ host: { id: cloud04.hostId }, role: 'WORKER' });
+    expect(observed).toMatchObject({ host: { id: cloud04.hostId }, role: 'WORKER' });
   });
 
   it('hosts join as workers without anyone seeing a token', async () => {
@@ -197,15 +197,15 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
   it('node inspect reports one node in full as the engine does', async () => {
     for (const member of [cloud01, cloud02])
       await until(async () => {
-        const told = await manager.get(`/nodes/${name(member)}`);
+        const engineNode = await manager.get(`/nodes/${name(member)}`);
         const { node } = await system.graphql(
           `query($ref: NodeRef!) { node(ref: $ref) { ${nodeFields} history { action } tasks { id } } }`,
           { ref: name(member) },
         );
         expect(node).toMatchObject({
-          ...nodeAsEngineTells(told),
-          version: told.Version.Index,
-          updatedAt: milliseconds(told.UpdatedAt),
+          ...fromEngineNode(engineNode),
+          version: engineNode.Version.Index,
+          updatedAt: milliseconds(engineNode.UpdatedAt),
           stale: false,
           host: { id: member.hostId },
           cluster: { id: cluster },
@@ -399,11 +399,11 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     expect(await theirs.post('/swarm/init', init)).toMatchObject({ status: 200 });
     const { ID, JoinTokens } = await theirs.get('/swarm');
     const found = await until(async () => {
-      const answer = await system.graphql(
+      const response = await system.graphql(
         'query($id: ID!) { cluster(id: $id) { name state adoptedAt caDigest nodes { edges { node { id hostname } } } } }',
         { id: ID },
       );
-      return answer.cluster?.nodes.edges.length === 1 && answer.cluster;
+      return response.cluster?.nodes.edges.length === 1 && response.cluster;
     }, 'the swarm is found');
     expect(found).toMatchObject({
       state: 'DISCOVERED',
@@ -463,11 +463,11 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
   });
 
   it('the audit log records manual changes as EXTERNAL, and nothing else', async () => {
-    const seen = (await readAuditRecords(system.graphql, { phase: ['OBSERVED'] })).filter(
+    const observedRecords = (await readAuditRecords(system.graphql, { phase: ['OBSERVED'] })).filter(
       ({ actor }) => actor.kind === 'EXTERNAL',
     );
     expect(
-      seen.map(({ action, targets, changes }) => [
+      observedRecords.map(({ action, targets, changes }) => [
         action,
         targets.find(({ kind }: { kind: string }) => kind === 'NODE')?.name ?? null,
         ...changes

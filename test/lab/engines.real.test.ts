@@ -77,8 +77,8 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
   afterAll(() => lab.down());
 
   it('responds on three sockets, each engine with its own id', async () => {
-    const answers = await Promise.all(hosts.map((host) => callEngine(host.socketPath, { path: '/_ping' })));
-    expect(answers).toEqual(Array(3).fill({ status: 200, text: 'OK' }));
+    const responses = await Promise.all(hosts.map((host) => callEngine(host.socketPath, { path: '/_ping' })));
+    expect(responses).toEqual(Array(3).fill({ status: 200, text: 'OK' }));
     const ids = await Promise.all(hosts.map(async (host) => (await readInfo(host)).ID));
     expect(new Set(ids).size).toBe(3);
     for (const host of hosts) expect(host.socketPath.length).toBeLessThan(108);
@@ -134,17 +134,17 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
   });
 
   it('lets a test serve the hosts and reach a server among them', async () => {
-    const server = createServer((_, answer) => answer.end('from the test'));
+    const server = createServer((_, response) => response.end('from the test'));
     const socket = await lab.listen();
     const at = socket.address();
     if (at === null || typeof at === 'string') throw new Error('no port');
     server.listen(socket);
     const agent = `fetch('http://${lab.address}:${at.port}/').then(async (r) => console.log(await r.text()))`;
-    const said = runCommand('nsenter', [`--net=${hosts[0].netns}`, process.execPath, '-e', agent]);
-    expect(await said).toBe('from the test\n');
-    const door = await lab.forward(at.port);
-    expect(await (await fetch(`http://127.0.0.1:${door.port}/`)).text()).toBe('from the test');
-    await door.close();
+    const output = runCommand('nsenter', [`--net=${hosts[0].netns}`, process.execPath, '-e', agent]);
+    expect(await output).toBe('from the test\n');
+    const forwarder = await lab.forward(at.port);
+    expect(await (await fetch(`http://127.0.0.1:${forwarder.port}/`)).text()).toBe('from the test');
+    await forwarder.close();
     server.close();
   });
 

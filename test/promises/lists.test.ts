@@ -60,8 +60,8 @@ describe(`lists, on ${enginesLabel}`, () => {
     await agent.stop();
     const blind = await until(
       async () => {
-        const answer = await read();
-        return answer.clusters[0].watcher.stale ? answer : null;
+        const response = await read();
+        return response.clusters[0].watcher.stale ? response : null;
       },
       'the cluster is told as stale',
       30_000,

@@ -42,7 +42,7 @@ describe('the record comes first, on SIMULATED engines (which log the calls that
 
   it('no record, no action: the engine receives nothing, reads continue, and it recovers by itself', async () => {
     const input = await label('unrecorded');
-    const heard = written().length;
+    const lengthBefore = written().length;
     const recordAgain = await blockAuditWrites(system.dir);
     try {
       expect(await perform.error('updateNodeLabels', input)).toMatchObject({ code: 'AUDIT_UNAVAILABLE' });
@@ -52,12 +52,12 @@ describe('the record comes first, on SIMULATED engines (which log the calls that
       expect(
         (await system.graphql('{ nodes { edges { node { labels { key } } } } }')).nodes.edges,
       ).toHaveLength(1);
-      expect(written()).toHaveLength(heard);
+      expect(written()).toHaveLength(lengthBefore);
     } finally {
       await recordAgain();
     }
     expect(await perform('updateNodeLabels', await label('recorded'))).toMatchObject({ state: 'SUCCEEDED' });
-    expect(written().length).toBeGreaterThan(heard);
+    expect(written().length).toBeGreaterThan(lengthBefore);
   });
 
   it('an intent is on disk before the engine is called, even if the server dies right then', async () => {

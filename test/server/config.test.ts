@@ -10,8 +10,8 @@ it.each([
   ['SKEP_AGENT_URL', 'https://10.0.0.1:4000', 'use an address such as wss://'],
   ['SKEP_AGENT_URL', 'wss://a:4000/agent,b:4000', 'use an address such as wss://'],
   ['SKEP_CONSOLE_URL', '10.0.0.1:4000', 'use an address such as https://'],
-])('%s=%s: %s', (name, value, told) => {
-  expect(() => readConfig({ [name]: value })).toThrow(`${name}: ${told}`);
+])('%s=%s: %s', (name, value, message) => {
+  expect(() => readConfig({ [name]: value })).toThrow(`${name}: ${message}`);
 });
 
 it('the path of the agent URL can be omitted', () => {

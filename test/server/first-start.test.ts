@@ -18,13 +18,13 @@ const program = fileURLToPath(new URL('../../dist/server.cjs', import.meta.url))
 const follow = async (link: string): Promise<string> => {
   const { origin, hash } = new URL(link);
   const ticket = hash.replace('#ticket=', '');
-  const answer = await fetch(`${origin}/session`, {
+  const response = await fetch(`${origin}/session`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', origin },
     body: JSON.stringify({ ticket }),
   });
-  expect(answer.status).toBe(200);
-  const cookie = answer.headers.get('set-cookie')?.split(';')[0] ?? '';
+  expect(response.status).toBe(200);
+  const cookie = response.headers.get('set-cookie')?.split(';')[0] ?? '';
   const viewer = await fetch(`${origin}/graphql`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', origin, cookie },

@@ -22,8 +22,8 @@ describe('a stack file that docker accepts', () => {
     expect(stack.services.map(({ spec }) => withEngineDefaults(spec))).toEqual(services);
     // Deployed again, it would restart no task.
     for (const [index, { name: service, spec }] of stack.services.entries()) {
-      const present = { id: '', name: service, stack: name, spec: services[index], runningTasks: 0 };
-      expect(diffServiceSpec(present, spec, (network) => network).changes).toEqual([]);
+      const current = { id: '', name: service, stack: name, spec: services[index], runningTasks: 0 };
+      expect(diffServiceSpec(current, spec, (network) => network).changes).toEqual([]);
     }
     expect(stack.networks.map((each) => each.name).sort()).toEqual(
       networks.map(({ Name }: any) => Name).sort(),

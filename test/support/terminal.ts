@@ -72,8 +72,8 @@ export const answerIfAsked = async (
   const exitCode = terminal.exitCode.finally(() => {
     hasExited = true;
   });
-  const hasAsked = (): boolean => terminal.output().includes('Continue? [y/N]');
-  await until(() => hasExited || hasAsked(), 'the command asks or ends', 120_000);
+  const hasPrompted = (): boolean => terminal.output().includes('Continue? [y/N]');
+  await until(() => hasExited || hasPrompted(), 'the command asks or ends', 120_000);
   if (!hasExited) terminal.type(answer);
-  return { code: await exitCode, wasAsked: hasAsked(), output: terminal.output() };
+  return { code: await exitCode, wasAsked: hasPrompted(), output: terminal.output() };
 };

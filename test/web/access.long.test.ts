@@ -88,13 +88,13 @@ describe.skipIf(browserSkipReason)(
       await enter('another long password');
       await other.getByRole('navigation', { name: 'Pages' }).waitFor();
 
-      const act = async (title: string, reason: string): Promise<void> => {
+      const runAction = async (title: string, reason: string): Promise<void> => {
         await page.getByRole('button', { name: 'Actions for alice' }).click();
         await page.getByRole('menuitem', { name: title }).click();
         await confirmAction(dialog, title, reason);
         expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
       };
-      await act('Block', 'left the team');
+      await runAction('Block', 'left the team');
       await other.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
       await page.getByRole('row').getByText('blocked').waitFor();
       await other.context().close();

@@ -69,9 +69,9 @@ describe.skipIf(browserSkipReason)(
       expect(applied).toMatchObject({ state: 'SUCCEEDED' });
       await goto(`/operations/${applied.id}`);
       await page.getByRole('heading', { level: 2, name: 'Steps' }).waitFor();
-      const told = (await page.locator('main').innerText()).replaceAll(/\s+/g, ' ');
+      const text = (await page.locator('main').innerText()).replaceAll(/\s+/g, ' ');
       for (const words of [`Labels: ${hostname}`, `Availability: pause ${hostname}`, 'Network: Back_End'])
-        expect(told).toContain(words);
+        expect(text).toContain(words);
       await perform('setNodeAvailability', { cluster, nodes: [id], availability: 'ACTIVE' });
       await goto(`/nodes/${id}`);
       await page.getByRole('link', { name: 'Web_Shop' }).first().waitFor();

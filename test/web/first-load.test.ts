@@ -14,7 +14,7 @@ import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 /** Bytes of gzipped script (issue 6). */
-const most = 200_000;
+const maxBytes = 200_000;
 
 describe.skipIf(browserSkipReason)(
   `the console's first load (SIMULATED engines)${browserSkipReason ?? ''}`,
@@ -55,9 +55,9 @@ describe.skipIf(browserSkipReason)(
       await page.locator('.comb a').first().waitFor();
       await until(() => open.size === 0, 'all is loaded');
       const total = [...scripts.values()].reduce((sum, bytes) => sum + bytes, 0);
-      console.log(`first load: ${scripts.size} scripts, ${total} bytes gzipped, of at most ${most}`);
+      console.log(`first load: ${scripts.size} scripts, ${total} bytes gzipped, of at most ${maxBytes}`);
       expect(scripts.size).toBeGreaterThan(0);
-      expect(total).toBeLessThanOrEqual(most);
+      expect(total).toBeLessThanOrEqual(maxBytes);
       expect([...origins]).toEqual([new URL(system.server.url).origin]);
       expect(faults).toEqual([]);
       // What is compressed is what goes over the wire.

@@ -55,14 +55,14 @@ describe.skipIf(browserSkipReason)(
     it('shows a change on an engine without a reload', async () => {
       await page.getByRole('link', { name: 'Nodes', exact: true }).click();
       await page.getByRole('row').nth(2).waitFor();
-      const askedFor: unknown[] = [];
-      page.on('request', (request) => askedFor.push(request.postDataJSON()?.variables?.ids));
+      const requestedIds: unknown[] = [];
+      page.on('request', (request) => requestedIds.push(request.postDataJSON()?.variables?.ids));
       for (const value of ['one', 'two', 'three']) {
         await label('seen', value);
         await page.getByText(`seen=${value}`).waitFor();
       }
       // Of a long list, only what changed is read again.
-      expect(askedFor).toContainEqual([worker]);
+      expect(requestedIds).toContainEqual([worker]);
     });
 
     it('reports a lost connection, greys out and dates the values, and delivers each missed change once', async () => {

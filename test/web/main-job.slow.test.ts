@@ -79,13 +79,13 @@ describe.skipIf(browserSkipReason)(
       const { page } = visited;
       await openPage(page, 'Nodes');
       await select(at(names, 0));
-      const made = await runConsoleAction(page, {
+      const result = await runConsoleAction(page, {
         menu: 'More actions',
         title: 'Create swarm',
         reason: 'the first',
         fillForm: (dialog) => dialog.getByLabel('Cluster name').fill('north'),
       });
-      expect(made).toBe('SUCCEEDED');
+      expect(result).toBe('SUCCEEDED');
       await page.getByRole('button', { name: 'Not in a swarm 3' }).waitFor();
       for (const name of names.slice(1)) await select(name);
       expect(

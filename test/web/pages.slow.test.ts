@@ -93,8 +93,8 @@ describe.skipIf(browserSkipReason)(
         },
       );
       const front = networks.edges.find((edge: any) => edge.node.name === 'front').node;
-      const made = await perform('createApiKey', { name: 'looks', role: 'VIEWER' });
-      viewerKey = made.payload.key;
+      const created = await perform('createApiKey', { name: 'looks', role: 'VIEWER' });
+      viewerKey = created.payload.key;
       pages = [
         ['/', null],
         [`/?cluster=${cluster}`, null],

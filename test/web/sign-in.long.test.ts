@@ -55,10 +55,10 @@ describe.skipIf(browserSkipReason)(
       cluster = await system.formSwarm();
       browser = await openBrowser();
       ({ page, faults } = await openBrowserSession(browser));
-      page.on('response', (answer) => {
+      page.on('response', (response) => {
         // What a fault of a resource was: the browser names none.
-        if (answer.status() >= 400 && answer.status() !== 401)
-          faults.push(`${answer.status()} ${answer.url()}`);
+        if (response.status() >= 400 && response.status() !== 401)
+          faults.push(`${response.status()} ${response.url()}`);
       });
     });
     afterAll(async () => {
@@ -105,13 +105,13 @@ describe.skipIf(browserSkipReason)(
     });
 
     it('signs in at the provider and returns to the requested page', async () => {
-      const asked = new URL('/nodes', getConsoleUrl(system)).href;
-      await page.goto(asked);
+      const requestedUrl = new URL('/nodes', getConsoleUrl(system)).href;
+      await page.goto(requestedUrl);
       await page.getByRole('link', { name: 'Sign in with Example' }).waitFor();
       expect(await findViolations(page)).toEqual([]);
       await enter(page, 'olga');
       await page.getByRole('heading', { level: 1, name: 'Nodes' }).waitFor();
-      expect(page.url()).toBe(asked);
+      expect(page.url()).toBe(requestedUrl);
       const cookies = await page.context().cookies();
       expect(cookies.find(({ name }) => name === 'skep_session')).toMatchObject({
         httpOnly: true,

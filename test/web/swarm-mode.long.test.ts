@@ -33,11 +33,11 @@ describe.skipIf(browserSkipReason)(
     it('creates a network, shows what is attached to it, and removes it by name', async () => {
       const { page, goto } = signed;
       await goto('/networks');
-      const made = await create('Create network', async () => {
+      const created = await create('Create network', async () => {
         await page.getByRole('dialog').getByRole('textbox', { name: /^Name/ }).fill('shop');
         await page.getByLabel('Attachable').check();
       });
-      expect(made).toBe('SUCCEEDED');
+      expect(created).toBe('SUCCEEDED');
       await page.getByRole('link', { name: 'shop' }).click();
       await page.getByRole('heading', { level: 1, name: 'shop' }).waitFor();
       await goto('/networks');
@@ -80,14 +80,14 @@ describe.skipIf(browserSkipReason)(
       for (const value of ['hunter2-first', 'hunter2-second'])
         expect(sent.filter((body) => body.includes(value))).toHaveLength(1);
       expect(await page.content()).not.toContain('hunter2');
-      const kept = await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }]));
-      expect(kept).not.toContain('hunter2');
+      const stored = await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }]));
+      expect(stored).not.toContain('hunter2');
     });
 
     it('creates a service, scales it with progress, updates it and rolls it back', async () => {
       const { page, goto } = signed;
       await goto('/services');
-      const made = await create('Create service', async () => {
+      const created = await create('Create service', async () => {
         const dialog = page.getByRole('dialog');
         await dialog.getByRole('textbox', { name: 'Name' }).first().fill('web');
         await dialog.getByRole('textbox', { name: 'Image' }).fill('bb:1');
@@ -101,7 +101,7 @@ describe.skipIf(browserSkipReason)(
         await dialog.getByText('Limits for each task').click();
         await dialog.getByLabel('Memory, MiB').first().fill('64');
       });
-      expect(made).toBe('SUCCEEDED');
+      expect(created).toBe('SUCCEEDED');
       expect(await page.content()).not.toContain('hunter2');
       await page.getByLabel('Select web').check();
       await page.getByRole('button', { name: 'Scale' }).click();

@@ -98,7 +98,7 @@ const arena = {
 const all = async ({
   lines = [accepted, begun],
   effects = [effect],
-  given = stored(),
+  given: storedState = stored(),
   calls = [call],
   isChained = true,
 }: {
@@ -109,13 +109,13 @@ const all = async ({
   isChained?: boolean;
 }): Promise<string> => {
   writeFileSync(join(stateDir, 'journal.jsonl'), lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
-  const ask = async () => ({ verifyAudit: { ok: isChained, fault: null } }) as any;
+  const request = async () => ({ verifyAudit: { ok: isChained, fault: null } }) as any;
   return [
-    ...(await checkAudit(ask, given)),
-    ...checkResponses(calls, given),
-    ...checkOutcomes(given),
-    ...checkEffects(arena, effects, given),
-    ...checkSuccess(arena, effects, given),
+    ...(await checkAudit(request, storedState)),
+    ...checkResponses(calls, storedState),
+    ...checkOutcomes(storedState),
+    ...checkEffects(arena, effects, storedState),
+    ...checkSuccess(arena, effects, storedState),
   ].join('\n');
 };
 

@@ -78,26 +78,26 @@ describe('the examples of docs/api.md', () => {
     // Detached: a group of its own, so that what it started ends with it.
     const child = spawn(program, [...args, node], { env, detached: true });
     running.push(child);
-    let told = '';
-    let complaints = '';
+    let output = '';
+    let stderr = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      told += text;
+      output += text;
     });
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      complaints += text;
+      stderr += text;
     });
     const change = new RegExp(`"new": ?"${example.value}"`);
-    await until(() => change.test(told) || complaints !== '', 'its change is told', 30_000).catch(
+    await until(() => change.test(output) || stderr !== '', 'its change is told', 30_000).catch(
       () => undefined,
     );
-    expect(complaints).toBe('');
-    expect(told).toContain(node);
-    expect(told).toContain('MANAGER');
-    expect(told).toContain('SUCCEEDED');
-    expect(told).toContain('LAST_MANAGER');
-    expect(told).toMatch(change);
-    expect(told).toContain('labels.seen');
-    expect(told).not.toContain(system.server.adminKey);
+    expect(stderr).toBe('');
+    expect(output).toContain(node);
+    expect(output).toContain('MANAGER');
+    expect(output).toContain('SUCCEEDED');
+    expect(output).toContain('LAST_MANAGER');
+    expect(output).toMatch(change);
+    expect(output).toContain('labels.seen');
+    expect(output).not.toContain(system.server.adminKey);
   });
 
   it('typed-client.mts: type-checks against the package', async () => {

@@ -61,19 +61,19 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
       env: { ...process.env, PATH: `${join(folder, 'bin')}:${process.env.PATH}`, HOME: folder, ...env },
     });
     running.push(child);
-    let told = '';
+    let output = '';
     child.stdout?.setEncoding('utf8').on('data', (text: string) => {
-      told += text;
+      output += text;
     });
     const ended = new Promise<number | null>((resolve, reject) => {
       child.once('error', reject).once('close', resolve);
     });
-    return { ended, told: () => told };
+    return { ended, told: () => output };
   };
   const typed = async (code: string, env?: NodeJS.ProcessEnv, cwd?: string): Promise<string> => {
-    const { ended, told } = type(code, env, cwd);
-    expect(await ended, told()).toBe(0);
-    return told();
+    const { ended, told: output } = type(code, env, cwd);
+    expect(await ended, output()).toBe(0);
+    return output();
   };
 
   it('docs/api.md: the client in a separate project', async () => {
@@ -102,25 +102,25 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
       'the agent keeps a head of the newest record',
     );
     copyFileSync(join(agent, 'heads.jsonl'), join(data, 'heads.jsonl'));
-    const told = await typed(
+    const output = await typed(
       box.replace('https://skep.example.org', new URL(system.server.url).origin),
       { KEY: system.server.adminKey },
       data,
     );
-    expect(told).toContain('OK: nothing was changed');
+    expect(output).toContain('OK: nothing was changed');
   });
 
   it('docs/development/faults.md: a failpoint', async () => {
     const [box = ''] = readShellBlocks('docs/development/faults.md', '## Failpoints');
     const data = mkdtempSync(join(folder, 'faults-'));
     const port = String(await reservePort());
-    const { told, ended } = type(box, { SKEP_DATA_DIR: data, SKEP_PORT: port }, root);
-    await until(() => told().includes('"msg":"listening"'), 'the server listens', 60_000);
-    expect(told()).toContain('audit.afterIntent');
-    const key = findFirstAdminKey(told());
-    const ask = { SKEP_SERVER: `http://127.0.0.1:${port}`, SKEP_KEY: key };
-    for (const name of ['one', 'two']) await typed(`skep host enrol ${name}`, ask);
-    await type('skep host enrol three', ask).ended;
+    const { told: output, ended } = type(box, { SKEP_DATA_DIR: data, SKEP_PORT: port }, root);
+    await until(() => output().includes('"msg":"listening"'), 'the server listens', 60_000);
+    expect(output()).toContain('audit.afterIntent');
+    const key = findFirstAdminKey(output());
+    const serverEnv = { SKEP_SERVER: `http://127.0.0.1:${port}`, SKEP_KEY: key };
+    for (const name of ['one', 'two']) await typed(`skep host enrol ${name}`, serverEnv);
+    await type('skep host enrol three', serverEnv).ended;
     expect(await ended).not.toBe(0);
   });
 
@@ -134,7 +134,7 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
       .replaceAll('--minutes 20', '--minutes 0.05')
       .replaceAll('=200', '=1')
       .replace('--engines real', `--engines ${real}`);
-    const told = await typed(short, {}, root);
-    expect(told.match(/violations +0/g)).toHaveLength(commands.length);
+    const output = await typed(short, {}, root);
+    expect(output.match(/violations +0/g)).toHaveLength(commands.length);
   });
 });

@@ -31,16 +31,16 @@ describe(`the script (${enginesLabel})`, () => {
   afterAll(() => system?.stop());
 
   it('promotes a node with its own key, and prints who did it and why', async () => {
-    const made = await createPerform(system.server.url, system.server.adminKey)('createApiKey', {
+    const created = await createPerform(system.server.url, system.server.adminKey)('createApiKey', {
       name: 'the deployer',
       role: 'OPERATOR',
     });
-    const told = await run([node, 'one manager more'], system.dir, {
+    const result = await run([node, 'one manager more'], system.dir, {
       SKEP_URL: system.server.url,
-      SKEP_KEY: made.payload.key,
+      SKEP_KEY: created.payload.key,
     });
     const record = { action: 'promoteNodes', actor: { name: 'the deployer' }, reason: 'one manager more' };
-    expect(told).toMatchObject({
+    expect(result).toMatchObject({
       state: 'SUCCEEDED',
       failure: null,
       targets: [

@@ -26,9 +26,9 @@ describe('recovery as documented, on SIMULATED engines', () => {
     const { text } = at(readSnippets('docs/recovery.md'), 0);
     const [advice = '', recover = ''] = parseConsoleBlock(text).map(({ command }) => command);
     const refused = async (code: string) => {
-      const told = await reader.paste(recover);
-      expect(told.code, told.output).toBe(3);
-      expect(told.output.toUpperCase()).toContain(code);
+      const output = await reader.paste(recover);
+      expect(output.code, output.output).toBe(3);
+      expect(output.output.toUpperCase()).toContain(code);
     };
     expect((await reader.paste(advice)).code).toBe(0);
     await refused('HAS_QUORUM');
@@ -52,8 +52,8 @@ describe('recovery as documented, on SIMULATED engines', () => {
       'the advice names both',
     );
     await checkConsoleExamples('docs/recovery.md', reader, { varying: [/web-[23]/] });
-    const seen = await waitForClusterState(system.graphql, cluster, 'AT_RISK');
-    expect(seen).toMatchObject({ id: cluster, quorum: { managers: 1, reachable: 1 } });
+    const observed = await waitForClusterState(system.graphql, cluster, 'AT_RISK');
+    expect(observed).toMatchObject({ id: cluster, quorum: { managers: 1, reachable: 1 } });
     const next = await reader.paste(advice);
     expect(next.code).toBe(7);
     for (const { host } of lost) expect(next.output).toContain(host.hostname);

@@ -12,9 +12,9 @@ import { type System, startSystem } from '../../support/system.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const filesIn = (folder: string, ending: string): string[] =>
+const filesIn = (folder: string, extension: string): string[] =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith(ending) && !path.includes('generated'))
+    .filter((path) => path.endsWith(extension) && !path.includes('generated'))
     .map((path) => join(folder, path));
 const documents = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'SECURITY.md', ...filesIn('docs', '.md')];
 
@@ -158,9 +158,9 @@ describe(`queries and dry runs, on ${enginesLabel}`, () => {
         ? (definition.variableDefinitions ?? []).map(({ variable }) => variable.name.value)
         : [];
     const known = await variables();
-    const answer = await system.graphql(text, Object.fromEntries(names.map((name) => [name, known[name]])));
+    const response = await system.graphql(text, Object.fromEntries(names.map((name) => [name, known[name]])));
     // What a page names by an id of its own is not there.
-    if (!/\(id: "/.test(text)) for (const value of Object.values(answer)) expect(value).not.toBeNull();
+    if (!/\(id: "/.test(text)) for (const value of Object.values(response)) expect(value).not.toBeNull();
   });
 });
 

@@ -20,8 +20,8 @@ const [startServer = '', ...moreOfInstalling] = readShellBlocks(
 );
 const [, startAgent = ''] = readShellBlocks('docs/install.md', '## Agents without the line');
 const isBuild = (line: string): boolean => line.startsWith('docker build');
-const linesOf = (box: string, wanted: (line: string) => boolean): string =>
-  box.split('\n').filter(wanted).join('\n');
+const linesOf = (box: string, predicate: (line: string) => boolean): string =>
+  box.split('\n').filter(predicate).join('\n');
 const withoutBuild = (box: string): string => linesOf(box, (line) => !isBuild(line));
 const [backup = '', restore = '', ...moreOfOperating] = readShellBlocks('docs/backup.md', '## In containers');
 const [startService = '', ...moreOfServices] = readShellBlocks(
@@ -71,9 +71,9 @@ describe.skipIf(findRealEngineBlocker() !== null)('the container examples, on a 
 
   it('builds both images from the packages', async () => {
     const checkout = await images.copyTo(host);
-    const told = await type(linesOf(`${startServer}${startAgent}`, isBuild), checkout);
+    const output = await type(linesOf(`${startServer}${startAgent}`, isBuild), checkout);
     for (const name of ['skep-server', 'skep-agent'])
-      expect(told).toContain(`Successfully tagged ${name}:latest`);
+      expect(output).toContain(`Successfully tagged ${name}:latest`);
   });
 
   it('starts a server that shows its first key', async () => {

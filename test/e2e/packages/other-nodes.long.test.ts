@@ -72,20 +72,20 @@ describe('the build', () => {
       env: { SKEP_DATA_DIR: join(system.dir, `data-${version}`), SKEP_PORT: '0' },
     });
     children.push(child);
-    let told = '';
+    let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (data) => {
-        told += data;
+        output += data;
       });
-    const [, url = ''] = await until(() => /"url":"([^"]+)"/.exec(told), 'it listens');
+    const [, url = ''] = await until(() => /"url":"([^"]+)"/.exec(output), 'it listens');
     expect((await fetch(new URL('/readyz', url))).status).toBe(200);
-    const [key = ''] = /skep_key_\w{8}_[\w-]{43}/.exec(told) ?? [];
-    const answer = await fetch(url, {
+    const [key = ''] = /skep_key_\w{8}_[\w-]{43}/.exec(output) ?? [];
+    const response = await fetch(url, {
       method: 'POST',
       headers: { authorization: `Bearer ${key}`, 'content-type': 'application/json' },
       body: JSON.stringify({ query: '{ verifyAudit { ok } }' }),
     });
-    expect(await answer.json()).toEqual({ data: { verifyAudit: { ok: true } } });
+    expect(await response.json()).toEqual({ data: { verifyAudit: { ok: true } } });
   });
 
   it('declares its minimum Node version in package.json', () => {

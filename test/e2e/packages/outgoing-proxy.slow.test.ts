@@ -58,23 +58,23 @@ it('an agent enrols with the TLS binding, and downloads its update', async () =>
 
 it('a user signs in at an OpenID provider', async () => {
   const proxy = await startConnectProxy();
-  const world = await startOidcFixture({
+  const fixture = await startOidcFixture({
     rules: readFileSync(new URL('../../../docs/examples/groups.yaml', import.meta.url), 'utf8'),
     accounts: { admin: { preferred_username: 'admin', groups: ['ops'] } },
     env: proxy.env,
   });
   onTestFinished(async () => {
-    await world.stop();
+    await fixture.stop();
     await proxy.close();
   });
-  const refused = await fetch(new URL('/session/oidc', world.server.url), { redirect: 'manual' });
+  const refused = await fetch(new URL('/session/oidc', fixture.server.url), { redirect: 'manual' });
   expect(refused.headers.get('location')).toContain('PROVIDER_UNREACHABLE');
   await until(
-    () => readFileSync(world.server.logPath, 'utf8').includes('refused the tunnel'),
+    () => readFileSync(fixture.server.logPath, 'utf8').includes('refused the tunnel'),
     'the log names the proxy',
   );
 
-  proxy.route(Number(new URL(world.provider.issuer).port));
-  const user = await signInAsUser(world.server, 'admin');
+  proxy.route(Number(new URL(fixture.provider.issuer).port));
+  const user = await signInAsUser(fixture.server, 'admin');
   expect(await user.graphql('{ viewer { name } }')).toEqual({ viewer: { name: 'admin' } });
 });

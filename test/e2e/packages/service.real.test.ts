@@ -185,7 +185,7 @@ describe.skipIf(findRealEngineBlocker() !== null)('Skep on its own swarm, on rea
     const keys = randomUUID();
     const before = await serverContainer();
     const ids = await Promise.all([home, manager, third].map(nodeId));
-    const asked = Array.from({ length: 30 }, (_, n) =>
+    const pending = Array.from({ length: 30 }, (_, n) =>
       perform('updateNodeLabels', {
         cluster,
         nodes: [at(ids, n % ids.length)],
@@ -196,9 +196,9 @@ describe.skipIf(findRealEngineBlocker() !== null)('Skep on its own swarm, on rea
       }),
     );
     // Some are done, others are not.
-    await Promise.race(asked);
+    await Promise.race(pending);
     await docker(host(home), 'kill', '--signal', 'KILL', before);
-    await Promise.allSettled(asked);
+    await Promise.allSettled(pending);
     const after = await until(
       async () => {
         const id = await serverContainer();

@@ -41,9 +41,9 @@ describe.skipIf(getSystemdSkipReason() !== null)(
         60_000,
       );
     const audit = async (): Promise<string> => {
-      const told = await type('skep audit verify && skep audit');
-      expect(told).toContain('The audit log is complete and unchanged.');
-      return told;
+      const output = await type('skep audit verify && skep audit');
+      expect(output).toContain('The audit log is complete and unchanged.');
+      return output;
     };
 
     beforeAll(async () => {
@@ -105,8 +105,8 @@ describe.skipIf(getSystemdSkipReason() !== null)(
     });
 
     it('the agent starts as an unprivileged user, enrols itself and reports the engine', async () => {
-      const told = await type("skep host enrol booted --reason 'the first host'");
-      const [secret = ''] = /skep_enr_\S+/.exec(told) ?? [];
+      const output = await type("skep host enrol booted --reason 'the first host'");
+      const [secret = ''] = /skep_enr_\S+/.exec(output) ?? [];
       await type(agent.replace(installAgent, '').replace(/skep_enr_.*/, secret));
       await isConnected();
       const status = await type(`cat /proc/${await show('skep-agent', 'MainPID')}/status`);
@@ -154,13 +154,13 @@ describe.skipIf(getSystemdSkipReason() !== null)(
 
     it('upgrade, backup, restore and moving as root leave the unit able to run', async () => {
       await isConnected();
-      const answers = async (): Promise<void> => {
+      const waitForServer = async (): Promise<void> => {
         await until(() => type('skep node ls'), 'the server answers', 60_000);
         await audit();
       };
       const [upgrade = ''] = readShellBlocks('docs/upgrade.md', '# Upgrade');
       await type(upgrade);
-      await answers();
+      await waitForServer();
       const [backup = '', verify = ''] = readShellBlocks('docs/backup.md', '## Back up now');
       expect(await type(`${backup}\n${verify}`)).toContain('is a valid backup');
       // The agent returns some seconds after the server.
@@ -168,7 +168,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       await type("skep node update --label-add lost=yes self --reason 'after the backup'");
       const [restore = ''] = readShellBlocks('docs/backup.md', '## Restore');
       await type(restore);
-      await answers();
+      await waitForServer();
       expect(await audit()).not.toContain('after the backup');
       await isConnected();
       const [leave = '', arrive = ''] = readShellBlocks('docs/operating.md', '## Move to another machine');
@@ -176,7 +176,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       // The other machine has never had it.
       await type('rm -rf /var/lib/skep /var/lib/private/skep');
       await type(arrive);
-      await answers();
+      await waitForServer();
       await isConnected();
     });
   },

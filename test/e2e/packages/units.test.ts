@@ -16,13 +16,13 @@ const analyze = (...args: string[]) => {
 const isHere = spawnSync('systemd-analyze', ['--version']).status === 0;
 
 /** Tenths of systemd's exposure level, 0 to 100. The agent has a group, and sees the host's kernel and interfaces. */
-const most = [
+const maxExposures = [
   ['skep-server', 15],
   ['skep-agent', 20],
 ] as const;
 
 describe('the systemd units', () => {
-  it.each(most)(
+  it.each(maxExposures)(
     '%s runs as its own user, cannot gain privileges, and declares its data directory',
     (name) => {
       const unit = readFileSync(pathOf(name), 'utf8');
@@ -37,11 +37,11 @@ describe('the systemd units', () => {
     },
   );
 
-  it.skipIf(!isHere).each(most)('%s is valid for systemd', (name) => {
+  it.skipIf(!isHere).each(maxExposures)('%s is valid for systemd', (name) => {
     expect(analyze('verify', pathOf(name))).toEqual({ status: 0, stderr: '', stdout: '' });
   });
 
-  it.skipIf(!isHere).each(most)('%s has an exposure of at most %i tenths', (name, threshold) => {
+  it.skipIf(!isHere).each(maxExposures)('%s has an exposure of at most %i tenths', (name, threshold) => {
     const { status, stdout } = analyze(
       'security',
       '--offline=true',

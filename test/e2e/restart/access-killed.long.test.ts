@@ -50,9 +50,9 @@ describe('a server that is killed after a change of its own data', () => {
     const webhook = { name: 'pager', url: 'http://127.0.0.1:9/', alarms: ['NODE_DOWN'] };
     const changesOf = async ({ id }: Record<string, any>) =>
       (await readAudit(system.graphql, { operation: id, phase: ['OUTCOME'] }))[0]?.changes;
-    const made = await killed('createWebhook', webhook);
-    const { id } = made.targets[0];
-    expect(await changesOf(made)).toEqual([{ path: `${id}.host`, old: null, new: '127.0.0.1:9' }]);
+    const created = await killed('createWebhook', webhook);
+    const { id } = created.targets[0];
+    expect(await changesOf(created)).toEqual([{ path: `${id}.host`, old: null, new: '127.0.0.1:9' }]);
     const changed = await killed('updateWebhook', { id, url: 'http://127.0.0.1:19/' });
     expect(await changesOf(changed)).toEqual([
       { path: `${id}.host`, old: '127.0.0.1:9', new: '127.0.0.1:19' },

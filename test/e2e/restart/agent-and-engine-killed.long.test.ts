@@ -44,11 +44,11 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
     const nodes = await listNodes(at(system.members, 0).host);
     for (const target of operation.targets) {
       const shown = nodes.find(({ ID }) => ID === target.id)?.Spec.Labels?.l;
-      const told = { afterMs, state: target.state, code: target.failure?.code ?? null, shown };
-      if (target.state === 'SUCCEEDED') expect(told).toMatchObject({ shown: value });
+      const observed = { afterMs, state: target.state, code: target.failure?.code ?? null, shown };
+      if (target.state === 'SUCCEEDED') expect(observed).toMatchObject({ shown: value });
       // A failure that is sure of itself has changed nothing.
-      else if (target.state === 'FAILED') expect(told.shown).not.toBe(value);
-      else expect(told).toMatchObject({ state: expect.stringMatching(/^(UNKNOWN|PENDING)$/) });
+      else if (target.state === 'FAILED') expect(observed.shown).not.toBe(value);
+      else expect(observed).toMatchObject({ state: expect.stringMatching(/^(UNKNOWN|PENDING)$/) });
       const writes = listJournaledCommands(system.members).filter(
         ({ args, result }) =>
           args?.node === target.id && args?.setLabels?.[0]?.value === value && result?.changed === true,
@@ -97,15 +97,15 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
       return hosts.edges.every(({ node }: Record<string, any>) => node.engine !== null);
     }, 'all engines answer their agents');
     const start: string = (await system.graphql('{ eventCursor }')).eventCursor;
-    const heard: Record<string, any>[] = [];
+    const received: Record<string, any>[] = [];
     for (const round of Array(3).keys()) {
       const subscriber = at(transports, round % 2).listen(system, query, {
-        after: heard.at(-1)?.cursor ?? start,
+        after: received.at(-1)?.cursor ?? start,
       });
       const id = await begun(`server ${round}`);
       await delay(random.below(120));
       await system.server.kill9();
-      heard.push(...subscriber.received);
+      received.push(...subscriber.received);
       subscriber.stop();
       await system.server.start();
       expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
@@ -115,13 +115,13 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
       changes.some(
         (change: Record<string, unknown>) => change.path === 'labels.l' && change.new === 'server 2',
       );
-    const rest = at(transports, 0).listen(system, query, { after: heard.at(-1)?.cursor ?? start });
+    const rest = at(transports, 0).listen(system, query, { after: received.at(-1)?.cursor ?? start });
     await until(
-      () => [...heard, ...rest.received].filter(isLast).length >= ids.length,
+      () => [...received, ...rest.received].filter(isLast).length >= ids.length,
       'the last change of every node arrives',
     );
     const whole = at(transports, 1).listen(system, query, { after: start });
-    const all = (): Record<string, any>[] => [...heard, ...rest.received];
+    const all = (): Record<string, any>[] => [...received, ...rest.received];
     await until(() => whole.received.length >= all().length, 'the whole is told again');
     const cursors = all().map(({ cursor }) => cursor);
     expect(whole.received.map(({ cursor }) => cursor).slice(0, cursors.length)).toEqual(cursors);

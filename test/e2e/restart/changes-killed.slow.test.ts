@@ -35,8 +35,8 @@ describe(`a server that is killed after a change, on ${enginesLabel}`, () => {
     ['rollbackService', null, 'replicas', 2, 1],
   ] as const;
 
-  it.each(cases)('%s: the audit log has the change, and undo can use it', async (...given) => {
-    const [mutation, more, path, old, now] = given;
+  it.each(cases)('%s: the audit log has the change, and undo can use it', async (...testCase) => {
+    const [mutation, more, path, old, now] = testCase;
     const services = { scaleService: { services: [{ service, replicas: 2 }] }, rollbackService: { service } };
     const input = more ? { nodes: [node], ...more } : services[mutation as keyof typeof services];
     const { id, state } = await runKilledAtFailpoint(system, env, 'command.beforeResult', mutation, {

@@ -30,15 +30,15 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
 
   /** The cluster as each engine sees it that speaks for it now. */
   const views = async (): Promise<EngineNode[][]> => {
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       system.members.map(({ host }) => callEngine(host.socketPath, { path: '/nodes' }).catch(() => null)),
     );
-    return answers.flatMap((answer) => (answer?.status === 200 ? [JSON.parse(answer.text)] : []));
+    return responses.flatMap((response) => (response?.status === 200 ? [JSON.parse(response.text)] : []));
   };
 
   /** How often which mutation ended how: a run in which chance asked for no role step proves little. */
   const tally = new Map<string, number>();
-  const act = async (number: number): Promise<void> => {
+  const performRandomChange = async (number: number): Promise<void> => {
     const nodes = [random.pick(ids)];
     const [mutation, own] =
       number === 0
@@ -86,12 +86,12 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
     const watch = async (): Promise<void> => {
       let since = performance.now();
       while (acting) {
-        const seen = await views();
-        const leading = seen.some((nodes) => nodes.some(({ ManagerStatus }) => ManagerStatus?.Leader));
+        const observed = await views();
+        const leading = observed.some((nodes) => nodes.some(({ ManagerStatus }) => ManagerStatus?.Leader));
         if (leading) since = performance.now();
         else speechless += 1;
         longestMs = Math.max(longestMs, performance.now() - since);
-        for (const nodes of seen) {
+        for (const nodes of observed) {
           const managers = nodes.filter(({ ManagerStatus }) => ManagerStatus);
           const leaders = managers.filter(({ ManagerStatus }) => ManagerStatus?.Leader);
           expect(leaders.length).toBeLessThanOrEqual(1);
@@ -101,7 +101,7 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
       }
     };
     const watching = watch();
-    await runConcurrently(5, 40, act).finally(() => {
+    await runConcurrently(5, 40, performRandomChange).finally(() => {
       acting = false;
     });
     await watching;
@@ -111,13 +111,13 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
     // An election takes less; a lost quorum never ends by itself.
     expect(longestMs).toBeLessThan(30_000);
     const view = await until(async () => {
-      const seen = await views();
+      const observed = await views();
       const leaders = new Set(
-        seen.flatMap((nodes) =>
+        observed.flatMap((nodes) =>
           nodes.filter(({ ManagerStatus }) => ManagerStatus?.Leader).map(({ ID }) => ID),
         ),
       );
-      return leaders.size === 1 ? seen[0] : null;
+      return leaders.size === 1 ? observed[0] : null;
     }, 'one leader, whomever is asked');
     expect(view.filter(({ Spec }) => Spec.Role === 'manager').length).toBeGreaterThan(0);
     expect(view.filter(({ Spec }) => Spec.Availability === 'active').length).toBeGreaterThan(0);

@@ -25,13 +25,13 @@ describe(`a server that is killed while it creates an object, on ${enginesLabel}
   const named = async (path: string, name: string): Promise<number> =>
     (await api.get(path)).filter((each: any) => (each.Name ?? each.Spec.Name) === name).length;
 
-  const made = [
+  const creations = [
     { mutation: 'createNetwork', path: '/networks', extra: {} },
     { mutation: 'createSecret', path: '/secrets', extra: { value: 'hush' } },
     { mutation: 'createConfig', path: '/configs', extra: { value: 'hush' } },
   ];
 
-  it.each(made)('$mutation: an in-flight result is recovered', async ({ mutation, path, extra }) => {
+  it.each(creations)('$mutation: an in-flight result is recovered', async ({ mutation, path, extra }) => {
     const operation = await runKilledAtFailpoint(system, env, 'command.beforeResult', mutation, {
       cluster,
       name: 'found',
@@ -53,7 +53,7 @@ describe(`a server that is killed while it creates an object, on ${enginesLabel}
     expect(await named('/networks', 'later')).toBe(1);
   });
 
-  it.each(made.slice(1))(
+  it.each(creations.slice(1))(
     '$mutation: an unsent command cannot be sent, because no value is stored',
     async (each) => {
       const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', each.mutation, {

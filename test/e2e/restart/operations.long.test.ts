@@ -42,14 +42,14 @@ describe(`operations, on ${enginesLabel}`, () => {
       idempotencyKey: 'key 1',
       waitSeconds: 60,
     };
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       [0, 1, 2].map(() => startOperation(system.graphql, 'updateNodeLabels', input)),
     );
-    expect(new Set(answers.map(({ id }) => id)).size).toBe(1);
+    expect(new Set(responses.map(({ id }) => id)).size).toBe(1);
     await system.server.kill9();
     await system.server.start();
     const again = await startOperation(system.graphql, 'updateNodeLabels', input);
-    expect(again).toMatchObject({ id: at(answers, 0).id, state: 'SUCCEEDED' });
+    expect(again).toMatchObject({ id: at(responses, 0).id, state: 'SUCCEEDED' });
     await expect(
       startOperation(system.graphql, 'updateNodeLabels', { ...input, set: [{ key: 'once', value: 'no' }] }),
     ).rejects.toThrow('IDEMPOTENCY_CONFLICT');
@@ -139,12 +139,12 @@ describe(`operations, on ${enginesLabel}`, () => {
 
   it('are finished by the next start when the server is stopped under load', async () => {
     await waitForAgents(system.graphql);
-    const answers: Record<string, any>[] = [];
+    const responses: Record<string, any>[] = [];
     const broken: unknown[] = [];
     const clients = Array.from({ length: 6 }, async (_, client) => {
       for (let round = 0; ; round += 1) {
         try {
-          answers.push(
+          responses.push(
             await startOperation(system.graphql, 'updateNodeLabels', {
               cluster,
               nodes: workers,
@@ -158,7 +158,7 @@ describe(`operations, on ${enginesLabel}`, () => {
         }
       }
     });
-    await until(() => answers.length >= 6, 'the load runs', 60_000);
+    await until(() => responses.length >= 6, 'the load runs', 60_000);
     const from = performance.now();
     await system.server.stop();
     const stopMs = performance.now() - from;
@@ -170,7 +170,7 @@ describe(`operations, on ${enginesLabel}`, () => {
     );
     for (const { node } of open.operations.edges)
       expect(await waitForOperation(system.graphql, node.id)).toMatchObject({ state: 'SUCCEEDED' });
-    for (const { id } of answers)
+    for (const { id } of responses)
       expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(stopMs).toBeLessThan(10_000);
   });

@@ -33,8 +33,8 @@ const recover = (system: System, cluster: string) =>
   });
 
 const expectRecoveredOnce = async (system: System, cluster: string): Promise<void> => {
-  const seen = await readCluster(system.graphql, cluster);
-  expect(seen.quorum).toMatchObject({ managers: 1, reachable: 1 });
+  const observed = await readCluster(system.graphql, cluster);
+  expect(observed.quorum).toMatchObject({ managers: 1, reachable: 1 });
   expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(1);
   expect(findCommandsStartedTwice(system.members)).toEqual([]);
   expect(await readExternalChanges(system.graphql)).toEqual([]);
@@ -93,8 +93,8 @@ describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
       await agent.start();
       const done = await waitForOperation(system.graphql, id);
       expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
-      const [told] = listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm');
-      expect(told?.outcome).toBe('UNKNOWN');
+      const [command] = listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm');
+      expect(command?.outcome).toBe('UNKNOWN');
       await expectRecoveredOnce(system, cluster);
     } finally {
       await system.stop();

@@ -144,8 +144,8 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
         const records = await readAudit(system.graphql, { action: 'commandsOfLostTime' });
         return records.length > 0 ? records : null;
       }, 'the agent has told what was carried out');
-      const told = lost.flatMap(({ input }) => input.commands);
-      expect(told).toEqual(
+      const commands = lost.flatMap(({ input }) => input.commands);
+      expect(commands).toEqual(
         expect.arrayContaining([
           expect.objectContaining({
             kind: 'UpdateNode',
@@ -155,7 +155,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
         ]),
       );
       // What the backup knows of is not told as lost.
-      expect(JSON.stringify(told)).not.toContain('"kept"');
+      expect(JSON.stringify(commands)).not.toContain('"kept"');
       expect(await labels()).toMatchObject({ kept: 'yes', lost: 'yes', once: 'undone' });
       expect(listJournaledCommands(system.members)).toHaveLength(before);
       expect(findCommandsStartedTwice(system.members)).toEqual([]);

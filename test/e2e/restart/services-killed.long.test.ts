@@ -58,7 +58,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
   afterAll(() => system?.stop());
 
   const make = async (name: string, more: object = {}): Promise<string> => {
-    const made = await perform('createService', {
+    const created = await perform('createService', {
       name,
       image: 'bb:1',
       command: gracefulCommand,
@@ -67,8 +67,8 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       updateConfig: { failureAction: 'ROLLBACK', monitorSeconds: 1 },
       ...more,
     });
-    expect(made).toMatchObject({ state: 'SUCCEEDED' });
-    return made.targets[0].id;
+    expect(created).toMatchObject({ state: 'SUCCEEDED' });
+    return created.targets[0].id;
   };
 
   describe('updateService', () => {
@@ -121,10 +121,10 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     });
 
     it('with an environment: an unsent command cannot be sent, because the environment is not stored', async () => {
-      const asked = { cluster, service: 'web', env: [{ name: 'PASS', value: 'hush-hush-env' }] };
-      const queued = await runKilledAtFailpoint(system, env, 'operation.lockTaken', 'updateService', asked);
+      const input = { cluster, service: 'web', env: [{ name: 'PASS', value: 'hush-hush-env' }] };
+      const queued = await runKilledAtFailpoint(system, env, 'operation.lockTaken', 'updateService', input);
       expect(queued).toMatchObject({ state: 'FAILED', failure: { code: 'INTERRUPTED' } });
-      const begun = await runKilledAtFailpoint(system, env, 'command.beforeSend', 'updateService', asked);
+      const begun = await runKilledAtFailpoint(system, env, 'command.beforeSend', 'updateService', input);
       expect(begun).toMatchObject({ state: 'UNRESOLVED', failure: { code: 'OUTCOME_UNKNOWN' } });
       expect((await container('web')).Env).toBeUndefined();
     });
@@ -140,8 +140,8 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
           (await api.get('/services/web')).Spec.TaskTemplate.LogDriver;
         const before = await logDriver();
         const LogDriver = { Name: 'json-file', Options: { tag: `hush-hush-${place}` } };
-        const asked = { cluster, service: 'web', spec: { TaskTemplate: { LogDriver } }, detach: true };
-        expect(await runKilledAtFailpoint(system, env, place, 'updateService', asked)).toMatchObject(
+        const input = { cluster, service: 'web', spec: { TaskTemplate: { LogDriver } }, detach: true };
+        expect(await runKilledAtFailpoint(system, env, place, 'updateService', input)).toMatchObject(
           isSent
             ? { state: 'SUCCEEDED' }
             : {
@@ -173,10 +173,10 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       Promise.all(
         [`a${singular}`, `b${singular}`].map(async (name) => (await container(name))[list][0][nameOf]),
       );
-    const asked = () => ({ cluster, [singular]: current, value });
+    const buildInput = () => ({ cluster, [singular]: current, value });
 
     it('killed before the new one was sent: nothing changes, and it must be requested again', async () => {
-      const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', rotate, asked());
+      const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', rotate, buildInput());
       expect(operation).toMatchObject({ state: 'FAILED', failure: { code: 'INTERRUPTED' } });
       expect(operation.failure.hint).toContain('run the command again');
       expect(await used()).toEqual([old, old]);
@@ -188,20 +188,20 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       async (_, place) => {
         const counts = ids.map((id) => updates(id).length);
         const before = (await api.get(`/${all}`)).length;
-        const operation = await runKilledAtFailpoint(system, env, place, rotate, asked());
+        const operation = await runKilledAtFailpoint(system, env, place, rotate, buildInput());
         expect(operation).toMatchObject({ state: 'SUCCEEDED', failure: null });
-        const [made] = operation.targets;
-        expect(made.name).not.toBe(current);
-        expect(await used()).toEqual([made.name, made.name]);
+        const [created] = operation.targets;
+        expect(created.name).not.toBe(current);
+        expect(await used()).toEqual([created.name, created.name]);
         expect(await api.get(`/${all}`)).toHaveLength(before + 1);
         expect(ids.map((id) => updates(id).length)).toEqual(counts.map((count) => count + 1));
-        current = made.name;
+        current = created.name;
       },
     );
 
     it('killed while it removes the old one: it is removed and reported as such', async () => {
       const operation = await runKilledAtFailpoint(system, env, 'command.beforeResult@4', rotate, {
-        ...asked(),
+        ...buildInput(),
         removeOld: true,
       });
       expect(operation).toMatchObject({ state: 'SUCCEEDED' });

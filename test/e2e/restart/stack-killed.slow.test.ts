@@ -44,18 +44,18 @@ describe('a server that is killed while it deploys a stack', () => {
 
   it('knows what needed no change, also when its first command was not sent', async () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
-    const ask = (value: string) => {
+    const buildInput = (value: string) => {
       const service = `{image: bb:1, entrypoint: ${JSON.stringify(gracefulCommand)}, environment: {VALUE: ${value}}}`;
       const files = [{ name: 'stack.yml', content: `services:\n  a: ${service}\n` }];
       return { cluster, stack: 'kept', files, resolveImage: 'NEVER' };
     };
-    expect(await perform('deployStack', ask('1'))).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await perform('deployStack', buildInput('1'))).toMatchObject({ state: 'SUCCEEDED' });
     const { targets } = await runKilledAtFailpoint(
       system,
       env,
       'command.beforeSend',
       'deployStack',
-      ask('2'),
+      buildInput('2'),
     );
     expect(targets).toMatchObject([
       { kind: 'NETWORK', state: 'SUCCEEDED' },
@@ -65,18 +65,18 @@ describe('a server that is killed while it deploys a stack', () => {
 
   it('restores what it had done with --rollback-on-failure, and nothing of it is stored', async () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
-    const ask = (value: string) => {
+    const buildInput = (value: string) => {
       const service = `{image: bb:1, entrypoint: ${JSON.stringify(gracefulCommand)}, environment: {VALUE: ${value}}, deploy: {replicas: 1, update_config: {monitor: 10ms}}}`;
       const files = [{ name: 'stack.yml', content: `services:\n  a: ${service}\n  b: ${service}\n` }];
       return { cluster, stack: 'back', files, resolveImage: 'NEVER', rollbackOnFailure: true };
     };
-    expect(await perform('deployStack', ask('first-value'))).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await perform('deployStack', buildInput('first-value'))).toMatchObject({ state: 'SUCCEEDED' });
     const operation = await runKilledAtFailpoint(
       system,
       env,
       'command.beforeSend@2',
       'deployStack',
-      ask('other-value'),
+      buildInput('other-value'),
     );
     expect(operation).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
     const values = await Promise.all(
@@ -87,7 +87,7 @@ describe('a server that is killed while it deploys a stack', () => {
     );
     expect(values).toEqual([['VALUE=first-value'], ['VALUE=first-value']]);
     const again = createPerform(system.server.url, system.server.adminKey);
-    expect(await again('deployStack', ask('other-value'))).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await again('deployStack', buildInput('other-value'))).toMatchObject({ state: 'SUCCEEDED' });
     expect(await again('rollbackStack', { cluster, stack: 'back' })).toMatchObject({ state: 'SUCCEEDED' });
     const key = { name: 'pipeline', role: 'OPERATOR', stacks: ['back'] };
     expect(await again('createApiKey', key)).toMatchObject({ state: 'SUCCEEDED' });

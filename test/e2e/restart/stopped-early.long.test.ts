@@ -25,7 +25,7 @@ afterEach(async () => {
 });
 
 /** @param reached it is where it is to be told. */
-const toldDuringStart = async (signal: NodeJS.Signals, reached: () => boolean): Promise<ExitStatus> => {
+const signalDuringStart = async (signal: NodeJS.Signals, reached: () => boolean): Promise<ExitStatus> => {
   const starting = server.start().catch(() => undefined);
   await until(reached, 'the start is under way');
   process.kill(server.pid(), signal);
@@ -45,7 +45,7 @@ it.each(['SIGTERM', 'SIGINT'] as const)('exits cleanly on %s before it listens',
   await server.stop();
   env.SKEP_FAILPOINTS = 'recovery.begun=sleep(500)';
   expect(
-    await toldDuringStart(signal, () => readLog(server.logPath).includes('"failpoint":"recovery.begun"')),
+    await signalDuringStart(signal, () => readLog(server.logPath).includes('"failpoint":"recovery.begun"')),
   ).toEqual({ code: 0, signal: null });
   delete env.SKEP_FAILPOINTS;
   await works();
@@ -66,7 +66,7 @@ it.skipIf(postgresLacks('a copy of the file that shows when they begin'))(
      INSERT INTO slow SELECT at FROM many WHERE at % 1000 = 0;`,
     );
     const file = join(dir, 'data', 'skep.db');
-    expect(await toldDuringStart('SIGTERM', () => existsSync(`${file}.before-${name}`))).toEqual({
+    expect(await signalDuringStart('SIGTERM', () => existsSync(`${file}.before-${name}`))).toEqual({
       code: 0,
       signal: null,
     });

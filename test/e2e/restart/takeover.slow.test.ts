@@ -37,7 +37,7 @@ describe('a second server', () => {
   const env: NodeJS.ProcessEnv = {};
   const confirmed: string[] = [];
   const tookEachMs: number[] = [];
-  const seen: number[] = [];
+  const receivedSeqs: number[] = [];
   let firstSeen = 0;
   let isOver = false;
   const working: Promise<void>[] = [];
@@ -92,7 +92,7 @@ describe('a second server', () => {
       'subscription($after: String) { auditRecorded(after: $after) { cursor record { seq } } }',
       { after },
     );
-    for await (const { auditRecorded } of records) seen.push(auditRecorded.record.seq);
+    for await (const { auditRecorded } of records) receivedSeqs.push(auditRecorded.record.seq);
   };
 
   beforeAll(async () => {
@@ -126,7 +126,7 @@ describe('a second server', () => {
     const { eventCursor } = await system.graphql('{ eventCursor }');
     firstSeen = (await readAudit(system.graphql)).length + 1;
     working.push(...[1, 2, 3].map(addKeys), setLabels(cluster, node?.ID ?? ''));
-    void follow(eventCursor).catch((error: unknown) => seen.push(Number.NaN, String(error) as never));
+    void follow(eventCursor).catch((error: unknown) => receivedSeqs.push(Number.NaN, String(error) as never));
   }, 240_000);
   afterAll(async () => {
     isOver = true;
@@ -215,8 +215,13 @@ describe('a second server', () => {
     );
     expect(await findAuditFaults(graphql)).toEqual([]);
     const records = (await readAudit(graphql)).length;
-    await until(() => seen.at(-1) === records || Number.isNaN(seen[0]), 'the subscriber has the last record');
-    expect(seen).toEqual(Array.from({ length: records - firstSeen + 1 }, (_, index) => firstSeen + index));
+    await until(
+      () => receivedSeqs.at(-1) === records || Number.isNaN(receivedSeqs[0]),
+      'the subscriber has the last record',
+    );
+    expect(receivedSeqs).toEqual(
+      Array.from({ length: records - firstSeen + 1 }, (_, index) => firstSeen + index),
+    );
     expect(Math.max(...tookEachMs)).toBeLessThan(withinMs);
   });
 });

@@ -177,10 +177,10 @@ describe.each(releases)('agents and skep of %s with the current server', (name) 
     const { host, hostId, agent } = at(system.members, 0);
     const isNow = (status: string) =>
       until(async () => {
-        const { host: seen } = await system.graphql('query($id: ID!) { host(id: $id) { status } }', {
+        const { host: observedHost } = await system.graphql('query($id: ID!) { host(id: $id) { status } }', {
           id: hostId,
         });
-        return seen.status === status;
+        return observedHost.status === status;
       }, `the host is ${status}`);
     await agent.kill9();
     await isNow('DISCONNECTED');

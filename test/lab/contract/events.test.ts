@@ -84,12 +84,12 @@ describeContract('events', (lab) => {
       });
     });
     await until(async () => expect((await second.api.info()).Swarm.ControlAvailable).toBe(false));
-    const heard = onSecond.events.length;
+    const eventCount = onSecond.events.length;
     const target = await getNodeId(lab.member(3));
     await updateNodeSpec(first, target, { Labels: { after: 'demotion' } });
     await until(() => expect(attributesOf(onFirst, target)).not.toEqual([]));
     expect(attributesOf(onSecond, target)).toEqual([]);
-    expect(onSecond.events.length).toBe(heard);
+    expect(onSecond.events.length).toBe(eventCount);
     expect(onSecond.isEnded()).toBe(false);
     onFirst.close();
     onSecond.close();

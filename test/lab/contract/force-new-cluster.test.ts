@@ -4,13 +4,16 @@ import { describeContract } from './describe-contract.ts';
 import { getNodeId, getRemoteAddress, initSwarm, LISTEN, until } from './swarm-steps.ts';
 
 describeContract('a new beginning', (lab) => {
-  const beginAnew = (parts: object = {}) =>
-    lab.member(1).api.call('POST', '/swarm/init', { ...LISTEN, ForceNewCluster: true, ...parts });
-  const update = async (parts: object): Promise<void> => {
+  const forceNewCluster = (overrides: object = {}) =>
+    lab.member(1).api.call('POST', '/swarm/init', { ...LISTEN, ForceNewCluster: true, ...overrides });
+  const update = async (overrides: object): Promise<void> => {
     const { api } = lab.member(1);
     const { Spec, Version } = await api.swarm();
-    const answer = await api.call('POST', `/swarm/update?version=${Version.Index}`, { ...Spec, ...parts });
-    expect(answer).toMatchObject({ status: 200 });
+    const response = await api.call('POST', `/swarm/update?version=${Version.Index}`, {
+      ...Spec,
+      ...overrides,
+    });
+    expect(response).toMatchObject({ status: 200 });
   };
   const rotated = () =>
     until(async () => {
@@ -25,13 +28,13 @@ describeContract('a new beginning', (lab) => {
     await update({ CAConfig: { ...Spec.CAConfig, ForceRotate: 3 } });
     const before = await rotated();
 
-    expect((await beginAnew({ Spec: { CAConfig: { ForceRotate: 3 } } })).status).toBe(200);
+    expect((await forceNewCluster({ Spec: { CAConfig: { ForceRotate: 3 } } })).status).toBe(200);
     const same = await lab.member(1).api.swarm();
     expect(same).toMatchObject({ RootRotationInProgress: false, TLSInfo: before.TLSInfo });
     expect(same.JoinTokens).toEqual(before.JoinTokens);
     expect(same.Spec).toEqual(before.Spec);
 
-    expect((await beginAnew()).status).toBe(200);
+    expect((await forceNewCluster()).status).toBe(200);
     const after = await rotated();
     expect(after.TLSInfo.TrustRoot).not.toBe(before.TLSInfo.TrustRoot);
     expect(after.JoinTokens).not.toEqual(before.JoinTokens);
@@ -40,7 +43,7 @@ describeContract('a new beginning', (lab) => {
 
   test('listens on the requested address, but still advertises the previous one', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
-    expect((await beginAnew({ ListenAddr: '0.0.0.0:2378' })).status).toBe(200);
+    expect((await forceNewCluster({ ListenAddr: '0.0.0.0:2378' })).status).toBe(200);
     const { ManagerStatus } = await first.api.node(await getNodeId(first));
     expect(ManagerStatus?.Addr).toBe(getRemoteAddress(first));
     const { JoinTokens } = await first.api.swarm();
@@ -57,9 +60,9 @@ describeContract('a new beginning', (lab) => {
     await update({ EncryptionConfig: { AutoLockManagers: true } });
     const { UnlockKey } = JSON.parse((await api.call('GET', '/swarm/unlockkey')).text);
     // A real engine may still hold the key of before: then it answers 500, and says that the password is wrong.
-    const answer = await beginAnew();
-    expect([500, 503]).toContain(answer.status);
-    expect(answer.message).toMatch(
+    const response = await forceNewCluster();
+    expect([500, 503]).toContain(response.status);
+    expect(response.message).toMatch(
       /^Swarm is encrypted and needs to be unlocked|decryption password incorrect/,
     );
     expect((await api.info()).Swarm).toMatchObject({ LocalNodeState: 'inactive', NodeID: '' });

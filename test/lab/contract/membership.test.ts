@@ -66,9 +66,9 @@ describeContract('membership', (lab) => {
     const id = await getNodeId(member);
     await member.host.pause();
     let answered = false;
-    const ping = member.api.call('GET', '/_ping').then((answer) => {
+    const ping = member.api.call('GET', '/_ping').then((response) => {
       answered = true;
-      return answer;
+      return response;
     });
     await waitForNodeState(manager, id, 'down');
     expect(answered).toBe(false);

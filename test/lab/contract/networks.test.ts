@@ -23,9 +23,9 @@ const networkShape = z.object({
 });
 
 const networksOf = async ({ api }: Member) => {
-  const answer = await api.call('GET', `/networks?filters=${encodeURIComponent('{"scope":["swarm"]}')}`);
-  expect(answer.status).toBe(200);
-  return networkShape.array().parse(JSON.parse(answer.text));
+  const response = await api.call('GET', `/networks?filters=${encodeURIComponent('{"scope":["swarm"]}')}`);
+  expect(response.status).toBe(200);
+  return networkShape.array().parse(JSON.parse(response.text));
 };
 const create = ({ api }: Member, body: object) =>
   api.call('POST', '/networks/create', { Driver: 'overlay', CheckDuplicate: true, ...body });
@@ -52,7 +52,7 @@ describeContract('networks', (lab) => {
   test('get their addresses a moment after they are created', async () => {
     const member = lab.member(1);
     const config = { Subnet: '10.77.0.0/24', Gateway: '10.77.0.1', IPRange: '10.77.0.128/25' };
-    const made = await create(member, {
+    const created = await create(member, {
       Name: 'app',
       Attachable: true,
       Internal: true,
@@ -60,8 +60,8 @@ describeContract('networks', (lab) => {
       Options: { encrypted: '' },
       IPAM: { Driver: 'default', Config: [config] },
     });
-    expect(made.status).toBe(201);
-    const { Id } = z.object({ Id: z.string() }).parse(JSON.parse(made.text));
+    expect(created.status).toBe(201);
+    const { Id } = z.object({ Id: z.string() }).parse(JSON.parse(created.text));
     await until(async () => {
       const app = (await networksOf(member)).find(({ Name }) => Name === 'app');
       expect(app).toMatchObject({
@@ -91,8 +91,8 @@ describeContract('networks', (lab) => {
 
   test('with a subnet that is taken are created, and never get their addresses', async () => {
     const member = lab.member(1);
-    const made = await create(member, { Name: 'silent', IPAM: { Config: [{ Subnet: '10.77.0.0/24' }] } });
-    expect(made.status).toBe(201);
+    const created = await create(member, { Name: 'silent', IPAM: { Config: [{ Subnet: '10.77.0.0/24' }] } });
+    expect(created.status).toBe(201);
     // What is asked for later has its addresses first.
     expect((await create(member, { Name: 'later' })).status).toBe(201);
     await until(async () => {

@@ -94,13 +94,13 @@ describeContract('nodes', (lab) => {
     const stale = { status: 500, message: 'rpc error: code = Unknown desc = update out of sequence' };
     expect(await api.updateNode(id, Spec, Version.Index - 1)).toMatchObject(stale);
     expect(await api.updateNode(id, Spec, Version.Index + 1_000)).toMatchObject(stale);
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 20 }, (_, at) =>
         api.updateNode(id, { ...Spec, Labels: { writer: String(at) } }, Version.Index),
       ),
     );
-    expect(answers.filter(({ status }) => status === 200)).toHaveLength(1);
-    expect(answers.filter(({ message }) => message === stale.message)).toHaveLength(19);
+    expect(responses.filter(({ status }) => status === 200)).toHaveLength(1);
+    expect(responses.filter(({ message }) => message === stale.message)).toHaveLength(19);
     for (const version of ['', '-1', 'text']) {
       expect(await api.call('POST', `/nodes/${id}/update?version=${version}`, Spec)).toMatchObject({
         status: 400,

@@ -56,17 +56,17 @@ describeContract('quorum', (lab) => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
     const id = await getNodeId(third);
     await Promise.all([first.host.kill9(), second.host.kill9()]);
-    let toldAfterMs = 0;
-    const told = until(async () => {
+    let infoDurationMs = 0;
+    const errorReported = until(async () => {
       const began = performance.now();
       const { Swarm } = await third.api.info();
-      toldAfterMs = performance.now() - began;
+      infoDurationMs = performance.now() - began;
       expect(Swarm.Error).not.toBe('');
     }, LIMIT_MS);
     const waited = await until(async () => {
-      const answer = await third.api.call('GET', '/nodes');
-      expect(answer.status).toBe(500);
-      return answer;
+      const response = await third.api.call('GET', '/nodes');
+      expect(response.status).toBe(500);
+      return response;
     }, LIMIT_MS);
     // By gRPC's words, and they differ by where the call was when time was up: what the agent makes of them is what counts.
     expect(toEngineFailure('read', waited.status, waited.message).code, waited.message).toBe('NO_LEADER');
@@ -74,8 +74,8 @@ describeContract('quorum', (lab) => {
       expect(await third.api.call('GET', '/nodes')).toMatchObject({ status: 500, message: NO_LEADER });
     }, LIMIT_MS);
     // GET /info waited for a leader too, for 20 s of real engines.
-    await told;
-    expect(toldAfterMs).toBeGreaterThan(1_000);
+    await errorReported;
+    expect(infoDurationMs).toBeGreaterThan(1_000);
     const { Swarm } = await third.api.info();
     expect(Swarm).toMatchObject({
       NodeID: id,
@@ -96,8 +96,8 @@ describeContract('quorum', (lab) => {
     const [first, , third] = [lab.member(1), lab.member(2), lab.member(3)];
     const id = await getNodeId(third);
     const body = { ListenAddr: '0.0.0.0:2377', ForceNewCluster: true };
-    const answer = await third.api.call('POST', '/swarm/init', body);
-    expect(answer).toMatchObject({ status: 200, text: `${JSON.stringify(id)}\n` });
+    const response = await third.api.call('POST', '/swarm/init', body);
+    expect(response).toMatchObject({ status: 200, text: `${JSON.stringify(id)}\n` });
     await until(async () => {
       expect(await third.api.node(id)).toMatchObject({
         Status: { State: 'ready' },

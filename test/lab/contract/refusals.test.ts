@@ -11,10 +11,10 @@ const ALREADY_IN_SWARM =
 describeContract('refusals', (lab) => {
   test('reports its API version in every response and its swarm state on a ping', async () => {
     const engine = lab.member(1);
-    const answer = await engine.api.call('GET', '/_ping');
-    expect(answer).toMatchObject({ status: 200, text: 'OK' });
-    expect(answer.headers['api-version']).toMatch(/^1\.\d+$/);
-    expect(answer.headers.swarm).toBe(lab.isStrict(engine) ? 'inactive' : undefined);
+    const response = await engine.api.call('GET', '/_ping');
+    expect(response).toMatchObject({ status: 200, text: 'OK' });
+    expect(response.headers['api-version']).toMatch(/^1\.\d+$/);
+    expect(response.headers.swarm).toBe(lab.isStrict(engine) ? 'inactive' : undefined);
   });
 
   test('refuses an API version that it does not know', async () => {
@@ -109,15 +109,15 @@ describeContract('refusals', (lab) => {
     const engine = lab.member(1);
     const strict = lab.isStrict(engine);
     const prefix = strict ? 'invalid JSON: ' : '';
-    const say = async (body: string) => (await engine.api.call('POST', '/swarm/init', body)).message;
-    expect(await say('')).toBe(
+    const readRefusal = async (body: string) => (await engine.api.call('POST', '/swarm/init', body)).message;
+    expect(await readRefusal('')).toBe(
       strict ? 'invalid ListenAddr "": invalid empty address' : 'got EOF while reading request body',
     );
-    expect(await say('{bad')).toBe(
+    expect(await readRefusal('{bad')).toBe(
       `${prefix}invalid character 'b' looking for beginning of object key string`,
     );
-    expect(await say('bad')).toBe(`${prefix}invalid character 'b' looking for beginning of value`);
-    expect(await say('{} x')).toBe(
+    expect(await readRefusal('bad')).toBe(`${prefix}invalid character 'b' looking for beginning of value`);
+    expect(await readRefusal('{} x')).toBe(
       strict ? 'unexpected content after JSON' : 'invalid ListenAddr "": invalid empty address',
     );
   });

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { describeContract } from './describe-contract.ts';
 import { initSwarm } from './swarm-steps.ts';
 
-const keptShape = z.object({
+const secretOrConfigShape = z.object({
   ID: z.string().regex(/^[0-9a-z]{25}$/),
   Version: z.object({ Index: z.number() }),
   CreatedAt: z.string(),
@@ -24,12 +24,12 @@ describeContract('secrets and configs', (lab) => {
   test.each([
     { kind: 'secrets', singular: 'secret', most: 512_000, tells: false },
     { kind: 'configs', singular: 'config', most: 1_024_000, tells: true },
-  ])('$kind', async ({ kind, singular, most, tells }) => {
+  ])('$kind', async ({ kind, singular, most: maxBytes, tells: returnsData }) => {
     const { api } = lab.member(1);
     const create = (body: object) => api.call('POST', `/${kind}/create`, body);
-    const made = await create({ Name: 'kept', Data: base64(5), Labels: { team: 'web' } });
-    expect(made.status).toBe(201);
-    const { ID } = z.object({ ID: z.string() }).parse(JSON.parse(made.text));
+    const created = await create({ Name: 'kept', Data: base64(5), Labels: { team: 'web' } });
+    expect(created.status).toBe(201);
+    const { ID } = z.object({ ID: z.string() }).parse(JSON.parse(created.text));
     expect(await create({ Name: 'kept', Data: base64(5) })).toMatchObject({
       status: 409,
       message: `rpc error: code = AlreadyExists desc = ${singular} kept already exists`,
@@ -39,24 +39,24 @@ describeContract('secrets and configs', (lab) => {
         status: 400,
         message: expect.stringContaining('invalid name, only 64 [a-zA-Z0-9-_.] characters allowed'),
       });
-    for (const size of [0, most])
+    for (const size of [0, maxBytes])
       expect(await create({ Name: 'size', Data: base64(size) })).toMatchObject({
         status: 400,
-        message: `rpc error: code = InvalidArgument desc = ${singular} data must be larger than 0 and less than ${most} bytes`,
+        message: `rpc error: code = InvalidArgument desc = ${singular} data must be larger than 0 and less than ${maxBytes} bytes`,
       });
-    expect((await create({ Name: 'size', Data: base64(most - 1) })).status).toBe(201);
-    const list = keptShape.array().parse(JSON.parse((await api.call('GET', `/${kind}`)).text));
-    const kept = list.find(({ Spec }) => Spec.Name === 'kept');
-    expect(kept).toMatchObject({ ID, Spec: { Labels: { team: 'web' } } });
+    expect((await create({ Name: 'size', Data: base64(maxBytes - 1) })).status).toBe(201);
+    const list = secretOrConfigShape.array().parse(JSON.parse((await api.call('GET', `/${kind}`)).text));
+    const stored = list.find(({ Spec }) => Spec.Name === 'kept');
+    expect(stored).toMatchObject({ ID, Spec: { Labels: { team: 'web' } } });
     for (const ref of [ID, 'kept']) {
       const one = await api.call('GET', `/${kind}/${ref}`);
-      expect(keptShape.parse(JSON.parse(one.text))).toEqual(kept);
+      expect(secretOrConfigShape.parse(JSON.parse(one.text))).toEqual(stored);
     }
     expect(await api.call('GET', `/${kind}/nosuch`)).toMatchObject({
       status: 404,
       message: `${singular} nosuch not found`,
     });
-    expect(kept?.Spec.Data).toBe(tells ? base64(5) : undefined);
+    expect(stored?.Spec.Data).toBe(returnsData ? base64(5) : undefined);
     const version = JSON.parse((await api.call('GET', `/${kind}/${ID}`)).text).Version.Index;
     const update = (Data: string, of = version) =>
       api.call('POST', `/${kind}/${ID}/update?version=${of}`, {

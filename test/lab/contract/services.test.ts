@@ -8,17 +8,17 @@ import { getNodeId, initSwarm, joinSwarm, until, updateNodeSpec } from './swarm-
 const FINAL = ['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned'];
 
 const tasksOf = async ({ api }: Member, filters: Record<string, readonly string[]>) => {
-  const answer = await api.call('GET', `/tasks?filters=${encodeURIComponent(JSON.stringify(filters))}`);
-  expect(answer.status).toBe(200);
-  return taskSchema.array().parse(JSON.parse(answer.text));
+  const response = await api.call('GET', `/tasks?filters=${encodeURIComponent(JSON.stringify(filters))}`);
+  expect(response.status).toBe(200);
+  return taskSchema.array().parse(JSON.parse(response.text));
 };
 
-const service = (name: string, command: string[], parts: Record<string, unknown> = {}) => ({
+const service = (name: string, command: string[], overrides: Record<string, unknown> = {}) => ({
   Name: name,
   TaskTemplate: {
     ContainerSpec: { Image: 'bb:1', Command: command },
     RestartPolicy: { Condition: 'any', Delay: 1e9 },
-    ...parts,
+    ...overrides,
   },
   Mode: { Replicated: { Replicas: 2 } },
 });
@@ -79,8 +79,8 @@ describeContract('services', (lab) => {
 
   test('returns networks by their ids, and keeps their aliases', async () => {
     const { api } = lab.member(1);
-    const made = await api.call('POST', '/networks/create', { Name: 'app', Driver: 'overlay' });
-    const { Id } = JSON.parse(made.text);
+    const created = await api.call('POST', '/networks/create', { Name: 'app', Driver: 'overlay' });
+    const { Id } = JSON.parse(created.text);
     const attached = service('attached', gracefulCommand, { Networks: [{ Target: 'app', Aliases: ['db'] }] });
     const idle = { ...attached, Mode: { Replicated: { Replicas: 0 } } };
     expect((await api.call('POST', '/services/create', idle)).status).toBe(201);
@@ -113,9 +113,9 @@ describeContract('services', (lab) => {
   test('lists the running containers of one engine alone, and labels those of tasks', async () => {
     for (const index of [1, 2] as const) {
       const member = lab.member(index);
-      const answer = await member.api.call('GET', '/containers/json');
-      expect(answer.status).toBe(200);
-      const containers = containerSchema.array().parse(JSON.parse(answer.text));
+      const response = await member.api.call('GET', '/containers/json');
+      expect(response.status).toBe(200);
+      const containers = containerSchema.array().parse(JSON.parse(response.text));
       const tasks = (await tasksOf(lab.member(1), { node: [await getNodeId(member)] })).filter(
         (task) => task.Status.State === 'running',
       );
@@ -128,9 +128,9 @@ describeContract('services', (lab) => {
 
   test('lists services, and the tasks that are meant to run', async () => {
     const manager = lab.member(1);
-    const answer = await manager.api.call('GET', '/services');
-    expect(answer.status).toBe(200);
-    expect(serviceSchema.array().parse(JSON.parse(answer.text))).toMatchObject([{ Spec: { Name: 'web' } }]);
+    const response = await manager.api.call('GET', '/services');
+    expect(response.status).toBe(200);
+    expect(serviceSchema.array().parse(JSON.parse(response.text))).toMatchObject([{ Spec: { Name: 'web' } }]);
     const meant = await tasksOf(manager, { 'desired-state': ['running'] });
     expect(meant.map(({ Status, NodeID }) => [Status.State, typeof NodeID])).toEqual([
       ['running', 'string'],
@@ -139,8 +139,8 @@ describeContract('services', (lab) => {
   });
 
   const specOf = async () => {
-    const answer = await lab.member(1).api.call('GET', '/services/web');
-    return JSON.parse(answer.text);
+    const response = await lab.member(1).api.call('GET', '/services/web');
+    return JSON.parse(response.text);
   };
   const update = async (query: string, change: (template: any) => void) => {
     const { Version, Spec } = await specOf();

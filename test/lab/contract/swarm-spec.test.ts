@@ -13,10 +13,10 @@ import {
 } from './swarm-steps.ts';
 
 describeContract('the swarm spec', (lab) => {
-  const update = async (query: string, parts: Record<string, unknown> = {}) => {
+  const update = async (query: string, overrides: Record<string, unknown> = {}) => {
     const { api } = lab.member(1);
     const { Spec, Version } = await api.swarm();
-    return api.call('POST', `/swarm/update?version=${Version.Index}${query}`, { ...Spec, ...parts });
+    return api.call('POST', `/swarm/update?version=${Version.Index}${query}`, { ...Spec, ...overrides });
   };
 
   test('changes one token at a rotation, and refuses the old one', async () => {
@@ -46,8 +46,8 @@ describeContract('the swarm spec', (lab) => {
   test('refuses a bad spec or version', async () => {
     const { api } = lab.member(1);
     const { Spec, Version } = await api.swarm();
-    const at = (version: string | number, parts: Record<string, unknown> = {}) =>
-      api.call('POST', `/swarm/update?version=${version}`, { ...Spec, ...parts });
+    const at = (version: string | number, overrides: Record<string, unknown> = {}) =>
+      api.call('POST', `/swarm/update?version=${version}`, { ...Spec, ...overrides });
     expect(await at('')).toMatchObject({
       status: 400,
       message: `invalid swarm version '': strconv.ParseUint: parsing "": invalid syntax`,
@@ -213,9 +213,9 @@ describeContract('the swarm spec', (lab) => {
       await until(async () => expect((await stateOf(one)).LocalNodeState).toBe('locked'));
     const unlock = ({ api }: (typeof all)[number]) => api.call('POST', '/swarm/unlock', { UnlockKey: key });
     let answered = false;
-    const alone = unlock(first).then((answer) => {
+    const alone = unlock(first).then((response) => {
       answered = true;
-      return answer;
+      return response;
     });
     await until(async () =>
       expect(await stateOf(first)).toMatchObject({ LocalNodeState: 'pending', NodeID: ids[0] }),

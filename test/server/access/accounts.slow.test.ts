@@ -27,12 +27,12 @@ const [first, second, third] = passwords;
 const asPerson =
   (cookie: string) =>
   async (query: string, variables: object = {}): Promise<any> => {
-    const answer = await fetch(server.url, {
+    const response = await fetch(server.url, {
       method: 'POST',
       headers: { 'content-type': 'application/json', origin: getOrigin(server), cookie },
       body: JSON.stringify({ query, variables }),
     });
-    return answer.json();
+    return response.json();
   };
 const who = '{ viewer { kind name role hasPassword } }';
 const isSignedIn = async (cookie: string): Promise<boolean> =>
@@ -83,13 +83,13 @@ describe('an account', () => {
       permissions: ['key:admin'],
     });
     const weak = createPerform(server.url, payload.key);
-    for (const [mutation, given] of [
+    for (const [mutation, typedName] of [
       ['createAccount', { name: 'mallory', password: first, role: 'ADMIN' }],
       ['updateAccount', { account: 'alice', role: 'ADMIN' }],
       // Whoever sets its password could sign in as it.
       ['setPassword', { account: 'alice', password: second }],
     ] as const)
-      expect([mutation, await weak(mutation, given)]).toMatchObject([
+      expect([mutation, await weak(mutation, typedName)]).toMatchObject([
         mutation,
         { state: 'REFUSED', failure: { code: 'FORBIDDEN' } },
       ]);
@@ -130,12 +130,12 @@ describe('an account', () => {
       { name: 'alice', role: 'VIEWER', disabledAt: null, clusters: null, permissions: [] },
     ]);
     // A restart keeps account and session.
-    const kept = await enter();
+    const persistedSession = await enter();
     await server.stop();
     await server.start();
-    expect(await isSignedIn(kept)).toBe(true);
+    expect(await isSignedIn(persistedSession)).toBe(true);
     await admin('deleteAccount', { account: 'alice' });
-    expect(await isSignedIn(kept)).toBe(false);
+    expect(await isSignedIn(persistedSession)).toBe(false);
     expect((await requestSession(server, { body: { name: 'alice', password: second } })).status).toBe(401);
   });
 
@@ -173,8 +173,8 @@ describe('an account', () => {
 
   it('a command on the server sets a new password', async () => {
     const data = join(dir, 'data');
-    const made = await runServerCommand(['reset-password', 'bob', '--data', data]);
-    expect(made.code).toBe(0);
+    const result = await runServerCommand(['reset-password', 'bob', '--data', data]);
+    expect(result.code).toBe(0);
     expect(await admin('updateAccount', { account: 'bob', role: 'VIEWER' })).toMatchObject({
       state: 'SUCCEEDED',
     });

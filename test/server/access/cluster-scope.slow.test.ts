@@ -44,7 +44,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   const foreign = new Map<string, string>();
 
   /** Root fields with what they must be given: of the other cluster. A new one that needs something fails until it is here. */
-  const given = (): Record<string, string> => ({
+  const buildArguments = (): Record<string, string> => ({
     cluster: `id: "${theirs}"`,
     host: `id: "${at(system.members, 1).hostId}"`,
     node: `ref: "${theirNode}"`,
@@ -117,14 +117,14 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       idempotencyKey: 'their-request',
     });
     theirOperation = labelled.id;
-    const made = await perform('createService', {
+    const created = await perform('createService', {
       cluster: theirs,
       name: 'their-web',
       image: 'bb:1',
       replicas: 0,
       endpointMode: 'DNSRR',
     });
-    theirService = made.targets[0].id;
+    theirService = created.targets[0].id;
     const key = await perform('createApiKey', { name: 'their-key', role: 'VIEWER', clusters: [theirs] });
     theirKey = key.payload.apiKey.id;
     const login = { registry: 'their-registry.test', username: 'x', password: 'x' };
@@ -208,8 +208,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     await receiver?.close();
   });
 
-  const found = (answer: unknown): string[] => {
-    const text = JSON.stringify(answer);
+  const found = (response: unknown): string[] => {
+    const text = JSON.stringify(response);
     return [...foreign].filter(([secret]) => text.includes(secret)).map(([, what]) => what);
   };
 
@@ -217,7 +217,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     const needing = listRootFields('Query')
       .filter((field) => needsArgs(field) || field.args.some(isDefaultedCluster))
       .map(({ name }) => name);
-    expect(Object.keys(given()).sort()).toEqual(needing.sort());
+    expect(Object.keys(buildArguments()).sort()).toEqual(needing.sort());
   });
 
   it.each(listRootFields('Query').map(({ name }) => name))(
@@ -225,14 +225,14 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     async (name) => {
       const field = listRootFields('Query').find((one) => one.name === name);
       if (!field) throw new Error(name);
-      const args = given()[name];
+      const args = buildArguments()[name];
       // Services and their tasks in each stack cost more than a document may.
       const selection = name === 'stacks' ? selectAll(field.type, { maxDepth: 2 }) : selectAll(field.type);
       const document = `{ ${name}${args ? `(${args})` : ''}${selection} }`;
-      const answer = await overHttp(system.server, scopedKey, document);
-      expect(answer.code).toBeNull();
-      expect(found(answer.data)).toEqual([]);
-      if (args) expect(answer.data?.[name]).toEqual(name === 'scanHostKeys' ? [] : null);
+      const response = await overHttp(system.server, scopedKey, document);
+      expect(response.code).toBeNull();
+      expect(found(response.data)).toEqual([]);
+      if (args) expect(response.data?.[name]).toEqual(name === 'scanHostKeys' ? [] : null);
       // All that is hidden is there: otherwise this test would find nothing whatever it is told.
       const asAdmin = await overHttp(system.server, system.server.adminKey, document);
       const hidesNothing = [
@@ -268,8 +268,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   );
 
   it('counts, filters and cursors cover only what is in scope', async () => {
-    const ask = system.as(scopedKey);
-    const { nodes, hosts } = await ask(
+    const requestScoped = system.as(scopedKey);
+    const { nodes, hosts } = await requestScoped(
       '{ nodes { totalCount pageInfo { hasNextPage } } hosts { totalCount pageInfo { hasNextPage } } }',
     );
     expect([nodes, hosts].map(({ totalCount }) => totalCount)).toEqual([2, 2]);
@@ -278,7 +278,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       { c: [theirs] },
     );
     const cursorOf = (kind: string): string => theirPage[kind].edges[0].cursor;
-    const beyond = await ask(
+    const beyond = await requestScoped(
       'query($n: String, $h: String, $o: String, $a: String, $c: [ID!], $one: ID) { nodes(after: $n) { edges { node { id } } } hosts(after: $h) { edges { node { id } } } operations(after: $o) { edges { node { id cluster { id } } } } auditLog(after: $a) { edges { node { cluster { id } } } } filtered: nodes(filter: { clusters: $c }) { totalCount } records: auditLog(filter: { cluster: $one }) { edges { node { seq } } } ops: operations(filter: { cluster: $one }) { edges { node { id } } } text: hosts(filter: { text: "of" }) { totalCount } }',
       {
         n: cursorOf('nodes'),
@@ -340,8 +340,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   it('an ambiguous reference names candidates in scope only', async () => {
     // The same name there and here.
     const host = at(system.members, 1).host.hostname;
-    const answer = await overHttp(system.server, scopedKey, `{ node(ref: "${host}") { id } }`);
-    expect(answer).toEqual({ code: null, data: { node: null } });
+    const response = await overHttp(system.server, scopedKey, `{ node(ref: "${host}") { id } }`);
+    expect(response).toEqual({ code: null, data: { node: null } });
   });
 
   it('every subscription omits what is out of scope, and reports that a host left', async () => {
@@ -381,25 +381,25 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       });
       expect(declared).toMatchObject({ state: 'SUCCEEDED' });
     }
-    const heard = (name: string) =>
+    const getReceived = (name: string) =>
       at(
         streams.filter((one) => one.name === name),
         0,
       ).stream.received;
     await until(
       () =>
-        heard('hostChanged').some(
+        getReceived('hostChanged').some(
           ({ hostId, changes }) =>
             hostId === leaver.hostId &&
             changes.some((change: any) => change.path === 'localState' && change.new === 'INACTIVE'),
         ),
       'that the host has left its cluster',
     );
-    await until(() => JSON.stringify(heard('auditRecorded')).includes('last'), 'the last record');
+    await until(() => JSON.stringify(getReceived('auditRecorded')).includes('last'), 'the last record');
     expect(found([logs.received, logs.errors])).toEqual([]);
     expect(logs.received.filter((batch) => batch !== null)).toEqual([]);
     logs.stop();
-    for (const { name } of streams) await until(() => heard(name).length > 0, `an event of ${name}`);
+    for (const { name } of streams) await until(() => getReceived(name).length > 0, `an event of ${name}`);
     for (const { name, stream } of streams) {
       expect(stream.errors, name).toEqual([]);
       expect(stream.received.length, name).toBeGreaterThan(0);
@@ -409,7 +409,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   });
 
   it('a key for no cluster has no permissions anywhere, but may query its own identity', async () => {
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       [
         '{ clusters { id } }',
         '{ apiKeys { id } }',
@@ -417,7 +417,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         'subscription { auditRecorded { cursor } }',
       ].map((document) => overHttp(system.server, nobodysKey, document)),
     );
-    expect(answers.map(({ code }) => code)).toEqual(answers.map(() => 'FORBIDDEN'));
+    expect(responses.map(({ code }) => code)).toEqual(responses.map(() => 'FORBIDDEN'));
     const { viewer } = await system.as(nobodysKey)('{ viewer { permissions clusters } }');
     expect(viewer).toEqual({ permissions: [], clusters: [] });
   });

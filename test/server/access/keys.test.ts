@@ -21,9 +21,9 @@ describe(`keys and scopes (${enginesLabel})`, () => {
   let scoped: GraphQLRequester;
 
   const create = async (input: Record<string, unknown>): Promise<PerformResult> => {
-    const made = await perform('createApiKey', { role: 'VIEWER', ...input });
-    expect(made).toMatchObject({ state: 'SUCCEEDED' });
-    return made;
+    const created = await perform('createApiKey', { role: 'VIEWER', ...input });
+    expect(created).toMatchObject({ state: 'SUCCEEDED' });
+    return created;
   };
   const as = (key: string): Perform => createPerform(system.server.url, key);
 
@@ -39,23 +39,23 @@ describe(`keys and scopes (${enginesLabel})`, () => {
         name,
         advertiseAddr: member.host.address,
       });
-      const answer = await system.graphql(
+      const response = await system.graphql(
         'query($id: ID!) { cluster(id: $id) { nodes { edges { node { id } } } } }',
         {
           id: clusterId.id,
         },
       );
-      return { cluster: clusterId.id, member, node: answer.cluster.nodes.edges[0].node.id };
+      return { cluster: clusterId.id, member, node: response.cluster.nodes.edges[0].node.id };
     };
     mine = await form(first, 'mine');
     theirs = await form(second, 'theirs');
-    const made = await create({
+    const created = await create({
       name: 'of mine',
       role: 'ADMIN',
       permissions: ['secret:reveal'],
       clusters: [mine.cluster],
     });
-    scopedKey = made.payload.key;
+    scopedKey = created.payload.key;
     scoped = system.as(scopedKey);
   });
   afterAll(() => system?.stop());
@@ -168,13 +168,13 @@ describe(`keys and scopes (${enginesLabel})`, () => {
           },
         },
       });
-      const heard: unknown[] = [];
+      const received: unknown[] = [];
       client.subscribe(
         {
           query: 'subscription($after: String) { auditRecorded(after: $after) { cursor } }',
           variables: { after: cursor },
         },
-        { next: (item) => heard.push(item), error: () => undefined, complete: () => undefined },
+        { next: (item) => received.push(item), error: () => undefined, complete: () => undefined },
       );
       const stream = subscribeSse(
         system.server.url,
@@ -184,7 +184,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
           after: cursor,
         },
       );
-      await until(() => heard.length > 0 && stream.received.length > 0, 'both hear');
+      await until(() => received.length > 0 && stream.received.length > 0, 'both hear');
       expect(await perform('revokeApiKey', { id: apiKey.id })).toMatchObject({ state: 'SUCCEEDED' });
       await until(() => closed !== null, 'the socket is closed');
       expect(closed).toMatchObject({ code: 4403 });
@@ -201,7 +201,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
 
   describe('a key for one cluster', () => {
     it('sees that cluster, its nodes, hosts and keys, and no other', async () => {
-      const answer = await scoped(
+      const response = await scoped(
         `query($theirs: ID!, $node: NodeRef!, $host: ID!, $myNode: NodeRef!) {
           clusters { id } cluster(id: $theirs) { id }
           nodes { totalCount edges { node { id } } } node(ref: $node) { id } mine: node(ref: $myNode) { id }
@@ -210,7 +210,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
         }`,
         { theirs: theirs.cluster, node: theirs.node, host: theirs.member.hostId, myNode: mine.node },
       );
-      expect(answer).toEqual({
+      expect(response).toEqual({
         clusters: [{ id: mine.cluster }],
         cluster: null,
         nodes: { totalCount: 1, edges: [{ node: { id: mine.node } }] },
@@ -255,7 +255,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
         operationChanged: 'cursor operation { cluster { id } }',
         auditRecorded: 'cursor record { cluster { id } }',
       };
-      const heard = Object.entries(fields).map(([field, selection]) =>
+      const streams = Object.entries(fields).map(([field, selection]) =>
         subscribeSse(
           system.server.url,
           scopedKey,
@@ -265,7 +265,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
       );
       await label(theirs, 'theirs');
       await label(mine, 'mine');
-      const [nodes, , , operations, records] = heard;
+      const [nodes, , , operations, records] = streams;
       await nodes?.next(({ node }) => node.id === mine.node, 'my node');
       await operations?.next(({ operation }) => operation.cluster.id === mine.cluster, 'my operation');
       // All of its records are of after the cursor: once they have been heard, so has what was before them.
@@ -273,12 +273,12 @@ describe(`keys and scopes (${enginesLabel})`, () => {
         const expected = await readAuditRecords(system.graphql, { cluster: mine.cluster });
         return records?.received.length === expected.length;
       }, 'all my records');
-      const text = JSON.stringify(heard.map(({ received }) => received));
+      const text = JSON.stringify(streams.map(({ received }) => received));
       expect(text).toContain(mine.cluster);
       expect(text).not.toContain(theirs.cluster);
       expect(text).not.toContain(theirs.node);
       expect(text).not.toContain(theirs.member.hostId);
-      for (const subscriber of heard) {
+      for (const subscriber of streams) {
         expect(subscriber.errors).toEqual([]);
         subscriber.stop();
       }

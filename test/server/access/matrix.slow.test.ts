@@ -40,12 +40,12 @@ describe(`permissions (${enginesLabel})`, () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
     for (const { caller, key } of callers) {
       const { scoped, ...rest } = key;
-      const made = await perform('createApiKey', {
+      const created = await perform('createApiKey', {
         name: caller,
         ...rest,
         ...(scoped ? { clusters: scoped === 'ONE' ? [cluster] : [] } : {}),
       });
-      keys.set(caller, made.payload.key);
+      keys.set(caller, created.payload.key);
     }
     await createObjectsWithEvents(system, cluster, after);
     const declared = await perform('applyFleet', {
@@ -57,7 +57,7 @@ describe(`permissions (${enginesLabel})`, () => {
   afterAll(() => system?.stop());
 
   const variablesOf = ({ kind }: Row) => (kind === 'Subscription' ? { after } : {});
-  const ask = (call: Call, caller: string, row: Row): Promise<CallResult> =>
+  const request = (call: Call, caller: string, row: Row): Promise<CallResult> =>
     call(system.server, keys.get(caller) ?? '', documentOf(row), variablesOf(row));
 
   describe.each([
@@ -69,7 +69,7 @@ describe(`permissions (${enginesLabel})`, () => {
       async ({ caller, effectivePermissions }) => {
         for (const row of entries) {
           const may = row.permission === null || effectivePermissions.includes(row.permission);
-          const { code, data } = await ask(call, caller, row);
+          const { code, data } = await request(call, caller, row);
           expect({ field: row.field, code }).toEqual({ field: row.field, code: may ? null : 'FORBIDDEN' });
           if (may) expect(data, row.field).toHaveProperty(row.field);
           else expect(data?.[row.field] ?? null, row.field).toBeNull();
@@ -88,9 +88,9 @@ describe(`permissions (${enginesLabel})`, () => {
       const records = await readAuditRecords(system.graphql, { phase: ['DENIED'] });
       return records.length >= 2 * expected.length ? records : null;
     }, 'all that was refused is on record');
-    const told = denied.map(({ actor, action }) => `${actor.name}: ${action}`);
+    const summaries = denied.map(({ actor, action }) => `${actor.name}: ${action}`);
     // Once over each way.
-    expect(told.sort()).toEqual([...expected, ...expected].sort());
+    expect(summaries.sort()).toEqual([...expected, ...expected].sort());
     for (const record of denied)
       expect(record).toMatchObject({
         actor: { kind: 'API_KEY' },

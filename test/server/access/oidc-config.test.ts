@@ -37,7 +37,7 @@ const settings = (): Record<string, string> => ({
 const operator = { role: 'operator', permissions: [], clusters: null, stacks: null };
 
 describe('settings are refused', () => {
-  it.each<[of: string, change: () => Record<string, string | undefined>, says: string]>([
+  it.each<[of: string, change: () => Record<string, string | undefined>, message: string]>([
     [
       'without an issuer',
       () => ({ SKEP_OIDC_ISSUER: undefined }),
@@ -95,8 +95,8 @@ describe('settings are refused', () => {
       () => ({ SKEP_OIDC_GROUPS: file('bad.yaml', '- { group: a, role: ROOT, clusters: ["*"] }') }),
       'bad.yaml: entry 1, role: ',
     ],
-  ])('%s', (_, change, says) => {
-    expect(() => readConfig({ ...settings(), ...change() })).toThrow(says);
+  ])('%s', (_, change, message) => {
+    expect(() => readConfig({ ...settings(), ...change() })).toThrow(message);
   });
 
   it('at startup, with a message and exit code 2', () => {
@@ -181,8 +181,8 @@ describe('the groups file', () => {
       '- { group: a, role: VIEWER, clusters: ["*"] }\n- { group: a, role: ADMIN, clusters: ["*"] }',
       'entry 2, group: a appears twice',
     ],
-  ])('is refused with %s', (_, text, says) => {
-    expect(() => parseGroupRules(text)).toThrow(says);
+  ])('is refused with %s', (_, text, message) => {
+    expect(() => parseGroupRules(text)).toThrow(message);
   });
 
   it('is YAML or JSON, and the documented example is valid', () => {
@@ -251,6 +251,6 @@ it.each([
   ['/%2f%2fevil.example', '/%2f%2fevil.example'],
   [null, '/'],
   ['', '/'],
-])('the return path %j becomes %j', (asked, path) => {
-  expect(sanitizeReturnPath(asked)).toBe(path);
+])('the return path %j becomes %j', (requested, path) => {
+  expect(sanitizeReturnPath(requested)).toBe(path);
 });

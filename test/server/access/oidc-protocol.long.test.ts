@@ -194,19 +194,19 @@ describe('a provider with invalid responses', () => {
 });
 
 describe('the redirect to the provider and back', () => {
-  let world: Awaited<ReturnType<typeof startOidcFixture>>;
+  let fixture: Awaited<ReturnType<typeof startOidcFixture>>;
   let own: string;
   beforeAll(async () => {
-    world = await startOidcFixture({ rules, accounts, method: 'client_secret_post' });
-    own = getOrigin(world.server);
+    fixture = await startOidcFixture({ rules, accounts, method: 'client_secret_post' });
+    own = getOrigin(fixture.server);
   });
-  afterAll(() => world.stop());
+  afterAll(() => fixture.stop());
 
   it('starts by storing the values that bind the response in a ten-minute cookie', async () => {
     const { status, location, setCookies } = await createHeadlessBrowser().request(`${own}/session/oidc`);
     expect(status).toBe(303);
-    const asked = Object.fromEntries(new URL(location ?? '').searchParams);
-    expect(asked).toEqual({
+    const params = Object.fromEntries(new URL(location ?? '').searchParams);
+    expect(params).toEqual({
       client_id: 'skep',
       response_type: 'code',
       redirect_uri: `${own}/session/callback`,
@@ -229,7 +229,7 @@ describe('the redirect to the provider and back', () => {
 
   it('fails with another state, without one, in another browser, or a second time', async () => {
     const browser = createHeadlessBrowser();
-    const back = await authenticateAtProvider(browser, world.server, 'olga');
+    const back = await authenticateAtProvider(browser, fixture.server, 'olga');
     const changed = (change: (search: URLSearchParams) => void): string => {
       const url = new URL(back);
       change(url.searchParams);
@@ -258,25 +258,25 @@ describe('the redirect to the provider and back', () => {
 
   it('with a code that was used before is refused by the provider', async () => {
     const browser = createHeadlessBrowser();
-    const used = new URL(await authenticateAtProvider(browser, world.server, 'olga'));
+    const used = new URL(await authenticateAtProvider(browser, fixture.server, 'olga'));
     expect((await answered(browser, used.href)).cookie).not.toBeNull();
-    const fresh = new URL(await authenticateAtProvider(browser, world.server, 'olga'));
+    const fresh = new URL(await authenticateAtProvider(browser, fixture.server, 'olga'));
     fresh.searchParams.set('code', used.searchParams.get('code') ?? '');
     expect(await answered(browser, fresh.href)).toEqual({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
 
   it('with a code issued to another browser, whose verifier is unknown here', async () => {
     const [theirs, ours] = [createHeadlessBrowser(), createHeadlessBrowser()];
-    const stolen = new URL(await authenticateAtProvider(theirs, world.server, 'olga'));
-    const begun = new URL(await authenticateAtProvider(ours, world.server, 'olga'));
+    const stolen = new URL(await authenticateAtProvider(theirs, fixture.server, 'olga'));
+    const begun = new URL(await authenticateAtProvider(ours, fixture.server, 'olga'));
     begun.searchParams.set('code', stolen.searchParams.get('code') ?? '');
     expect(await answered(ours, begun.href)).toEqual({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
 
   it('names another issuer: the response was mixed up', async () => {
     const browser = createHeadlessBrowser();
-    const back = new URL(await authenticateAtProvider(browser, world.server, 'olga'));
-    expect(back.searchParams.get('iss')).toBe(world.provider.issuer);
+    const back = new URL(await authenticateAtProvider(browser, fixture.server, 'olga'));
+    expect(back.searchParams.get('iss')).toBe(fixture.provider.issuer);
     back.searchParams.set('iss', 'https://another.example');
     expect(await answered(browser, back.href)).toEqual({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
@@ -294,10 +294,10 @@ describe('the redirect to the provider and back', () => {
     '/session/oidc',
     '/graphql',
   ])('redirects to the overview when the return path is %j', async (path) => {
-    const told = await signInWithOidc(world.server, 'olga', {
+    const result = await signInWithOidc(fixture.server, 'olga', {
       path: `/session/oidc?return=${encodeURIComponent(path)}`,
     });
-    expect([told.status, told.location]).toEqual([303, `${own}/`]);
+    expect([result.status, result.location]).toEqual([303, `${own}/`]);
   });
 
   it('uses only GET, is not cached, and sends no referrer', async () => {
@@ -314,14 +314,14 @@ describe('the redirect to the provider and back', () => {
     const url = new URL(location ?? '');
     expect([status, url.origin, Object.fromEntries(url.searchParams)]).toEqual([
       303,
-      world.provider.issuer,
+      fixture.provider.issuer,
       { client_id: 'skep', post_logout_redirect_uri: `${own}/` },
     ]);
   });
 
   it('identifies the user to the provider at sign-out, so that it need not prompt', async () => {
     const browser = createHeadlessBrowser();
-    const back = await authenticateAtProvider(browser, world.server, 'olga');
+    const back = await authenticateAtProvider(browser, fixture.server, 'olga');
     await browser.request(back);
     const end = async () => new URL((await browser.request(`${own}/session/oidc/end`)).location ?? '');
     const first = await end();
@@ -364,8 +364,8 @@ it('the server starts while the provider is down, and retries at each sign-in', 
   const server = await startServer({ dir, port, env: writeOidcSettings(dir, provider.issuer, rules) });
   try {
     const own = getOrigin(server);
-    const told = await createHeadlessBrowser().request(`${own}/session/oidc`);
-    expect([told.status, told.location]).toEqual([303, `${own}/#sign-in=PROVIDER_UNREACHABLE`]);
+    const response = await createHeadlessBrowser().request(`${own}/session/oidc`);
+    expect([response.status, response.location]).toEqual([303, `${own}/#sign-in=PROVIDER_UNREACHABLE`]);
     await until(
       () => readFileSync(server.logPath, 'utf8').includes('could not be asked about itself'),
       'the log says so',

@@ -28,7 +28,7 @@ const rules = `
 const who = '{ viewer { kind id name role clusters permissions } }';
 const waiting = 'subscription { auditRecorded { cursor } }';
 
-let world: OidcFixture;
+let fixture: OidcFixture;
 let perform: Perform;
 let own: string;
 const sockets: RawSocket[] = [];
@@ -36,7 +36,7 @@ const sockets: RawSocket[] = [];
 const secrets: string[] = [clientSecret];
 
 beforeAll(async () => {
-  world = await startOidcFixture({
+  fixture = await startOidcFixture({
     rules,
     accounts: {
       anna: { preferred_username: 'anna', name: 'Anna A.', groups: ['admins'] },
@@ -52,23 +52,23 @@ beforeAll(async () => {
     },
     env: { SKEP_MUTATIONS_PER_MINUTE: '40' },
   });
-  perform = createPerform(world.server.url, world.server.adminKey);
-  own = getOrigin(world.server);
+  perform = createPerform(fixture.server.url, fixture.server.adminKey);
+  own = getOrigin(fixture.server);
 });
 afterAll(async () => {
   for (const each of sockets) each.close();
-  await world.stop();
+  await fixture.stop();
 });
 
 const enter = async (login: string): Promise<SignedInUser> => {
-  const person = await signInAsUser(world.server, login);
+  const person = await signInAsUser(fixture.server, login);
   secrets.push(person.cookie.split('=')[1] ?? '');
   return person;
 };
 const idOf = async ({ graphql }: SignedInUser): Promise<string> =>
   (await graphql('{ viewer { id } }')).viewer.id;
 const connected = async ({ cookie }: SignedInUser): Promise<RawSocket> => {
-  const socket = openSocket(world.server, { headers: { cookie }, origin: own });
+  const socket = openSocket(fixture.server, { headers: { cookie }, origin: own });
   sockets.push(socket);
   socket.init(null);
   await until(() => socket.messages.some(({ type }) => type === 'connection_ack'), 'it is let in');
@@ -80,12 +80,12 @@ describe('sign-in is refused for', () => {
     ['whose groups may do nothing here', 'nemo', 'Nemo'],
     ['without groups', 'none', 'none'],
   ])('a user %s, recorded by name', async (_, login, name) => {
-    expect(await signInWithOidc(world.server, login)).toMatchObject({
+    expect(await signInWithOidc(fixture.server, login)).toMatchObject({
       status: 303,
       cookie: null,
       code: 'NO_GROUP_FITS',
     });
-    const denied = await readAuditRecords(world.graphql, { phase: ['DENIED'], action: 'signIn' });
+    const denied = await readAuditRecords(fixture.graphql, { phase: ['DENIED'], action: 'signIn' });
     expect(denied.at(-1)).toMatchObject({
       actor: { kind: 'PERSON', id: expect.stringMatching(/^person_/), name },
       failure: { code: 'NO_GROUP_FITS' },
@@ -97,26 +97,26 @@ describe('sign-in is refused for', () => {
     ['nemo', /"user":"Nemo".*"groups":\["everybody"\].*no group of this user has an entry/],
     ['none', /"user":"none".*"claim":"groups".*the provider sent no groups/],
   ])('logs which groups the provider sent for %s', async (login, line) => {
-    await signInWithOidc(world.server, login);
-    await until(() => line.test(readFileSync(world.server.logPath, 'utf8')), 'the log names the groups');
+    await signInWithOidc(fixture.server, login);
+    await until(() => line.test(readFileSync(fixture.server.logPath, 'utf8')), 'the log names the groups');
   });
 
   it('a user whose groups are not a list', async () => {
-    expect(await signInWithOidc(world.server, 'odd')).toMatchObject({
+    expect(await signInWithOidc(fixture.server, 'odd')).toMatchObject({
       cookie: null,
       code: 'SIGN_IN_INVALID',
     });
   });
 
   it('a user who cancels at the provider', async () => {
-    expect(await signInWithOidc(world.server, '')).toMatchObject({ cookie: null, code: 'SIGN_IN_REFUSED' });
+    expect(await signInWithOidc(fixture.server, '')).toMatchObject({ cookie: null, code: 'SIGN_IN_REFUSED' });
   });
 });
 
 describe('a user', () => {
   it('signs in with the role of the group, under the same id each time, with an HttpOnly cookie', async () => {
     const before = Date.now();
-    const { status, location, setCookies, cookie } = await signInWithOidc(world.server, 'olga');
+    const { status, location, setCookies, cookie } = await signInWithOidc(fixture.server, 'olga');
     const after = Date.now();
     expect([status, location]).toEqual([303, `${own}/`]);
     expect(setCookies).toEqual([
@@ -126,17 +126,17 @@ describe('a user', () => {
       'skep_signin=; Path=/; Max-Age=0; HttpOnly; SameSite=Lax',
       expect.stringMatching(/^skep_signout=[\w-]+; Path=\/; Max-Age=\d+; HttpOnly; SameSite=Strict$/),
     ]);
-    const olga = createUserFromCookie(world.server, cookie ?? '');
+    const olga = createUserFromCookie(fixture.server, cookie ?? '');
     // It ends with the session, 12 hours after the sign-in.
     const { sessions } = await olga.graphql('{ sessions { isCurrent expiresAt } }');
     const expiresAt = Date.parse(sessions.find(({ isCurrent }: any) => isCurrent).expiresAt);
     const maxAge = Number(/Max-Age=(\d+)/.exec(at(setCookies, 0))?.[1]);
-    for (const [least, value, most] of [
+    for (const [min, value, max] of [
       [before + 43_200_000, expiresAt, after + 43_200_000],
       [Math.floor((expiresAt - after) / 1_000), maxAge, Math.floor((expiresAt - before) / 1_000)],
     ] as const) {
-      expect(value).toBeGreaterThanOrEqual(least);
-      expect(value).toBeLessThanOrEqual(most);
+      expect(value).toBeGreaterThanOrEqual(min);
+      expect(value).toBeLessThanOrEqual(max);
     }
     const { viewer } = await olga.graphql(who);
     expect(viewer).toMatchObject({ kind: 'PERSON', name: 'olga', role: 'OPERATOR', clusters: null });
@@ -163,23 +163,26 @@ describe('a user', () => {
   it('is recorded at sign-in and sign-out under the provider’s identity', async () => {
     const rita = await enter('rita');
     const id = await idOf(rita);
-    const [begun] = await readAuditRecords(world.graphql, { actor: id, action: 'signIn' });
+    const [begun] = await readAuditRecords(fixture.graphql, { actor: id, action: 'signIn' });
     expect(begun).toMatchObject({
       phase: 'OBSERVED',
       actor: { kind: 'PERSON', id, name: 'rita@example.org' },
       targets: [{ kind: 'PERSON', id, name: 'rita@example.org' }, { kind: 'SESSION' }],
       input: {
         with: 'OIDC',
-        issuer: world.provider.issuer,
+        issuer: fixture.provider.issuer,
         subject: 'rita',
         role: 'viewer',
         clusters: ['somewhere', 'elsewhere'],
       },
     });
-    await signOut(world.server, rita.cookie);
+    await signOut(fixture.server, rita.cookie);
     expect(await rita.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     expect(
-      (await readAuditRecords(world.graphql, { actor: id })).map(({ action, actor }) => [action, actor.kind]),
+      (await readAuditRecords(fixture.graphql, { actor: id })).map(({ action, actor }) => [
+        action,
+        actor.kind,
+      ]),
     ).toEqual([
       ['signIn', 'PERSON'],
       ['signOut', 'PERSON'],
@@ -192,7 +195,7 @@ describe('a user', () => {
     expect(await olga.expectRefusal('{ apiKeys { id } }')).toEqual(['FORBIDDEN']);
     await expect(olga.perform('createApiKey', { name: 'x', role: 'VIEWER' })).rejects.toThrow('FORBIDDEN');
     const denied = await until(async () => {
-      const found = await readAuditRecords(world.graphql, { actor: id, phase: ['DENIED'] });
+      const found = await readAuditRecords(fixture.graphql, { actor: id, phase: ['DENIED'] });
       return found.length >= 2 ? found : null;
     }, 'both are on record');
     expect(denied.map(({ action }) => action).sort()).toEqual(['apiKeys', 'createApiKey']);
@@ -204,20 +207,20 @@ describe('a user', () => {
     expect(
       await anna.perform('createApiKey', { name: 'more', role: 'ADMIN', permissions: ['cluster:force'] }),
     ).toMatchObject({ state: 'REFUSED', failure: { code: 'FORBIDDEN' } });
-    const made = await anna.perform('createApiKey', {
+    const created = await anna.perform('createApiKey', {
       name: 'script of anna',
       role: 'VIEWER',
       reason: 'nightly',
     });
-    secrets.push(made.payload.key);
-    const records = await readAuditRecords(world.graphql, { operation: made.id });
+    secrets.push(created.payload.key);
+    const records = await readAuditRecords(fixture.graphql, { operation: created.id });
     expect(records.map(({ phase, actor }) => [phase, actor.kind, actor.id])).toEqual([
       ['INTENT', 'PERSON', id],
       ['OUTCOME', 'PERSON', id],
     ]);
-    await signOut(world.server, anna.cookie);
+    await signOut(fixture.server, anna.cookie);
     // The key is the script's: it goes on.
-    const byKey = createPerform(world.server.url, made.payload.key);
+    const byKey = createPerform(fixture.server.url, created.payload.key);
     expect(await byKey('createSignInLink', { dryRun: true })).toMatchObject({ state: 'SUCCEEDED' });
   });
 
@@ -253,32 +256,32 @@ describe('a user', () => {
   it('is rate limited like a key, individually and across all sessions', async () => {
     const [one, other] = [await enter('moves'), await enter('moves')];
     const id = await idOf(one);
-    const ask = (person: SignedInUser) =>
+    const request = (person: SignedInUser) =>
       person.graphql('mutation { createSignInLink(input: { dryRun: true }) { operation { state } } }').then(
         () => 'answered',
         (error: unknown) => String(error),
       );
-    const told: string[] = [];
-    for (let count = 0; count < 42; count += 1) told.push(await ask(count % 2 ? one : other));
-    expect(told.filter((each) => each === 'answered').length).toBe(40);
-    expect(told.at(-1)).toContain('RATE_LIMITED');
+    const outcomes: string[] = [];
+    for (let count = 0; count < 42; count += 1) outcomes.push(await request(count % 2 ? one : other));
+    expect(outcomes.filter((each) => each === 'answered').length).toBe(40);
+    expect(outcomes.at(-1)).toContain('RATE_LIMITED');
     const denied = await until(async () => {
-      const found = await readAuditRecords(world.graphql, { actor: id, phase: ['DENIED'] });
+      const found = await readAuditRecords(fixture.graphql, { actor: id, phase: ['DENIED'] });
       return found.length > 0 ? found : null;
     }, 'it is on record');
     expect(denied[0]).toMatchObject({ actor: { kind: 'PERSON' }, failure: { code: 'RATE_LIMITED' } });
-    expect(await ask(await enter('anna'))).toBe('answered');
+    expect(await request(await enter('anna'))).toBe('answered');
   });
 
   it('creates a link that signs in as the same user, until the original sign-in expires', async () => {
     const olga = await enter('olga');
-    const made = await olga.perform('createSignInLink', {});
-    expect(made.targets).toMatchObject([{ kind: 'PERSON', id: await idOf(olga), name: 'olga' }]);
+    const created = await olga.perform('createSignInLink', {});
+    expect(created.targets).toMatchObject([{ kind: 'PERSON', id: await idOf(olga), name: 'olga' }]);
     const linked = createUserFromCookie(
-      world.server,
-      await signIn(world.server, { ticket: made.payload.ticket }),
+      fixture.server,
+      await signIn(fixture.server, { ticket: created.payload.ticket }),
     );
-    secrets.push(made.payload.ticket, linked.cookie.split('=')[1] ?? '');
+    secrets.push(created.payload.ticket, linked.cookie.split('=')[1] ?? '');
     expect((await linked.graphql(who)).viewer).toEqual((await olga.graphql(who)).viewer);
     const { sessions } = await linked.graphql('{ sessions { expiresAt isCurrent } }');
     const current = sessions.find(({ isCurrent }: any) => isCurrent);
@@ -321,7 +324,7 @@ describe('a user', () => {
 
   it('returns to the page they came from', async () => {
     const path = '/session/oidc?return=%2Fnodes%3Ffilter%3Ddown';
-    expect(await signInWithOidc(world.server, 'olga', { path })).toMatchObject({
+    expect(await signInWithOidc(fixture.server, 'olga', { path })).toMatchObject({
       location: `${own}/nodes?filter=down`,
     });
   });
@@ -347,7 +350,7 @@ describe('a user’s session', () => {
     expect((await sessionsOf(other)).find(({ isCurrent }) => isCurrent).id).not.toBe(
       listed.find(({ isCurrent }) => isCurrent).id,
     );
-    const all = (await world.graphql('{ sessions { actor { id } } }')).sessions;
+    const all = (await fixture.graphql('{ sessions { actor { id } } }')).sessions;
     expect(all.map(({ actor }: any) => actor.id)).toContain(id);
   });
 
@@ -376,12 +379,12 @@ describe('a user’s session', () => {
     expect(await socket.closed).toMatchObject({ code: 4403 });
     expect(await olga.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     // Nor is there a way back in by what was made over it.
-    expect(await requestSession(world.server, { body: { ticket: payload.ticket } })).toMatchObject({
+    expect(await requestSession(fixture.server, { body: { ticket: payload.ticket } })).toMatchObject({
       status: 401,
     });
     expect((await staying.graphql(who)).viewer.name).toBe('olga');
     expect(await staying.perform('revokeSession', { id })).toMatchObject({ failure: { code: 'NOT_FOUND' } });
-    const records = await readAuditRecords(world.graphql, { operation: ended.id });
+    const records = await readAuditRecords(fixture.graphql, { operation: ended.id });
     expect(records.map(({ phase, reason }) => [phase, reason])).toEqual([
       ['INTENT', 'a lost laptop'],
       ['OUTCOME', 'a lost laptop'],
@@ -394,20 +397,20 @@ describe('a user’s session', () => {
     const kim = await enter('kim');
     const link = await kim.perform('createSignInLink', {});
     secrets.push(link.payload.ticket);
-    const kims = (await world.graphql('{ sessions { id actor { name } } }')).sessions.filter(
+    const kims = (await fixture.graphql('{ sessions { id actor { name } } }')).sessions.filter(
       ({ actor }: any) => actor.name === 'kim',
     );
     for (const { id } of kims) await perform('revokeSession', { id });
     expect(await kim.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     // A ticket of before is worth nothing either.
-    expect(await requestSession(world.server, { body: { ticket: link.payload.ticket } })).toMatchObject({
+    expect(await requestSession(fixture.server, { body: { ticket: link.payload.ticket } })).toMatchObject({
       status: 401,
     });
     expect((await (await enter('kim')).graphql(who)).viewer.name).toBe('kim');
   });
 
   it('ends when its user signs in with other permissions, which apply from then on', async () => {
-    const { accounts } = world.provider;
+    const { accounts } = fixture.provider;
     accounts.set('moves', { groups: ['ops'] });
     const before = await enter('moves');
     const socket = await connected(before);
@@ -425,19 +428,19 @@ describe('a user’s session', () => {
   });
 
   it('ends when its user signs in again with no permissions at all', async () => {
-    const { accounts } = world.provider;
+    const { accounts } = fixture.provider;
     accounts.set('leaves', { groups: ['admins'] });
     const before = await enter('leaves');
     const id = await idOf(before);
     const socket = await connected(before);
     accounts.set('leaves', { groups: [] });
-    expect(await signInWithOidc(world.server, 'leaves')).toMatchObject({
+    expect(await signInWithOidc(fixture.server, 'leaves')).toMatchObject({
       cookie: null,
       code: 'NO_GROUP_FITS',
     });
     expect(await before.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     expect(await socket.closed).toMatchObject({ code: 4403 });
-    const ended = await readAuditRecords(world.graphql, { actor: id, action: 'signOut' });
+    const ended = await readAuditRecords(fixture.graphql, { actor: id, action: 'signOut' });
     expect(ended).toMatchObject([{ phase: 'OBSERVED', actor: { id } }]);
   });
 
@@ -446,8 +449,8 @@ describe('a user’s session', () => {
     const browser = createHeadlessBrowser();
     const begun = await browser.request(`${own}/session/oidc`);
     const { viewer } = await olga.graphql(who);
-    await world.server.kill9();
-    await world.server.start();
+    await fixture.server.kill9();
+    await fixture.server.start();
     expect((await olga.graphql(who)).viewer).toEqual(viewer);
     // One that was under way is over.
     const state = new URL(begun.location ?? '').searchParams.get('state');
@@ -458,10 +461,10 @@ describe('a user’s session', () => {
 
 it('none of these secrets is in the database, the log or the audit log', async () => {
   expect(secrets.length).toBeGreaterThan(30);
-  const files = readdirSync(world.dir, { withFileTypes: true, recursive: true })
+  const files = readdirSync(fixture.dir, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile() && entry.name !== 'client-secret')
     .map((entry) => readFileSync(join(entry.parentPath, entry.name), 'latin1'));
-  const text = [...files, JSON.stringify(await readAuditRecords(world.graphql))].join('\n');
+  const text = [...files, JSON.stringify(await readAuditRecords(fixture.graphql))].join('\n');
   expect(text).toContain('signIn');
   expect(secrets.filter((secret) => text.includes(secret))).toEqual([]);
   // Nor what came from the provider: tokens are JWT, and begin so.

@@ -36,8 +36,8 @@ const createParts = async () => {
     grants: [{ role: 'viewer', permissions: [], clusters: null, stacks: null }],
     createdById: null,
   } as const;
-  const made = await apiKeys.create('aaaaaaaa', { ...key, expiresAt: null });
-  const actor = { kind: 'API_KEY', id: made.key.id, name: made.key.name } as const;
+  const created = await apiKeys.create('aaaaaaaa', { ...key, expiresAt: null });
+  const actor = { kind: 'API_KEY', id: created.key.id, name: created.key.name } as const;
   const requester = { actor, requestId: 'r', sourceAddress: null };
   const principals = createPrincipals({
     apiKeys,
@@ -47,22 +47,22 @@ const createParts = async () => {
     hasOwner: () => true,
     dataDir: 'data',
   });
-  const parts = { db, events, apiKeys, principals, clock, log: createLog({ level: 'silent' }) };
+  const deps = { db, events, apiKeys, principals, clock, log: createLog({ level: 'silent' }) };
   let broken = false;
   const audit = createAudit({ clock });
-  const start = (anew = false) =>
+  const start = (wasRestored = false) =>
     createSessions({
-      ...parts,
+      ...deps,
       audit: {
         append: (...record) =>
           broken ? Promise.reject(new Error('the disk is full')) : audit.append(...record),
       },
       hours: 12,
-      wasRestored: anew,
+      wasRestored: wasRestored,
     });
   return {
-    ...parts,
-    key: made.key,
+    ...deps,
+    key: created.key,
     requester,
     pass,
     start,

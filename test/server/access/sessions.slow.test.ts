@@ -55,8 +55,8 @@ const newTicket = async (by: Perform = perform): Promise<string> => {
   secrets.push(payload.ticket);
   return payload.ticket;
 };
-const enter = async (given: { key: string } | { ticket: string }): Promise<string> => {
-  const cookie = await signIn(server, given);
+const enter = async (credentials: { key: string } | { ticket: string }): Promise<string> => {
+  const cookie = await signIn(server, credentials);
   secrets.push(cookie.split('=')[1] ?? '');
   return cookie;
 };
@@ -84,16 +84,17 @@ const stream = async (cookie: string) => {
     headers: { cookie, origin: own, accept: 'text/event-stream', 'content-type': 'application/json' },
     body: JSON.stringify({ query: waiting }),
   });
-  const told = { status: response.status, text: '', ended: false };
+  const streamState = { status: response.status, text: '', ended: false };
   const read = async (): Promise<void> => {
-    for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? []) told.text += chunk;
+    for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? [])
+      streamState.text += chunk;
   };
   // One that is open still is cut when the server is killed.
   const ended = (): void => {
-    told.ended = true;
+    streamState.ended = true;
   };
   read().then(ended, ended);
-  return told;
+  return streamState;
 };
 const exported = (headers: Record<string, string>): Promise<Response> =>
   fetch(`${own}/audit/export`, { headers });
@@ -101,13 +102,13 @@ const exported = (headers: Record<string, string>): Promise<Response> =>
 describe('signing in is refused', () => {
   it.each([...elsewhere, ''])('to a page of %j', async (origin) => {
     for (const method of ['POST', 'DELETE', 'GET']) {
-      const asked = method === 'POST' ? { body: { key: server.adminKey } } : {};
-      const told = await requestSession(server, {
+      const options = method === 'POST' ? { body: { key: server.adminKey } } : {};
+      const response = await requestSession(server, {
         method,
         headers: { origin, 'sec-fetch-site': 'cross-site' },
-        ...asked,
+        ...options,
       });
-      expect(told).toMatchObject({ status: 403, code: 'FORBIDDEN', cookie: null });
+      expect(response).toMatchObject({ status: 403, code: 'FORBIDDEN', cookie: null });
     }
   });
 
@@ -120,9 +121,9 @@ describe('signing in is refused', () => {
     ['another type, which a form could send', '{"key": "skep_key_a"}', 'text/plain'],
     ['too much', { key: 'a'.repeat(2_000) }],
   ])('with %s', async (_, body, type = 'application/json') => {
-    const told = await requestSession(server, { body, headers: { 'content-type': type } });
-    expect(told).toMatchObject({ status: 400, code: 'BAD_USER_INPUT', cookie: null });
-    expect(JSON.stringify(told.body)).not.toContain('skep_key_a');
+    const response = await requestSession(server, { body, headers: { 'content-type': type } });
+    expect(response).toMatchObject({ status: 400, code: 'BAD_USER_INPUT', cookie: null });
+    expect(JSON.stringify(response.body)).not.toContain('skep_key_a');
   });
 
   it('by another method', async () => {
@@ -160,11 +161,11 @@ describe('signing in is refused', () => {
     try {
       const codes: unknown[] = [];
       for (const body of [{ key: 'nosuch' }, { ticket: 'nosuch' }, { ticket: 'nosuch' }, { key: 'nosuch' }]) {
-        const told = await requestSession(strict, { body });
-        codes.push(told.code);
-        if (told.code === 'RATE_LIMITED') {
-          expect(told.status).toBe(429);
-          expect(Number(told.headers.get('retry-after'))).toBeGreaterThan(0);
+        const response = await requestSession(strict, { body });
+        codes.push(response.code);
+        if (response.code === 'RATE_LIMITED') {
+          expect(response.status).toBe(429);
+          expect(Number(response.headers.get('retry-after'))).toBeGreaterThan(0);
         }
       }
       expect(codes).toEqual(['UNAUTHENTICATED', 'UNAUTHENTICATED', 'RATE_LIMITED', 'RATE_LIMITED']);
@@ -180,11 +181,11 @@ describe('a ticket', () => {
   it('signs in once, as the key that created it, however many try at once', async () => {
     const { key } = await newKey('linked');
     const ticket = await newTicket(createPerform(server.url, key));
-    const told = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 5 }, () => requestSession(server, { body: { ticket } })),
     );
-    expect(told.map(({ status }) => status).sort()).toEqual([200, 401, 401, 401, 401]);
-    const cookie = told.find(({ status }) => status === 200)?.cookie ?? '';
+    expect(responses.map(({ status }) => status).sort()).toEqual([200, 401, 401, 401, 401]);
+    const cookie = responses.find(({ status }) => status === 200)?.cookie ?? '';
     expect((await query(cookie)).data).toEqual({ viewer: { name: 'linked' } });
     await signOut(server, cookie);
   });
@@ -224,8 +225,8 @@ describe('a ticket', () => {
     const { key } = await newKey('scoped', { clusters: ['somewhere'] });
     const cookie = await enter({ ticket: await newTicket(createPerform(server.url, key)) });
     const body = JSON.stringify({ query: '{ viewer { name clusters } }' });
-    const told = await send(server, { key: null, headers: { cookie, origin: own }, body });
-    expect(told.data).toEqual({ viewer: { name: 'scoped', clusters: ['somewhere'] } });
+    const response = await send(server, { key: null, headers: { cookie, origin: own }, body });
+    expect(response.data).toEqual({ viewer: { name: 'scoped', clusters: ['somewhere'] } });
   });
 
   it('is not created for a key without clusters', async () => {
@@ -240,20 +241,20 @@ describe('a session', () => {
   it('is recorded at its start and end, and uses an HttpOnly cookie', async () => {
     const { id, key } = await newKey('on record');
     const begun = Date.now();
-    const told = await requestSession(server, { body: { key } });
-    expect(told.status).toBe(200);
-    secrets.push(told.cookie?.split('=')[1] ?? '');
-    expect(told.headers.get('set-cookie')).toMatch(
+    const response = await requestSession(server, { body: { key } });
+    expect(response.status).toBe(200);
+    secrets.push(response.cookie?.split('=')[1] ?? '');
+    expect(response.headers.get('set-cookie')).toMatch(
       /^skep_session=skep_session_[\w-]{43}; Path=\/; Max-Age=43200; HttpOnly; SameSite=Strict$/,
     );
-    expect(told.headers.get('cache-control')).toBe('no-store');
-    expect(new Date(told.body.expiresAt).getTime() - begun).toBeGreaterThanOrEqual(12 * 3_600_000);
-    const out = await signOut(server, told.cookie ?? '');
+    expect(response.headers.get('cache-control')).toBe('no-store');
+    expect(new Date(response.body.expiresAt).getTime() - begun).toBeGreaterThanOrEqual(12 * 3_600_000);
+    const out = await signOut(server, response.cookie ?? '');
     expect(out.status).toBe(204);
     expect(out.headers.get('set-cookie')).toMatch(/^skep_session=; Path=\/; Max-Age=0; HttpOnly/);
-    expect(await query(told.cookie ?? '')).toMatchObject({ status: 401, codes: ['UNAUTHENTICATED'] });
+    expect(await query(response.cookie ?? '')).toMatchObject({ status: 401, codes: ['UNAUTHENTICATED'] });
     // Again is as good as once.
-    expect((await signOut(server, told.cookie ?? '')).status).toBe(204);
+    expect((await signOut(server, response.cookie ?? '')).status).toBe(204);
     const records = await readAuditRecords(graphql, { actor: id });
     expect(records).toMatchObject([
       {
@@ -261,7 +262,7 @@ describe('a session', () => {
         action: 'signIn',
         actor: { kind: 'API_KEY', id, name: 'on record' },
         targets: [{ kind: 'API_KEY', id }, { kind: 'SESSION' }],
-        input: { with: 'KEY', expiresAt: told.body.expiresAt },
+        input: { with: 'KEY', expiresAt: response.body.expiresAt },
         sourceAddress: expect.stringContaining('127.0.0.1'),
         requestId: expect.any(String),
       },
@@ -283,16 +284,16 @@ describe('a session', () => {
   });
 
   it('ends with a key that expires', async () => {
-    const { told, socket } = await clock.withFrozenClock(async () => {
+    const { told: response, socket } = await clock.withFrozenClock(async () => {
       const expiresAt = new Date(Date.now() + 1_000).toISOString();
       const { key } = await newKey('expires', { expiresAt });
-      const told = await requestSession(server, { body: { key } });
-      expect(told.body.expiresAt).toBe(expiresAt);
-      const socket = await connected(told.cookie ?? '');
-      return { told, socket };
+      const reply = await requestSession(server, { body: { key } });
+      expect(reply.body.expiresAt).toBe(expiresAt);
+      const socket = await connected(reply.cookie ?? '');
+      return { told: reply, socket };
     });
     expect(await socket.closed).toMatchObject({ code: 4403 });
-    expect(await query(told.cookie ?? '')).toMatchObject({ codes: ['UNAUTHENTICATED'] });
+    expect(await query(response.cookie ?? '')).toMatchObject({ codes: ['UNAUTHENTICATED'] });
   });
 
   it('ends at the sign-out: its sockets and streams are closed, and no others of its key', async () => {
@@ -353,37 +354,37 @@ describe('the cookie', () => {
     expect((await query(cookie, { origin: own }, 'nosuch')).codes).toEqual(['UNAUTHENTICATED']);
     const socket = await letIn(open({ cookie }, listed), server.adminKey);
     socket.subscribe('q', '{ viewer { name } }');
-    const told = await until(() => socket.messages.find(({ type }) => type === 'next'), 'it is answered');
-    expect(told.payload.data).toEqual({ viewer: { name: 'first admin' } });
+    const message = await until(() => socket.messages.find(({ type }) => type === 'next'), 'it is answered');
+    expect(message.payload.data).toEqual({ viewer: { name: 'first admin' } });
     const wrong = open({ cookie }, own);
     wrong.init('nosuch');
     expect(await wrong.closed).toMatchObject({ code: 4403 });
   });
 
   it('of an unknown session authorizes nothing', async () => {
-    for (const made of [
+    for (const invalidCookie of [
       'skep_session=nosuch',
       `skep_session=skep_session_${'a'.repeat(43)}`,
       'skep_session=',
     ]) {
-      expect(await query(made)).toMatchObject({ status: 401, codes: ['UNAUTHENTICATED'] });
-      const socket = open({ cookie: made }, own);
+      expect(await query(invalidCookie)).toMatchObject({ status: 401, codes: ['UNAUTHENTICATED'] });
+      const socket = open({ cookie: invalidCookie }, own);
       socket.init(null);
       expect(await socket.closed).toMatchObject({ code: 4403 });
     }
   });
 
   it('acts as the key over HTTP, repeatedly', async () => {
-    for (const asked of [cookie, `a=b; ${cookie}`, `${cookie}; skep=1`])
-      expect((await query(asked)).data).toEqual({ viewer: { name } });
+    for (const cookieHeader of [cookie, `a=b; ${cookie}`, `${cookie}; skep=1`])
+      expect((await query(cookieHeader)).data).toEqual({ viewer: { name } });
     const mutation =
       'mutation { createEnrolment(input: { reason: "by the console" }) { operation { actor { kind name } } } }';
-    const told = await send(server, {
+    const response = await send(server, {
       key: null,
       headers: { cookie, origin: own },
       body: JSON.stringify({ query: mutation }),
     });
-    expect(told.data).toEqual({ createEnrolment: { operation: { actor: { kind: 'API_KEY', name } } } });
+    expect(response.data).toEqual({ createEnrolment: { operation: { actor: { kind: 'API_KEY', name } } } });
   });
 
   it('acts as the key over SSE', async () => {
@@ -396,8 +397,8 @@ describe('the cookie', () => {
   it('acts as the key over a socket, without a payload', async () => {
     const socket = await connected(cookie);
     socket.subscribe('q', '{ viewer { name } }');
-    const told = await until(() => socket.messages.find(({ type }) => type === 'next'), 'it is answered');
-    expect(told.payload.data).toEqual({ viewer: { name } });
+    const message = await until(() => socket.messages.find(({ type }) => type === 'next'), 'it is answered');
+    expect(message.payload.data).toEqual({ viewer: { name } });
     socket.subscribe('s', waiting);
     await newKey('something else that happens');
     await until(() => socket.messages.some(({ id, type }) => id === 's' && type === 'next'), 'it tells');
@@ -421,12 +422,12 @@ describe('the cookie', () => {
     const less = await enter({
       ticket: await newTicket(createPerform(server.url, (await newKey('less')).key)),
     });
-    const told = await send(server, {
+    const response = await send(server, {
       key: null,
       headers: { cookie: less, origin: own },
       body: JSON.stringify({ query: '{ apiKeys { id } }' }),
     });
-    expect(told.codes).toEqual(['FORBIDDEN']);
+    expect(response.codes).toEqual(['FORBIDDEN']);
   });
 });
 

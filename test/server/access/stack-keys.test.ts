@@ -35,13 +35,13 @@ describe('a key for one stack', () => {
     admin = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
     engine = createEngineApi(at(system.members, 0).host);
-    const made = await admin('createApiKey', {
+    const created = await admin('createApiKey', {
       name: 'pipeline',
       role: 'OPERATOR',
       permissions: ['secret:write', 'task:exec'],
       stacks: ['shop'],
     });
-    key = made.payload.key;
+    key = created.payload.key;
     pipeline = createPerform(system.server.url, key);
     const theirs = file(', volumes: ["data:/data"]', 'secrets: {key: {file: key.txt}}\nvolumes: {data: }');
     const operation = await admin('deployStack', deploying('bank', theirs));
@@ -64,12 +64,12 @@ describe('a key for one stack', () => {
 
   it('sees its stack alone', async () => {
     const query = `{ viewer { stacks } stacks(cluster: "${cluster}") { name } secrets { edges { node { name } } } networks { edges { node { name } } } operations { edges { node { actor { name } } } } }`;
-    const seen = await system.as(key)(query);
-    expect(seen.viewer.stacks).toEqual(['shop']);
-    expect(seen.stacks).toEqual([{ name: 'shop' }]);
-    expect(JSON.stringify(seen)).not.toMatch(/bank|first admin|ingress/);
-    const asked = `services(cluster: "${cluster}") { edges { node { name } } } service(cluster: "${cluster}", id: "${theirService}") { id } operation(id: "${theirOperation}") { id }`;
-    expect((await overHttp(system.server, key, `{ ${asked} }`)).data).toEqual({
+    const response = await system.as(key)(query);
+    expect(response.viewer.stacks).toEqual(['shop']);
+    expect(response.stacks).toEqual([{ name: 'shop' }]);
+    expect(JSON.stringify(response)).not.toMatch(/bank|first admin|ingress/);
+    const selection = `services(cluster: "${cluster}") { edges { node { name } } } service(cluster: "${cluster}", id: "${theirService}") { id } operation(id: "${theirOperation}") { id }`;
+    expect((await overHttp(system.server, key, `{ ${selection} }`)).data).toEqual({
       services: { edges: [{ node: { name: 'shop_web' } }] },
       service: null,
       operation: null,
@@ -79,13 +79,13 @@ describe('a key for one stack', () => {
   it.each(['service: "bank_web"', 'stack: "bank"', 'task: "bank_web.1"', 'task: "bank_web"'])(
     'reads no logs of %s',
     async (of) => {
-      const answer = await overHttp(
+      const response = await overHttp(
         system.server,
         key,
         `{ logs(cluster: "${cluster}", ${of}) { lines { text } } }`,
       );
-      expect(answer).toMatchObject({ code: 'NOT_FOUND' });
-      expect(JSON.stringify(answer)).not.toContain('is a service');
+      expect(response).toMatchObject({ code: 'NOT_FOUND' });
+      expect(JSON.stringify(response)).not.toContain('is a service');
     },
   );
 

@@ -31,7 +31,7 @@ const createParts = async () => {
       hasOwner: () => true,
       dataDir: 'data',
     });
-    const parts = {
+    const deps = {
       db,
       events,
       clock,
@@ -39,7 +39,7 @@ const createParts = async () => {
       audit: createAudit({ clock }),
       log: createLog({ level: 'silent' }),
     };
-    return { users, principals, sessions: await createSessions({ ...parts, hours: 12, wasRestored: false }) };
+    return { users, principals, sessions: await createSessions({ ...deps, hours: 12, wasRestored: false }) };
   };
   const personNow = (more: Partial<User> = {}): User => ({
     kind: 'PERSON',
@@ -71,13 +71,13 @@ const actor = { kind: 'PERSON', id: deriveUserId('https://id.example', 'a'), nam
 
 it('a user has the permissions of the sign-in for its clusters, and none before it or as another actor kind', async () => {
   const { start, signIn, personNow } = await createParts();
-  const parts = await start();
-  const { principals } = parts;
+  const deps = await start();
+  const { principals } = deps;
   expect([
     principals.authorize(actor, 'cluster:read', 'anywhere'),
     principals.getClusterScope(actor, 'cluster:read'),
   ]).toEqual([false, []]);
-  await signIn(parts, personNow());
+  await signIn(deps, personNow());
   const may = (permission: string, clusterId?: string | null) =>
     principals.authorize(actor, permission, clusterId === undefined ? 'anywhere' : wholeCluster(clusterId));
   expect([may('node:promote'), may('node:promote', 'one'), may('secret:reveal', 'one')]).toEqual([
@@ -100,10 +100,10 @@ it('a user has the permissions of the sign-in for its clusters, and none before 
 
 it('permissions outlast the session for started operations, survive a restart, and expire with the sign-in', async () => {
   const { start, signIn, personNow, requester, pass } = await createParts();
-  const parts = await start();
-  const { session } = await signIn(parts, personNow());
-  await parts.sessions.signOut(session, requester);
-  expect(parts.principals.authorize(actor, 'node:promote', wholeCluster('one'))).toBe(true);
+  const deps = await start();
+  const { session } = await signIn(deps, personNow());
+  await deps.sessions.signOut(session, requester);
+  expect(deps.principals.authorize(actor, 'node:promote', wholeCluster('one'))).toBe(true);
   const again = await start();
   expect(again.principals.authorize(actor, 'node:promote', wholeCluster('one'))).toBe(true);
   pass(12 * hourMs);
@@ -113,75 +113,76 @@ it('permissions outlast the session for started operations, survive a restart, a
 
 it('an ended user has no permissions until the next sign-in, also after a restart, and listeners are notified', async () => {
   const { start, signIn, personNow } = await createParts();
-  const parts = await start();
-  const { secret, session } = await signIn(parts, personNow());
-  let told = 0;
-  parts.sessions.onEnd(session.id, () => {
-    told += 1;
+  const deps = await start();
+  const { secret, session } = await signIn(deps, personNow());
+  let notificationCount = 0;
+  deps.sessions.onEnd(session.id, () => {
+    notificationCount += 1;
   });
-  await parts.users.end(actor.id);
-  expect(told).toBe(1);
+  await deps.users.end(actor.id);
+  expect(notificationCount).toBe(1);
   expect([
-    parts.sessions.authenticate(secret),
-    parts.principals.authorize(actor, 'cluster:read', 'anywhere'),
+    deps.sessions.authenticate(secret),
+    deps.principals.authorize(actor, 'cluster:read', 'anywhere'),
   ]).toEqual([null, false]);
   expect((await start()).principals.authorize(actor, 'cluster:read', 'anywhere')).toBe(false);
   await signIn(
-    parts,
+    deps,
     personNow({ grants: [{ role: 'viewer', permissions: [], clusters: ['one'], stacks: null }] }),
   );
-  expect(parts.principals.authorize(actor, 'cluster:read', 'anywhere')).toBe(true);
-  expect(parts.principals.authorize(actor, 'node:promote', 'anywhere')).toBe(false);
+  expect(deps.principals.authorize(actor, 'cluster:read', 'anywhere')).toBe(true);
+  expect(deps.principals.authorize(actor, 'node:promote', 'anywhere')).toBe(false);
 });
 
 it('a link cannot extend a user’s expiry', async () => {
   const { start, signIn, personNow, requester, pass, clock } = await createParts();
-  const parts = await start();
-  const { session } = await signIn(parts, personNow());
+  const deps = await start();
+  const { session } = await signIn(deps, personNow());
   pass(11 * hourMs);
   const tickets = createTickets(clock);
   const taken = tickets.take(tickets.create(actor.id).ticket);
-  const holder = parts.principals.use(taken?.holderId ?? '');
+  const holder = deps.principals.use(taken?.holderId ?? '');
   if (!holder) throw new Error('nobody');
-  const linked = await parts.sessions.signIn(holder, requester, 'TICKET');
+  const linked = await deps.sessions.signIn(holder, requester, 'TICKET');
   expect(linked.session.expiresAt).toEqual(session.expiresAt);
   pass(hourMs);
-  expect(parts.sessions.authenticate(linked.secret)).toBeNull();
+  expect(deps.sessions.authenticate(linked.secret)).toBeNull();
 });
 
 it('a sign-in that cannot be recorded grants no permissions', async () => {
   const { start, personNow, requester } = await createParts();
-  const parts = await start();
+  const deps = await start();
   const write: Users['write'] = async (tx, person) => {
-    await parts.users.write(tx, person);
+    await deps.users.write(tx, person);
     throw new Error('the disk is full');
   };
   const person = personNow();
-  const refused = parts.sessions.signIn(person, requester, 'OIDC', {
+  const refused = deps.sessions.signIn(person, requester, 'OIDC', {
     input: {},
     write: (tx) => write(tx, person),
   });
   await expect(refused).rejects.toMatchObject({ code: 'AUDIT_UNAVAILABLE' });
-  expect([parts.users.find(actor.id), parts.principals.authorize(actor, 'cluster:read', 'anywhere')]).toEqual(
-    [null, false],
-  );
+  expect([deps.users.find(actor.id), deps.principals.authorize(actor, 'cluster:read', 'anywhere')]).toEqual([
+    null,
+    false,
+  ]);
   expect((await start()).users.find(actor.id)).toBeNull();
 });
 
 it('a user’s sessions close automatically when they expire', async () => {
   const { start, signIn, personNow } = await createParts();
-  const parts = await start();
-  const { session } = await signIn(parts, personNow());
+  const deps = await start();
+  const { session } = await signIn(deps, personNow());
   vi.useFakeTimers();
   try {
-    let told = 0;
-    const forget = parts.sessions.onEnd(session.id, () => {
-      told += 1;
+    let notificationCount = 0;
+    const forget = deps.sessions.onEnd(session.id, () => {
+      notificationCount += 1;
     });
     vi.advanceTimersByTime(12 * hourMs - 1);
-    expect(told).toBe(0);
+    expect(notificationCount).toBe(0);
     vi.advanceTimersByTime(1);
-    expect(told).toBe(1);
+    expect(notificationCount).toBe(1);
     forget();
   } finally {
     vi.useRealTimers();

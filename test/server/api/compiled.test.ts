@@ -24,7 +24,7 @@ const text = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 8 }),
   fc.constantFrom('"', '\\', '\u2028', '\ud800', '\u0000', '😀', ''),
 );
-const seen = fc.record({
+const anyNode = fc.record({
   hostname: fc.constantFrom('a', 'b', 'ä', '"'),
   role: fc.constantFrom('MANAGER', 'WORKER'),
   observedRole: fc.constantFrom('MANAGER', 'WORKER'),
@@ -219,10 +219,10 @@ if (!query) throw new Error('no query type');
 describe('a compiled query', () => {
   it('returns the same result as graphql, or falls back to it', () => {
     const planOf = createCompileQuery(schema);
-    const told = { same: 0, left: 0 };
+    const counts = { same: 0, left: 0 };
     fc.assert(
       fc.property(
-        fc.array(seen, { maxLength: 5 }),
+        fc.array(anyNode, { maxLength: 5 }),
         fc.array(service, { maxLength: 3 }),
         selection(query, 4),
         fc.boolean(),
@@ -244,13 +244,13 @@ describe('a compiled query', () => {
             if (errors) expect(written).toBeNull();
             else expect(written).toBe(JSON.stringify(data));
           }
-          told[errors ? 'left' : 'same'] += 1;
+          counts[errors ? 'left' : 'same'] += 1;
         },
       ),
       { numRuns: 200 },
     );
-    expect(told.same).toBeGreaterThan(50);
-    expect(told.left).toBeGreaterThan(1);
+    expect(counts.same).toBeGreaterThan(50);
+    expect(counts.left).toBeGreaterThan(1);
   });
 
   it('falls back to graphql for data that must be read first, and starts no read', () => {

@@ -138,11 +138,11 @@ describe('the console', () => {
       [undefined, undefined, Buffer.from(script)],
     ];
     for (const [accepted, encoding, bytes] of ways) {
-      const told = await get(app, path, accepted === undefined ? {} : { 'accept-encoding': accepted });
-      expect(told.status).toBe(200);
-      expect(told.headers['content-encoding']).toBe(encoding);
-      expect(told.bytes.equals(bytes)).toBe(true);
-      expect(told.headers).toMatchObject({
+      const response = await get(app, path, accepted === undefined ? {} : { 'accept-encoding': accepted });
+      expect(response.status).toBe(200);
+      expect(response.headers['content-encoding']).toBe(encoding);
+      expect(response.bytes.equals(bytes)).toBe(true);
+      expect(response.headers).toMatchObject({
         'content-type': 'text/javascript; charset=utf-8',
         'cache-control': 'public, max-age=31536000, immutable',
         vary: 'Accept-Encoding',
@@ -194,16 +194,16 @@ describe('behind a TLS proxy', () => {
         /^__Host-skep_session=skep_session_[\w-]{43}; Path=\/; Max-Age=\d+; HttpOnly; SameSite=Strict; Secure$/,
       );
     }
-    const ask = (cookie: string) =>
+    const sendRequest = (cookie: string) =>
       fetch(app.url, {
         method: 'POST',
         headers: { cookie, origin: console1, 'content-type': 'application/json' },
         body: JSON.stringify({ query: 'mutation { createSignInLink(input: {}) { link ticket } }' }),
       }).then((response) => response.json() as any);
     const { cookie } = await requestSession(app, { body, headers: { origin: console1 } });
-    const { createSignInLink } = (await ask(cookie ?? '')).data;
+    const { createSignInLink } = (await sendRequest(cookie ?? '')).data;
     expect(createSignInLink.link).toBe(`${console1}/#ticket=${createSignInLink.ticket}`);
-    const bare = await ask((cookie ?? '').replace('__Host-', ''));
+    const bare = await sendRequest((cookie ?? '').replace('__Host-', ''));
     expect(bare.errors[0].extensions.code).toBe('UNAUTHENTICATED');
   });
 });

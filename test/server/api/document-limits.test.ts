@@ -180,10 +180,10 @@ const enough: { of: string; query: string }[] = [
 ];
 
 describe.each(graphqlTransports)('over $way', ({ request }) => {
-  it.each(tooMuch)('$of: refused', async ({ query, says }) => {
+  it.each(tooMuch)('$of: refused', async ({ query, says: message }) => {
     const { codes, messages, data } = await request(server, query, query.includes('$n') ? { n: 1_000 } : {});
     expect(new Set(codes)).toEqual(new Set(['BAD_USER_INPUT']));
-    expect(messages.join('\n')).toMatch(says);
+    expect(messages.join('\n')).toMatch(message);
     expect(data ?? null).toBeNull();
   });
 

@@ -40,10 +40,11 @@ describe(`the fast path (${enginesLabel})`, () => {
   const expectSame = (key: string, query: CachedQuery, variables: Variables): Promise<unknown> =>
     until(async () => {
       const before = await aroundIt(key, query, variables);
-      const told = [await byLane(key, query, variables), await byLane(key, query, variables)];
+      const responses = [await byLane(key, query, variables), await byLane(key, query, variables)];
       const after = await aroundIt(key, query, variables);
       if (before !== after) return false;
-      for (const { status, text } of told) expect({ status, text }).toEqual({ status: 200, text: before });
+      for (const { status, text } of responses)
+        expect({ status, text }).toEqual({ status: 200, text: before });
       return true;
     }, `nothing changes while ${query.name} is asked`);
 
@@ -53,9 +54,9 @@ describe(`the fast path (${enginesLabel})`, () => {
     if (!first || !second || !third) throw new Error('three hosts were asked for');
     perform = createPerform(system.server.url, system.server.adminKey);
     const init = async ({ hostId, host }: typeof first, name: string): Promise<string> => {
-      const made = await perform('initCluster', { host: hostId, name, advertiseAddr: host.address });
-      expect(made.state).toBe('SUCCEEDED');
-      return made.clusterId.id;
+      const initialized = await perform('initCluster', { host: hostId, name, advertiseAddr: host.address });
+      expect(initialized.state).toBe('SUCCEEDED');
+      return initialized.clusterId.id;
     };
     clusters = [await init(first, 'one'), await init(second, 'two')];
     const joined = await perform('joinHosts', {
@@ -90,8 +91,8 @@ describe(`the fast path (${enginesLabel})`, () => {
       const key = await keyFor('revoked');
       await warm(key);
       await perform('revokeApiKey', { id: key.split('_')[2] });
-      const told = await byLane(key, page);
-      expect([told.status, told.codes]).toEqual([401, ['UNAUTHENTICATED']]);
+      const response = await byLane(key, page);
+      expect([response.status, response.codes]).toEqual([401, ['UNAUTHENTICATED']]);
     });
 
     it('a key that has expired, from that moment on', async () => {
@@ -102,8 +103,8 @@ describe(`the fast path (${enginesLabel})`, () => {
         return { key, expiresAt };
       });
       await until(async () => Date.now() > expiresAt.getTime(), 'its time is over');
-      const told = await byLane(key, page);
-      expect([told.status, told.codes]).toEqual([401, ['UNAUTHENTICATED']]);
+      const response = await byLane(key, page);
+      expect([response.status, response.codes]).toEqual([401, ['UNAUTHENTICATED']]);
     });
 
     it('a caller who guesses a key’s secret, with a wait time, whatever is cached for that key', async () => {
@@ -194,8 +195,8 @@ describe(`the fast path (${enginesLabel})`, () => {
           // At once, and not only some time later.
           const { text } = await byLane(at(viewers, 0), at(cachedQueries, 0));
           const { edges } = JSON.parse(text).data.nodes;
-          const told = edges.find(({ node }: { node: { id: string } }) => node.id === id).node.labels;
-          expect(told).toContainEqual(at(set, 0));
+          const labels = edges.find(({ node }: { node: { id: string } }) => node.id === id).node.labels;
+          expect(labels).toContainEqual(at(set, 0));
         }
       }),
       { numRuns: 15 },

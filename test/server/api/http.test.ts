@@ -111,23 +111,23 @@ const refused: Refused[] = [
 
 describe('is refused, with a status and a code', () => {
   it.each(refused)('$of', async ({ of: _, status, ...sent }) => {
-    const told = await send(server, sent);
-    expect(told.status).toBe(status);
-    expect(told.codes).toEqual(['BAD_USER_INPUT']);
-    expect(told.text).not.toContain(canary);
-    expect(told.data).toBeUndefined();
-    if (status === 405) expect(told.headers.get('allow')).toBe('POST');
+    const response = await send(server, sent);
+    expect(response.status).toBe(status);
+    expect(response.codes).toEqual(['BAD_USER_INPUT']);
+    expect(response.text).not.toContain(canary);
+    expect(response.data).toBeUndefined();
+    if (status === 405) expect(response.headers.get('allow')).toBe('POST');
   });
 
   it('the same without a key: UNAUTHENTICATED, whatever was sent', async () => {
     for (const { of, status: _, ...sent } of refused) {
-      const told = await send(server, { ...sent, key: null });
-      expect({ of, status: told.status, codes: told.codes }).toEqual({
+      const response = await send(server, { ...sent, key: null });
+      expect({ of, status: response.status, codes: response.codes }).toEqual({
         of,
         status: 401,
         codes: ['UNAUTHENTICATED'],
       });
-      expect(told.headers.get('www-authenticate')).toBe('Bearer');
+      expect(response.headers.get('www-authenticate')).toBe('Bearer');
     }
   });
 
@@ -183,11 +183,11 @@ it('__proto__ is treated as an unknown name', async () => {
     '{"f":{"constructor":{"prototype":{"x":1}}}}',
   ]) {
     const query = 'query($f: NodeFilter) { nodes(filter: $f) { totalCount } }';
-    const told = await send(server, {
+    const response = await send(server, {
       body: `{"query":"${query}","variables":${variables},"__proto__":{"y":2}}`,
     });
-    expect(told.status).toBe(200);
-    expect(told.codes).toEqual(variables.includes('"f"') ? ['BAD_USER_INPUT'] : []);
+    expect(response.status).toBe(200);
+    expect(response.codes).toEqual(variables.includes('"f"') ? ['BAD_USER_INPUT'] : []);
   }
   const after = await send(server, { body: typename });
   expect(after.data).toEqual({ __typename: 'Query' });
@@ -236,26 +236,26 @@ describe('pages of other origins', () => {
     'https://console.example:444',
     'https://CONSOLE.example',
   ])('%s may read nothing', async (origin) => {
-    const asked = await preflight(origin);
-    expect(asked.status).toBe(405);
-    expect(cors(asked.headers)).toEqual([]);
-    const told = await send(server, { body: typename, headers: { origin } });
-    expect(cors(told.headers)).toEqual([]);
+    const preflightResponse = await preflight(origin);
+    expect(preflightResponse.status).toBe(405);
+    expect(cors(preflightResponse.headers)).toEqual([]);
+    const response = await send(server, { body: typename, headers: { origin } });
+    expect(cors(response.headers)).toEqual([]);
   });
 
   it('a listed origin may read, without credentials', async () => {
-    const asked = await preflight(console1);
-    expect(asked.status).toBe(204);
-    expect(Object.fromEntries(asked.headers)).toMatchObject({
+    const preflightResponse = await preflight(console1);
+    expect(preflightResponse.status).toBe(204);
+    expect(Object.fromEntries(preflightResponse.headers)).toMatchObject({
       'access-control-allow-origin': console1,
       'access-control-allow-methods': 'POST',
       'access-control-allow-headers': 'Authorization, Content-Type',
       vary: 'Origin',
     });
-    expect(asked.headers.has('access-control-allow-credentials')).toBe(false);
-    const told = await send(server, { body: typename, headers: { origin: console1 } });
-    expect(told.headers.get('access-control-allow-origin')).toBe(console1);
-    expect(told.headers.has('access-control-allow-credentials')).toBe(false);
+    expect(preflightResponse.headers.has('access-control-allow-credentials')).toBe(false);
+    const response = await send(server, { body: typename, headers: { origin: console1 } });
+    expect(response.headers.get('access-control-allow-origin')).toBe(console1);
+    expect(response.headers.has('access-control-allow-credentials')).toBe(false);
   });
 });
 

@@ -12,7 +12,7 @@ import { transports } from '../../support/transports.ts';
 import { until } from '../../support/until.ts';
 import { graphqlTransports } from './both-transports.ts';
 
-const told = {
+const expected = {
   message: 'an error in Skep; see the server’s log',
   extensions: { code: 'INTERNAL', retryable: false },
 };
@@ -35,9 +35,9 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
     await rename('Enrolment', 'Gone');
     const { text, data } = await graphql(server, '{ enrolments { id } }');
     await rename('Gone', 'Enrolment');
-    const answer = JSON.parse(text);
-    const [error] = (answer.payload ?? answer).errors;
-    expect(error).toMatchObject(told);
+    const response = JSON.parse(text);
+    const [error] = (response.payload ?? response).errors;
+    expect(error).toMatchObject(expected);
     expect(Object.keys(error.extensions).sort()).toEqual(['code', 'retryable']);
     expect(text).not.toMatch(/Gone|no such table|does not exist|[Pp]risma| at /);
     expect(data).toBeNull();
@@ -58,7 +58,7 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
       `subscription { operationChanged(after: "${eventCursor}") { cursor operation { id } } }`,
     );
     await until(() => listener.errors.length > 0, 'it is told');
-    expect(listener.errors[0]).toMatchObject(told);
+    expect(listener.errors[0]).toMatchObject(expected);
     expect(JSON.stringify(listener.errors)).not.toMatch(/canary|JSON/);
     listener.stop();
   });

@@ -109,7 +109,7 @@ describe('an authenticated agent', () => {
     const many = Array.from({ length: 5 * agentLimits.operations }, () =>
       agent.request('notice', { nodes: [], gap: false }),
     );
-    expect(new Set((await Promise.all(many)).map((answer) => JSON.stringify(answer)))).toEqual(
+    expect(new Set((await Promise.all(many)).map((response) => JSON.stringify(response)))).toEqual(
       new Set(['{}']),
     );
     await agent.request('listen');

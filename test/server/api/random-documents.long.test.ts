@@ -71,7 +71,7 @@ it(`over one WebSocket, which stays open (seed ${seed})`, async () => {
   socket.init(server.adminKey);
   await until(() => socket.messages.length > 0, 'the socket is acknowledged');
   let n = 0;
-  const answer = (id: string): Promise<Message> =>
+  const waitForResponse = (id: string): Promise<Message> =>
     until(() => {
       if (closed) throw new Error(`closed: ${JSON.stringify(closed)}`);
       return socket.messages.find((message) => message.id === id && message.type !== 'complete');
@@ -90,9 +90,9 @@ it(`over one WebSocket, which stays open (seed ${seed})`, async () => {
       // A subscription says nothing until something happens: what was asked after it is answered after it.
       if (kind === 'subscription') {
         socket.subscribe(`p${n}`, '{ __typename }');
-        await answer(`p${n}`);
+        await waitForResponse(`p${n}`);
         socket.send({ type: 'complete', id });
-      } else await answer(id);
+      } else await waitForResponse(id);
       for (const message of socket.messages.filter((each) => each.id === id)) {
         const errors = message.type === 'error' ? message.payload : (message.payload?.errors ?? []);
         check(query, errors, JSON.stringify(message));
@@ -107,9 +107,9 @@ it(`over one WebSocket, which stays open (seed ${seed})`, async () => {
 });
 
 it('the server is unchanged', async () => {
-  const told = await send(server, {
+  const response = await send(server, {
     body: JSON.stringify({ query: '{ viewer { name } verifyAudit { ok } }' }),
   });
-  expect(told.data).toEqual({ viewer: { name: 'first admin' }, verifyAudit: { ok: true } });
+  expect(response.data).toEqual({ viewer: { name: 'first admin' }, verifyAudit: { ok: true } });
   expect(readFileSync(server.logPath, 'utf8')).not.toMatch(/"level":"(error|fatal)"/);
 });

@@ -43,14 +43,14 @@ describe('wrong keys', () => {
   it('120 from one address: after 20 it must wait; the right key is accepted, from there and from elsewhere', async () => {
     const statuses: number[] = [];
     await runConcurrently(8, 120, async (n) => {
-      const told = await tryKey(guess(`guess${String(n).padStart(3, '0')}`, n), '203.0.113.7');
-      statuses.push(told.status);
-      if (told.status === 401) return expect(told.codes).toEqual(['UNAUTHENTICATED']);
-      expect(told.codes).toEqual(['RATE_LIMITED']);
-      const seconds = Number(told.headers.get('retry-after'));
+      const response = await tryKey(guess(`guess${String(n).padStart(3, '0')}`, n), '203.0.113.7');
+      statuses.push(response.status);
+      if (response.status === 401) return expect(response.codes).toEqual(['UNAUTHENTICATED']);
+      expect(response.codes).toEqual(['RATE_LIMITED']);
+      const seconds = Number(response.headers.get('retry-after'));
       expect(seconds).toBeGreaterThanOrEqual(1);
       expect(seconds).toBeLessThanOrEqual(60);
-      expect(JSON.parse(told.text).errors[0].extensions).toMatchObject({
+      expect(JSON.parse(response.text).errors[0].extensions).toMatchObject({
         retryAfter: seconds,
         retryable: true,
       });
@@ -152,9 +152,9 @@ describe('mutations and secrets', () => {
       expect(text).not.toContain('"http"');
       expect(data ?? null).toBeNull();
     }
-    const told = await send(server, { body: JSON.stringify({ query: make }) });
-    expect(told.status).toBe(429);
-    expect(Number(told.headers.get('retry-after'))).toBeGreaterThanOrEqual(1);
+    const response = await send(server, { body: JSON.stringify({ query: make }) });
+    expect(response.status).toBe(429);
+    expect(Number(response.headers.get('retry-after'))).toBeGreaterThanOrEqual(1);
     expect(await count()).toBe(before + 7);
     for (const { request: by } of graphqlTransports)
       expect((await by(server, make, {}, createApiKey.key)).data).toEqual({

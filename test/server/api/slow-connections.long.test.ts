@@ -74,8 +74,8 @@ describe('a request that never completes', () => {
     let refused = 0;
     await until(
       async () => {
-        const told = await send(server, { body: typename }).catch(() => null);
-        if (told?.status !== 200) refused += 1;
+        const response = await send(server, { body: typename }).catch(() => null);
+        if (response?.status !== 200) refused += 1;
         return ended === slow.length;
       },
       'all have ended',

@@ -47,31 +47,31 @@ describe('the protocol’s close codes', () => {
       of: 'no JSON',
       code: 4400,
       reason: 'Invalid message received',
-      does: ({ send: say }) => say('no JSON: canary'),
+      does: ({ send: sendMessage }) => sendMessage('no JSON: canary'),
     },
     {
       of: 'a message of no known type',
       code: 4400,
       reason: 'Invalid message received',
-      does: ({ send: say }) => say({ type: 'canary' }),
+      does: ({ send: sendMessage }) => sendMessage({ type: 'canary' }),
     },
     {
       of: 'a batch',
       code: 4400,
       reason: 'Invalid message received',
-      does: ({ send: say }) => say('[{"type":"ping"}]'),
+      does: ({ send: sendMessage }) => sendMessage('[{"type":"ping"}]'),
     },
     {
       of: 'JSON 100,000 deep',
       code: 4400,
       reason: 'Invalid message received',
-      does: ({ send: say }) => say('['.repeat(100_000) + ']'.repeat(100_000)),
+      does: ({ send: sendMessage }) => sendMessage('['.repeat(100_000) + ']'.repeat(100_000)),
     },
     {
       of: 'a message that only a server sends',
       code: 4400,
       reason: 'Invalid message received',
-      does: ({ send: say }) => say('{"type":"connection_ack"}'),
+      does: ({ send: sendMessage }) => sendMessage('{"type":"connection_ack"}'),
     },
     {
       of: 'a subscription before the greeting',
@@ -98,7 +98,12 @@ describe('the protocol’s close codes', () => {
         init(server.adminKey);
       },
     },
-    { of: 'a message of 300 KB', code: 1009, reason: '', does: ({ send: say }) => say('x'.repeat(300_000)) },
+    {
+      of: 'a message of 300 KB',
+      code: 1009,
+      reason: '',
+      does: ({ send: sendMessage }) => sendMessage('x'.repeat(300_000)),
+    },
   ])('$of: $code', async ({ code, reason, does, protocols }) => {
     const socket = open(protocols ? { protocols } : {});
     does(socket);
@@ -272,12 +277,12 @@ it('an invalid or aborted upgrade gets a response or is dropped', async () => {
     'POST /graphql HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n\r\n',
   ]) {
     const text = await new Promise<string>((resolve) => {
-      let told = '';
+      let received = '';
       const connection = connect(Number(port), hostname, () => connection.write(head));
       connection.on('data', (chunk) => {
-        told += chunk;
+        received += chunk;
       });
-      connection.on('close', () => resolve(told));
+      connection.on('close', () => resolve(received));
     });
     expect(text).toMatch(/^HTTP\/1\.1 4\d\d /);
   }

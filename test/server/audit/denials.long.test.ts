@@ -29,11 +29,11 @@ describe('a server without hosts', () => {
 
   it('5,000 wrong keys are a handful of records with the right total, and the key’s id when it is one', async () => {
     const wrong = system.server.adminKey.replace(/.$/, (last) => (last === 'A' ? 'B' : 'A'));
-    const made = `skep_key_zzzzzzzz_${'a'.repeat(43)}`;
+    const unknownKey = `skep_key_zzzzzzzz_${'a'.repeat(43)}`;
     for (let sent = 0; sent < 5_000; sent += 50)
       await Promise.all(
         Array.from({ length: 50 }, (_, index) =>
-          postGraphQL(system.server.url, index % 2 === 0 ? wrong : made, '{ viewer { id } }'),
+          postGraphQL(system.server.url, index % 2 === 0 ? wrong : unknownKey, '{ viewer { id } }'),
         ),
       );
     // What was only counted is written when the server stops.
@@ -55,16 +55,16 @@ describe('a server without hosts', () => {
 
   it('records a wrong key over a WebSocket, and each field that a key may not request', async () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
-    const made = await perform('createApiKey', { name: 'looker', role: 'VIEWER' });
+    const created = await perform('createApiKey', { name: 'looker', role: 'VIEWER' });
     const before = total(await denials());
     const socket = connect(system.server.socketUrl, 'nosuch');
     const { errors } = subscribe(socket, '{ viewer { id } }');
     await until(() => errors.length > 0, 'the socket is refused');
-    await postGraphQL(system.server.url, made.payload.key, '{ apiKeys { id } }');
-    await postGraphQL(system.server.url, made.payload.key, '{ enrolments { id } }');
+    await postGraphQL(system.server.url, created.payload.key, '{ apiKeys { id } }');
+    await postGraphQL(system.server.url, created.payload.key, '{ enrolments { id } }');
     await until(async () => total(await denials()) >= before + 3, 'three more are on record');
-    const told = (await denials()).slice(-2).map(({ actor, action }) => `${actor.name}: ${action}`);
-    expect(told.sort()).toEqual(['looker: apiKeys', 'looker: enrolments']);
+    const summaries = (await denials()).slice(-2).map(({ actor, action }) => `${actor.name}: ${action}`);
+    expect(summaries.sort()).toEqual(['looker: apiKeys', 'looker: enrolments']);
   });
 });
 

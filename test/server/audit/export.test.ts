@@ -26,8 +26,8 @@ describe(`an export (${enginesLabel})`, () => {
 
   const get = (query = '', key: string | null = system.server.adminKey, init: RequestInit = {}) =>
     fetch(`${url}${query}`, { ...init, headers: key === null ? {} : { authorization: `Bearer ${key}` } });
-  const refused = async (answer: Promise<Response>) => {
-    const response = await answer;
+  const refused = async (pending: Promise<Response>) => {
+    const response = await pending;
     const { errors } = (await response.json()) as any;
     return { status: response.status, code: errors[0].extensions.code };
   };
@@ -46,8 +46,8 @@ describe(`an export (${enginesLabel})`, () => {
   it('is refused without a key, without the permission, and with invalid parameters', async () => {
     expect(await refused(get('', null))).toEqual({ status: 401, code: 'UNAUTHENTICATED' });
     expect(await refused(get('', 'nosuch'))).toEqual({ status: 401, code: 'UNAUTHENTICATED' });
-    const made = await perform('createApiKey', { name: 'operator', role: 'OPERATOR' });
-    expect(await refused(get('', made.payload.key))).toEqual({ status: 403, code: 'FORBIDDEN' });
+    const created = await perform('createApiKey', { name: 'operator', role: 'OPERATOR' });
+    expect(await refused(get('', created.payload.key))).toEqual({ status: 403, code: 'FORBIDDEN' });
     for (const query of ['?format=xml', '?from=yesterday', '?what=ever'])
       expect(await refused(get(query)), query).toEqual({ status: 400, code: 'BAD_USER_INPUT' });
     expect((await get('', system.server.adminKey, { method: 'POST' })).status).toBe(405);
@@ -78,8 +78,9 @@ describe(`an export (${enginesLabel})`, () => {
   });
 
   it('a modification is located at its record, and the agents’ heads are checked against it', async () => {
-    const kept = join(system.members[0]?.agent.stateDir ?? '', 'heads.jsonl');
-    const heads = (): number => (existsSync(kept) ? readFileSync(kept, 'utf8').split('\n').length - 1 : 0);
+    const headsFile = join(system.members[0]?.agent.stateDir ?? '', 'heads.jsonl');
+    const heads = (): number =>
+      existsSync(headsFile) ? readFileSync(headsFile, 'utf8').split('\n').length - 1 : 0;
     // A head follows an outcome; what comes within two seconds has one.
     for (let count = heads(); count < 3; count = heads()) {
       await system.graphql('mutation { createEnrolment(input: {}) { operation { state } } }');
@@ -88,7 +89,7 @@ describe(`an export (${enginesLabel})`, () => {
     const text = await (await get()).text();
     const verify = async (change: (lines: string[]) => string[]) => {
       const file = save('changed.ndjson', `${change(text.trim().split('\n')).join('\n')}\n`);
-      const { code, findings } = await verifyOffline(['--server-key', key(), '--heads', kept, file]);
+      const { code, findings } = await verifyOffline(['--server-key', key(), '--heads', headsFile, file]);
       return { code, faults: findings.faults?.map(({ seq }: any) => seq) };
     };
     const isRecord = (line: string, seq: number) => line.includes(`"kind":"record","seq":${seq},`);

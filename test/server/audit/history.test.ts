@@ -115,8 +115,8 @@ describe(`the audit log (${enginesLabel})`, () => {
   });
 
   it('is found by actor, action, target, cluster, operation, outcome, phase and time', async () => {
-    const made = await perform('createApiKey', { name: 'somebody', role: 'OPERATOR' });
-    const theirs = createPerform(system.server.url, made.payload.key);
+    const created = await perform('createApiKey', { name: 'somebody', role: 'OPERATOR' });
+    const theirs = createPerform(system.server.url, created.payload.key);
     const before = system.now().toISOString();
     const done = await theirs('updateNodeLabels', { nodes: [node.id], set: [{ key: 'who' }] });
     await theirs('setNodeAvailability', { nodes: [node.id], availability: 'DRAIN' });
@@ -127,7 +127,7 @@ describe(`the audit log (${enginesLabel})`, () => {
       expect(found.length, JSON.stringify(filter)).toBeGreaterThan(0);
       expect(found.map(({ seq }) => seq)).toEqual(all.filter(fits).map(({ seq }) => seq));
     };
-    const actor = made.payload.apiKey.id;
+    const actor = created.payload.apiKey.id;
     await same({ actor }, (record) => record.actor.id === actor);
     await same({ action: 'updateNodeLabels' }, ({ action }) => action === 'updateNodeLabels');
     await same({ target: node.id }, ({ targets }) => targets.some(({ id }: any) => id === node.id));
@@ -155,7 +155,7 @@ describe(`the audit log (${enginesLabel})`, () => {
   });
 
   it('a record and its neighbours are reached by its number, as the console does', async () => {
-    const asked = (seq: number) =>
+    const readNeighbors = (seq: number) =>
       system.graphql(
         `query ($next: Int!) {
           older: auditLog(first: 2, filter: { toSeq: $next }) { edges { node { seq } } }
@@ -165,13 +165,13 @@ describe(`the audit log (${enginesLabel})`, () => {
       );
     const seqs = ({ edges }: any) => edges.map(({ node: record }: any) => record.seq);
     const all = (await readAuditRecords(system.graphql)).map(({ seq }) => seq);
-    const beyond = await asked((all.at(-1) ?? 0) + 10);
+    const beyond = await readNeighbors((all.at(-1) ?? 0) + 10);
     expect(seqs(beyond.older)).toEqual(all.slice(-2).reverse());
     expect(seqs(beyond.newer)).toEqual([]);
-    const middle = await asked(all[2] ?? 0);
+    const middle = await readNeighbors(all[2] ?? 0);
     expect(seqs(middle.older)).toEqual([all[2], all[1]]);
     expect(seqs(middle.newer)).toEqual([all[3]]);
-    const first = await asked(all[0] ?? 0);
+    const first = await readNeighbors(all[0] ?? 0);
     expect(seqs(first.older)).toEqual([all[0]]);
   });
 

@@ -25,16 +25,16 @@ it('serves other requests while it verifies the audit log', async () => {
     )('{ verifyAudit { ok checked fault { message } } }').finally(() => {
       verified = true;
     });
-    let answers = 0;
+    let responseCount = 0;
     while (!verified) {
       expect((await fetch(server.url.replace('/graphql', '/healthz'))).status).toBe(200);
-      answers += 1;
+      responseCount += 1;
     }
     const { verifyAudit } = await verifying;
     expect(verifyAudit).toMatchObject({ ok: true, fault: null });
     expect(verifyAudit.checked).toBeGreaterThan(records);
     // One for each page of the history, or nearly so.
-    expect(answers).toBeGreaterThan(20);
+    expect(responseCount).toBeGreaterThan(20);
   } finally {
     await server.stop();
     rmSync(dir, { recursive: true, force: true });

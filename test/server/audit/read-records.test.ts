@@ -53,7 +53,7 @@ const withHistory = async () => {
 };
 
 const maybe = <T>(list: readonly T[]) => fc.option(fc.constantFrom(...list), { nil: null });
-const anyWanted: fc.Arbitrary<RecordQuery> = fc.record({
+const anyQuery: fc.Arbitrary<RecordQuery> = fc.record({
   filter: fc.record({
     cluster: maybe(clusters),
     actor: maybe(actors),
@@ -75,9 +75,9 @@ const anyWanted: fc.Arbitrary<RecordQuery> = fc.record({
 it('has the records that match the whole filter, within scope and bounds, complete and in order', async () => {
   const { db, rows } = await withHistory();
   await fc.assert(
-    fc.asyncProperty(anyWanted, async (wanted) => {
-      const { filter, scope, above, below, order, take } = wanted;
-      const is = (asked: unknown, value: unknown): boolean => asked == null || asked === value;
+    fc.asyncProperty(anyQuery, async (query) => {
+      const { filter, scope, above, below, order, take } = query;
+      const is = (requested: unknown, value: unknown): boolean => requested == null || requested === value;
       const meant = rows.filter(
         (row) =>
           is(filter?.cluster, row.clusterId) &&
@@ -94,7 +94,7 @@ it('has the records that match the whole filter, within scope and bounds, comple
           (below === null || row.seq < below),
       );
       if (order === 'desc') meant.reverse();
-      expect(await readRecords(db.sql, wanted)).toEqual(
+      expect(await readRecords(db.sql, query)).toEqual(
         meant.slice(0, take).map(({ targets: _, ...row }) => row),
       );
     }),

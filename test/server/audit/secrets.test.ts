@@ -39,7 +39,7 @@ describe(`secrets (${enginesLabel})`, () => {
   let perform: Perform;
   let cursor: string;
   const secrets: Record<string, string> = {};
-  const everSaid: unknown[] = [];
+  const responses: unknown[] = [];
 
   const found = (text: string): string[] => [
     ...Object.entries(secrets)
@@ -60,8 +60,8 @@ describe(`secrets (${enginesLabel})`, () => {
     const [first, ...others] = system.members;
     if (!first) throw new Error('a host is needed');
     const api = createEngineApi(first.host);
-    const made = await perform('initCluster', { host: first.hostId, name: 'locked', autolock: true });
-    const cluster = made.clusterId.id;
+    const initialized = await perform('initCluster', { host: first.hostId, name: 'locked', autolock: true });
+    const cluster = initialized.clusterId.id;
     await perform('joinHosts', {
       cluster,
       hosts: others.slice(0, 1).map(({ hostId }) => ({ host: hostId })),
@@ -75,14 +75,14 @@ describe(`secrets (${enginesLabel})`, () => {
     secrets['the unlock key'] = unlock.payload.unlockKey;
     expect(unlock.payload.unlockKey).toBe((await api.get('/swarm/unlockkey')).UnlockKey);
     for (const role of ['WORKER', 'MANAGER']) {
-      const told = async () => {
+      const revealToken = async () => {
         const { payload } = await perform('revealJoinToken', { cluster, role, reason: 'to look at' });
         secrets[`a ${role} token ${payload.token.slice(-4)}`] = payload.token;
         return payload.token;
       };
-      const old = await told();
+      const old = await revealToken();
       await perform('rotateJoinToken', { cluster, role });
-      expect(await told()).not.toBe(old);
+      expect(await revealToken()).not.toBe(old);
     }
     const { JoinTokens } = await api.get('/swarm');
     expect(Object.values(secrets)).toEqual(expect.arrayContaining(Object.values(JoinTokens)));
@@ -129,33 +129,33 @@ describe(`secrets (${enginesLabel})`, () => {
 
   it('one that a user put into the wrong field is redacted', async () => {
     const done = await perform('renameCluster', { cluster: pasted, name: 'x', reason: `it was ${pasted}` });
-    everSaid.push(done, await perform.error('createApiKey', { name: pasted, role: pasted }));
+    responses.push(done, await perform.error('createApiKey', { name: pasted, role: pasted }));
     for (const query of [
       `{ ${pasted} }`,
       `{ cluster(id: "${pasted}") { ${pasted.replaceAll('-', '_')} } }`,
       `{ "${pasted}`,
     ])
-      everSaid.push((await postGraphQL(system.server.url, system.server.adminKey, query)).body);
-    everSaid.push(
+      responses.push((await postGraphQL(system.server.url, system.server.adminKey, query)).body);
+    responses.push(
       (await postGraphQL(system.server.url, `${system.server.adminKey}x`, '{ viewer { id } }')).body,
     );
     await fetch(`${system.server.url}?query=${encodeURIComponent(`{ cluster(id: "${pasted}") { id } }`)}`, {
       headers: { authorization: `Bearer ${system.server.adminKey}` },
     });
-    expect(found(JSON.stringify(everSaid))).toEqual([]);
+    expect(found(JSON.stringify(responses))).toEqual([]);
     const [intent] = await readAuditRecords(system.graphql, { operation: done.id });
     expect(intent?.reason).toMatch(/^it was SWMTKN-1-\[redacted\]$/);
   });
 
   it('the API never returns one again: not in the audit log, operations, hosts, clusters or events', async () => {
     const history = await readAuditRecords(system.graphql);
-    const answer = await system.graphql(
+    const response = await system.graphql(
       `{ operations(first: 100) { edges { node { id action reason failure { message hint } steps { name detail } targets { id name failure { message } } warnings { message } auditRecords { input reason } } } }
          hosts { edges { node { id name engineFailure swarm { error } engine { labels } } } }
          clusters { id name spec joinTokens { role fingerprint rotatedAt revealedAt } watcher { trouble } }
          apiKeys { id name } enrolments { id hostName } }`,
     );
-    const heard = ['nodeChanged', 'hostChanged', 'clusterChanged', 'operationChanged', 'auditRecorded'].map(
+    const streams = ['nodeChanged', 'hostChanged', 'clusterChanged', 'operationChanged', 'auditRecorded'].map(
       (field) =>
         subscribeSse(
           system.server.url,
@@ -170,11 +170,11 @@ describe(`secrets (${enginesLabel})`, () => {
           { after: cursor },
         ),
     );
-    await until(() => heard.every(({ received }) => received.length > 0), 'every stream tells');
-    await heard[4]?.next(({ record }) => record.seq === history.at(-1)?.seq, 'the last record');
-    expect(found(JSON.stringify([history, answer, heard.map(({ received }) => received)]))).toEqual([]);
-    for (const stream of heard) stream.stop();
-    expect(answer.clusters[0].joinTokens).toMatchObject([
+    await until(() => streams.every(({ received }) => received.length > 0), 'every stream tells');
+    await streams[4]?.next(({ record }) => record.seq === history.at(-1)?.seq, 'the last record');
+    expect(found(JSON.stringify([history, response, streams.map(({ received }) => received)]))).toEqual([]);
+    for (const stream of streams) stream.stop();
+    expect(response.clusters[0].joinTokens).toMatchObject([
       { fingerprint: expect.any(String), rotatedAt: expect.any(String), revealedAt: expect.any(String) },
       { fingerprint: expect.any(String), rotatedAt: expect.any(String), revealedAt: expect.any(String) },
     ]);

@@ -35,13 +35,13 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
         `{ hosts { edges { node { id auditWitness { newest { ${headFields} } contradiction { held { seq } hash } } } } } }`,
       )
     ).hosts.edges.map(({ node }: any) => node.auditWitness);
-  const keptBy = (index: number): Record<string, any>[] =>
+  const readHeads = (index: number): Record<string, any>[] =>
     readFileSync(join(system.members[index]?.agent.stateDir ?? '', 'heads.jsonl'), 'utf8')
       .split('\n')
       .filter(Boolean)
       .map((line) => JSON.parse(line));
   /** Waits until both agents keep a head at or after this record. */
-  const keptFrom = (seq: number) =>
+  const waitForHeads = (seq: number) =>
     until(
       async () => (await witnesses()).every(({ newest }: any) => newest?.seq >= seq),
       `both agents keep record ${seq}`,
@@ -60,7 +60,7 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
   it('an outcome’s head is signed, and every agent stores it', async () => {
     const { id } = await rename('first');
     const [, outcome] = await readAuditRecords(system.graphql, { operation: id });
-    await keptFrom(outcome?.seq);
+    await waitForHeads(outcome?.seq);
     const { auditHead } = await system.graphql(`{ auditHead { ${headFields} } }`);
     const text = ['skep-audit-head-v1', auditHead.server, auditHead.generation, auditHead.seq];
     expect(
@@ -71,7 +71,7 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
         Buffer.from(auditHead.signature, 'base64url'),
       ),
     ).toBe(true);
-    const byBoth = [keptBy(0), keptBy(1)].map((kept) => kept.find(({ seq }) => seq === outcome?.seq));
+    const byBoth = [readHeads(0), readHeads(1)].map((heads) => heads.find(({ seq }) => seq === outcome?.seq));
     expect(byBoth).toMatchObject([{ hash: outcome?.hash }, { hash: outcome?.hash }]);
     expect(await verifyAudit()).toMatchObject({
       ok: true,
@@ -87,7 +87,7 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
     await system.members[0]?.agent.start();
     const { id } = await rename('second');
     const [, outcome] = await readAuditRecords(system.graphql, { operation: id });
-    await keptFrom(outcome?.seq);
+    await waitForHeads(outcome?.seq);
     expect(await verifyAudit()).toMatchObject({ ok: true, witnesses: [{ branched: 0 }, { branched: 0 }] });
     expect((await witnesses()).map(({ contradiction }: any) => contradiction)).toEqual([null, null]);
   });
@@ -95,7 +95,7 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
   it('their heads reveal a tail that was truncated together with its heads', async () => {
     const before = await verifyAudit();
     const { seq, hash } = (await readAuditRecords(system.graphql)).at(-1) ?? {};
-    await keptFrom(seq);
+    await waitForHeads(seq);
     cutAt = seq - 1;
     let rows: any[] = [];
     await edit(async (query) => {
@@ -123,13 +123,13 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
       await rebuildHashChain(query);
       await resignHeads(query, server, serverKey());
     });
-    const { ok, fault, witnesses: told } = await verifyAudit();
+    const { ok, fault, witnesses: reportedWitnesses } = await verifyAudit();
     expect({ ok, message: fault.message }).toEqual({
       ok: false,
       message: expect.stringContaining('the head saved by the agent of'),
     });
     // Older than what was cut off before: found by what was rewritten.
-    for (const { contradiction } of told) {
+    for (const { contradiction } of reportedWitnesses) {
       expect(contradiction.seq).toBeGreaterThanOrEqual(seq);
       expect(contradiction.seq).toBeLessThan(cutAt);
     }

@@ -104,10 +104,13 @@ describe('a cluster whose services all started on one worker', () => {
   });
 
   it('does not answer for a name or label that matches no node', async () => {
-    const ask = (args: string) => system.graphql(`{ whatIf(cluster: "${cluster}", ${args}) { unchecked } }`);
-    await expect(ask('labels: [{ key: "zone", value: "b" }]')).rejects.toThrow('has the label zone=b');
-    await expect(ask('nodes: ["nosuch"]')).rejects.toThrow('no node nosuch');
-    await expect(ask('nodes: []')).rejects.toThrow('needs 1 to');
+    const queryWhatIf = (args: string) =>
+      system.graphql(`{ whatIf(cluster: "${cluster}", ${args}) { unchecked } }`);
+    await expect(queryWhatIf('labels: [{ key: "zone", value: "b" }]')).rejects.toThrow(
+      'has the label zone=b',
+    );
+    await expect(queryWhatIf('nodes: ["nosuch"]')).rejects.toThrow('no node nosuch');
+    await expect(queryWhatIf('nodes: []')).rejects.toThrow('needs 1 to');
   });
 
   it('reports who left a node drained, when and why', async () => {

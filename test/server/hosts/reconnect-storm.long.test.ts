@@ -79,9 +79,9 @@ testFleet(
     links = fleet.map((host) => connectFleetHost(server.agentUrl, host));
     await Promise.all(links.map(({ ready }) => ready));
     expect(await connected()).toBe(many);
-    const told = await statusesSince(beforeAnyCursor);
-    expect(told.size).toBe(many);
-    for (const changes of told.values()) expect(changes).toEqual([['DISCONNECTED', 'CONNECTED']]);
+    const statuses = await statusesSince(beforeAnyCursor);
+    expect(statuses.size).toBe(many);
+    for (const changes of statuses.values()) expect(changes).toEqual([['DISCONNECTED', 'CONNECTED']]);
     // One was renamed meanwhile: the order is by the names of now.
     const { hosts } = await graphql('{ hosts(first: 1000) { edges { node { name } } } }');
     const names: string[] = hosts.edges.map(({ node }: { node: { name: string } }) => node.name);
@@ -154,9 +154,9 @@ testFleet(
     // What subscribers hear leads without a gap from what was to what is.
     const endOf = (host: string): string =>
       host === forgedHost.host ? 'DISCONNECTED' : host === copiedHost.host ? 'QUARANTINED' : 'CONNECTED';
-    const told = await statusesSince(cursor);
-    expect([...told.keys()]).toEqual(expect.arrayContaining([forgedHost.host, copiedHost.host]));
-    for (const [host, changes] of told) {
+    const statuses = await statusesSince(cursor);
+    expect([...statuses.keys()]).toEqual(expect.arrayContaining([forgedHost.host, copiedHost.host]));
+    for (const [host, changes] of statuses) {
       let status: unknown = 'CONNECTED';
       for (const [old, now] of changes) {
         expect(old).toBe(status);

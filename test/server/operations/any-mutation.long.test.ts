@@ -145,7 +145,7 @@ it('a mutation ends with a result or an expected refusal, whatever its input', a
   );
   await fc.assert(
     fc.asyncProperty(all, async (inputs) => {
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         inputs.map(async (input, at) => {
           const name = mutations[at]?.name ?? '';
           const { server } = system;
@@ -155,7 +155,7 @@ it('a mutation ends with a result or an expected refusal, whatever its input', a
           return { name, input, ...body };
         }),
       );
-      for (const { name, input, data, errors = [] } of answers) {
+      for (const { name, input, data, errors = [] } of responses) {
         if (data?.[name]) taken += 1;
         for (const { message, extensions } of errors) {
           const code = extensions?.code;

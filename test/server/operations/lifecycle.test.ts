@@ -80,8 +80,8 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
     const input = { set: [{ key: 'once', value: '1' }], idempotencyKey: 'deploy-1' };
 
     it('identifies one operation: repeated, even concurrently, it does nothing twice', async () => {
-      const ask = () => perform('updateNodeLabels', { nodes: [name(second)], ...input });
-      const [one, other] = await Promise.all([ask(), ask()]);
+      const request = () => perform('updateNodeLabels', { nodes: [name(second)], ...input });
+      const [one, other] = await Promise.all([request(), request()]);
       const { Version } = await api.get(`/nodes/${name(second)}`);
       const again = await perform('updateNodeLabels', { nodes: [name(second)], ...input, reason: 'again' });
       expect([other.id, again.id]).toEqual([one.id, one.id]);
@@ -100,8 +100,8 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
     });
 
     it('is scoped to the caller and to one mutation', async () => {
-      const made = await perform('createApiKey', { name: 'another', role: 'OPERATOR' });
-      const another = createPerform(system.server.url, made.payload.key);
+      const created = await perform('createApiKey', { name: 'another', role: 'OPERATOR' });
+      const another = createPerform(system.server.url, created.payload.key);
       const mine = await perform('updateNodeLabels', { nodes: [name(second)], ...input });
       const theirs = await another('updateNodeLabels', { nodes: [name(second)], ...input });
       expect(theirs).toMatchObject({ state: 'SUCCEEDED', actor: { name: 'another' } });
@@ -115,10 +115,10 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
     });
 
     it('shows a secret once only', async () => {
-      const ask = () => perform('revealJoinToken', { cluster, role: 'WORKER', idempotencyKey: 'look' });
-      const one = await ask();
+      const request = () => perform('revealJoinToken', { cluster, role: 'WORKER', idempotencyKey: 'look' });
+      const one = await request();
       expect(one.payload.token).toMatch(/^SWMTKN-1-/);
-      const again = await ask();
+      const again = await request();
       expect(again).toMatchObject({ id: one.id, payload: { token: null, command: null } });
       expect(await phasesOf(one.id)).toEqual(['INTENT', 'SECRET_READ', 'OUTCOME']);
       const key = () => perform('createApiKey', { name: 'one', role: 'VIEWER', idempotencyKey: 'key' });
@@ -191,7 +191,7 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
     const managers = [first, second, third].map(({ host }) => host);
     await Promise.all(managers.map((host) => host.pause()));
     const input = { nodes: [name(fourth)], availability: 'PAUSE' };
-    const judged = await perform('setNodeAvailability', { ...input, waitSeconds: 0 });
+    const operation = await perform('setNodeAvailability', { ...input, waitSeconds: 0 });
     const waiting = perform('setNodeAvailability', { ...input, reason: 'it waits', waitSeconds: 60 });
     const { operationId } = await until(
       async () =>
@@ -200,10 +200,10 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
         ),
       'the second is on record',
     );
-    for (const id of [judged.id, operationId])
+    for (const id of [operation.id, operationId])
       expect(await perform('cancelOperation', { id })).toMatchObject({ state: 'SUCCEEDED' });
     await Promise.all(managers.map((host) => host.resume()));
-    for (const id of [judged.id, operationId])
+    for (const id of [operation.id, operationId])
       expect(await ended(id)).toMatchObject({
         state: 'CANCELLED',
         targets: [{ state: 'PENDING' }],

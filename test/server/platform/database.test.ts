@@ -36,14 +36,14 @@ describe('writes', () => {
     });
     await entered.passed;
 
-    const kept = Array.from({ length: 20 }, (_, i) =>
+    const writes = Array.from({ length: 20 }, (_, i) =>
       db.write((tx) => tx.setting.create(setting(`kept-${i}`))),
     );
     expect(await db.read.setting.count(), 'no dirty read').toBe(0);
     hold.open();
 
     await expect(rolledBack).rejects.toThrow('no');
-    await Promise.all(kept);
+    await Promise.all(writes);
     expect(await db.read.setting.count({ where: { key: { startsWith: 'kept-' } } })).toBe(20);
     expect(await db.read.setting.count({ where: { key: 'gone' } })).toBe(0);
   });

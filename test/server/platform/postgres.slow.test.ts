@@ -71,13 +71,13 @@ it('reports no outcome for a write when the connection is lost during its COMMIT
     await postgres.query('ALTER SYSTEM RESET synchronous_standby_names');
     await postgres.query('SELECT pg_reload_conf()');
   });
-  let told = 'nothing';
+  let outcome = 'nothing';
   write(db, 'in doubt').then(
     () => {
-      told = 'done';
+      outcome = 'done';
     },
     () => {
-      told = 'not done';
+      outcome = 'not done';
     },
   );
   const waits = `SELECT 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND datname = 'doubt'`;
@@ -87,7 +87,7 @@ it('reports no outcome for a write when the connection is lost during its COMMIT
 
   relay.cut();
   await until(() => lost.length === 1, 'the lease is lost');
-  expect(told).toBe('nothing');
+  expect(outcome).toBe('nothing');
 });
 
 it('uses a schema of its own, a password with any characters, and numbers that were not copied', async () => {

@@ -152,10 +152,10 @@ itWatched('lets no query of one write into another of its group', async () => {
       return error;
     }
   };
-  let kept: Transaction | undefined;
+  let leakedTx: Transaction | undefined;
   await Promise.all([
     db.write(async (tx) => {
-      kept = tx;
+      leakedTx = tx;
       const { setting: settings } = tx;
       strays.push(
         later(() => tx.setting.create(setting('by its tx'))),
@@ -164,7 +164,9 @@ itWatched('lets no query of one write into another of its group', async () => {
       );
     }),
     db.write(async (tx) => {
-      await expect(kept?.setting.create(setting('borrowed'))).rejects.toMatchObject({ code: 'WRITE_CLOSED' });
+      await expect(leakedTx?.setting.create(setting('borrowed'))).rejects.toMatchObject({
+        code: 'WRITE_CLOSED',
+      });
       for (const stray of strays) expect(String(await stray)).toContain('after it had ended');
       await tx.setting.create(setting('own'));
     }),
@@ -190,7 +192,7 @@ it('leaves an intact chain and exactly the acknowledged writes, for any mix of w
         const actor = { kind: 'SYSTEM', id: 'system', name: 'system' } as const;
         const entry = (reason: string) => ({ phase: 'INTENT', action: 'test', actor, reason }) as const;
         const outcomes = await Promise.allSettled(
-          steps.map(({ records, ending, alone }, n) =>
+          steps.map(({ records, ending: outcome, alone }, n) =>
             events.transact(
               async (tx, emit) => {
                 for (let i = 0; i < records; i += 1)
@@ -198,8 +200,8 @@ it('leaves an intact chain and exactly the acknowledged writes, for any mix of w
                     ...entry(`${n}/${i}`),
                     targets: [{ kind: 'NODE', id: 'n', name: 'n' }],
                   });
-                if (ending === 'thrown') throw new Error('thrown');
-                if (ending === 'broken')
+                if (outcome === 'thrown') throw new Error('thrown');
+                if (outcome === 'broken')
                   tx.$sql.insert('AuditTarget', { seq: 1e9, kind: 'NODE', targetId: 'n' });
               },
               alone ? () => undefined : undefined,
@@ -207,10 +209,10 @@ it('leaves an intact chain and exactly the acknowledged writes, for any mix of w
           ),
         );
         expect(outcomes.map(({ status }) => status === 'fulfilled')).toEqual(
-          steps.map(({ ending }) => ending === 'kept'),
+          steps.map(({ ending: outcome }) => outcome === 'kept'),
         );
-        const expected = steps.flatMap(({ records, ending }, n) =>
-          ending === 'kept' ? numbers(records).map((i) => `${n}/${i}`) : [],
+        const expected = steps.flatMap(({ records, ending: outcome }, n) =>
+          outcome === 'kept' ? numbers(records).map((i) => `${n}/${i}`) : [],
         );
         const rows = await db.read.auditRecord.findMany({
           orderBy: { seq: 'asc' },
@@ -219,9 +221,9 @@ it('leaves an intact chain and exactly the acknowledged writes, for any mix of w
         expect(rows.map(({ reason }) => reason)).toEqual(expected);
         expect(rows.every(({ targets }) => targets.length === 1)).toBe(true);
         expect(await verifyChain(db)).toMatchObject({ ok: true, checked: expected.length });
-        const told = await db.read.event.findMany({ orderBy: { seq: 'asc' } });
-        expect(told.map(({ subjectId }) => Number(subjectId))).toEqual(rows.map(({ seq }) => seq));
-        expect(events.head()).toBe(events.toCursor(told.at(-1)?.seq ?? 0));
+        const storedEvents = await db.read.event.findMany({ orderBy: { seq: 'asc' } });
+        expect(storedEvents.map(({ subjectId }) => Number(subjectId))).toEqual(rows.map(({ seq }) => seq));
+        expect(events.head()).toBe(events.toCursor(storedEvents.at(-1)?.seq ?? 0));
         await db.close();
       },
     ),

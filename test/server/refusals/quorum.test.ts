@@ -56,10 +56,13 @@ describe(`quorum (${enginesLabel})`, () => {
     await dead.host.kill9();
     await until(async () => {
       const nodes = await leader.nodes();
-      const { nodes: seen } = await system.graphql(
+      const { nodes: observedNodes } = await system.graphql(
         '{ nodes(filter: { reachability: [UNREACHABLE] }) { totalCount } }',
       );
-      return nodes[dead.host.hostname].ManagerStatus.Reachability === 'unreachable' && seen.totalCount === 1;
+      return (
+        nodes[dead.host.hostname].ManagerStatus.Reachability === 'unreachable' &&
+        observedNodes.totalCount === 1
+      );
     }, 'the managers have noticed');
     const demotion = await demote('UNREACHABLE_MANAGER', second);
     expect(trips(demotion)).toEqual(['UNREACHABLE_MANAGER']);
@@ -103,13 +106,13 @@ describe(`quorum (${enginesLabel})`, () => {
       await Promise.all([second, third].map(({ host }) => host.kill9()));
       return until(
         async () => {
-          const answer = await system.graphql(
+          const response = await system.graphql(
             'query($id: ID!) { cluster(id: $id) { state watcher { stale } } }',
             {
               id: cluster,
             },
           );
-          return answer.cluster.state === 'NO_LEADER' && answer.cluster;
+          return response.cluster.state === 'NO_LEADER' && response.cluster;
         },
         'the cluster has no leader',
         90_000,

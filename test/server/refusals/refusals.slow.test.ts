@@ -11,7 +11,7 @@ import { type Refusal, type RefusalFixtures, refusals, type Situation } from './
 describe(`refusals (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
-  let world: RefusalFixtures;
+  let fixtures: RefusalFixtures;
   let apis: EngineApi[];
   let members: Record<keyof RefusalFixtures['hosts'], Member>;
 
@@ -52,12 +52,12 @@ describe(`refusals (${enginesLabel})`, () => {
     const init = { ListenAddr: '0.0.0.0:2377', AdvertiseAddr: stranger.host.address };
     const theirs = createEngineApi(stranger.host);
     await theirs.post('/swarm/init', init);
-    const made = await done('initCluster', {
+    const initialized = await done('initCluster', {
       host: manager.hostId,
       name: 'test',
       advertiseAddr: manager.host.address,
     });
-    const cluster: string = made.clusterId.id;
+    const cluster: string = initialized.clusterId.id;
     await done('joinHosts', {
       cluster,
       hosts: [worker, returned].map(({ hostId }) => ({ host: hostId })),
@@ -79,8 +79,8 @@ describe(`refusals (${enginesLabel})`, () => {
       const { clusters } = await system.graphql(
         '{ clusters { id name nodes { edges { node { id host { id } } } } } }',
       );
-      const seen = clusters.flatMap(({ nodes }: any) => nodes.edges.map(({ node }: any) => node));
-      const known = seen.some(({ id, host }: any) => id === back && host?.id === returned.hostId);
+      const observedNodes = clusters.flatMap(({ nodes }: any) => nodes.edges.map(({ node }: any) => node));
+      const known = observedNodes.some(({ id, host }: any) => id === back && host?.id === returned.hostId);
       const another = clusters.find(({ id }: any) => id === other);
       return known && another?.nodes.edges[0] && another;
     }, 'the node that came back and the other swarm are known');
@@ -90,7 +90,7 @@ describe(`refusals (${enginesLabel})`, () => {
       nodes: [nodes[manager.host.hostname].ID],
       availability: 'DRAIN',
     });
-    world = {
+    fixtures = {
       cluster,
       other: { cluster: other, name: found.name, node: found.nodes.edges[0].node.id },
       hosts: {
@@ -123,7 +123,7 @@ describe(`refusals (${enginesLabel})`, () => {
       afterAll(restore);
       it.concurrent.each(refusals[name])('$mutation refuses $of with $code', async (row: Refusal) => {
         const managers = [members.manager, members.stranger].map(({ host }) => createEngineApi(host));
-        await expectRefusal(system, perform, managers, { ...row, input: row.input(world) });
+        await expectRefusal(system, perform, managers, { ...row, input: row.input(fixtures) });
       });
       it('nothing has changed on any engine', async () => {
         expect(await snapshotEngines(apis)).toEqual(before);
@@ -134,17 +134,20 @@ describe(`refusals (${enginesLabel})`, () => {
   situation('all is well', nothing, nothing);
 
   it('an ambiguous reference is refused with its candidates', async () => {
-    const { failure } = await perform('promoteNodes', { nodes: [world.ambiguous], cluster: world.cluster });
-    expect(failure.message).toContain(world.nodes.gone);
-    expect(failure.message).toContain(world.nodes.returned);
-    const answer = system.graphql(
+    const { failure } = await perform('promoteNodes', {
+      nodes: [fixtures.ambiguous],
+      cluster: fixtures.cluster,
+    });
+    expect(failure.message).toContain(fixtures.nodes.gone);
+    expect(failure.message).toContain(fixtures.nodes.returned);
+    const response = system.graphql(
       'query($ref: NodeRef!, $cluster: ID) { node(ref: $ref, cluster: $cluster) { id } }',
       {
-        ref: world.ambiguous,
-        cluster: world.cluster,
+        ref: fixtures.ambiguous,
+        cluster: fixtures.cluster,
       },
     );
-    await expect(answer).rejects.toThrow('AMBIGUOUS_REFERENCE');
+    await expect(response).rejects.toThrow('AMBIGUOUS_REFERENCE');
   });
 
   it('an out-of-scope object is refused with the same code and message as a missing one', async () => {
@@ -152,7 +155,7 @@ describe(`refusals (${enginesLabel})`, () => {
       name: 'scoped',
       role: 'ADMIN',
       permissions: ['secret:reveal'],
-      clusters: [world.other.cluster],
+      clusters: [fixtures.other.cluster],
     });
     const scoped = createPerform(system.server.url, payload.key);
     const words = async (mutation: string, input: (id: string) => Record<string, unknown>, real: string) => {
@@ -167,17 +170,17 @@ describe(`refusals (${enginesLabel})`, () => {
         failure: { code: 'NOT_FOUND' },
         targets: JSON.parse(JSON.stringify(none.targets).replaceAll(unknown, real)),
       });
-      expect(JSON.stringify(theirs)).not.toContain(world.workerName);
+      expect(JSON.stringify(theirs)).not.toContain(fixtures.workerName);
     };
-    await words('promoteNodes', (id) => ({ nodes: [id] }), world.nodes.worker);
-    await words('promoteNodes', (cluster) => ({ nodes: ['a'], cluster }), world.cluster);
-    await words('removeNodes', (id) => ({ nodes: [id] }), world.nodes.worker);
-    await words('leaveSwarm', (id) => ({ hosts: [id] }), world.hosts.worker);
-    await words('renameHost', (id) => ({ id, name: 'mine' }), world.hosts.free);
-    await words('initCluster', (host) => ({ host }), world.hosts.free);
-    await words('revealJoinToken', (cluster) => ({ cluster, role: 'WORKER' }), world.cluster);
-    await words('renameCluster', (cluster) => ({ cluster, name: 'mine' }), world.cluster);
-    await words('cancelOperation', (id) => ({ id }), world.endedOperation);
+    await words('promoteNodes', (id) => ({ nodes: [id] }), fixtures.nodes.worker);
+    await words('promoteNodes', (cluster) => ({ nodes: ['a'], cluster }), fixtures.cluster);
+    await words('removeNodes', (id) => ({ nodes: [id] }), fixtures.nodes.worker);
+    await words('leaveSwarm', (id) => ({ hosts: [id] }), fixtures.hosts.worker);
+    await words('renameHost', (id) => ({ id, name: 'mine' }), fixtures.hosts.free);
+    await words('initCluster', (host) => ({ host }), fixtures.hosts.free);
+    await words('revealJoinToken', (cluster) => ({ cluster, role: 'WORKER' }), fixtures.cluster);
+    await words('renameCluster', (cluster) => ({ cluster, name: 'mine' }), fixtures.cluster);
+    await words('cancelOperation', (id) => ({ id }), fixtures.endedOperation);
     const { apiKeys } = await system.graphql('{ apiKeys { id name } }');
     await words('revokeApiKey', (id) => ({ id }), apiKeys.find(({ name }: any) => name === 'first admin').id);
   });
@@ -187,7 +190,7 @@ describe(`refusals (${enginesLabel})`, () => {
     async () => {
       await until(
         async () =>
-          (await createEngineApi(members.manager.host).get(`/nodes/${world.nodes.gone}`)).Status.State ===
+          (await createEngineApi(members.manager.host).get(`/nodes/${fixtures.nodes.gone}`)).Status.State ===
           'down',
         'the node that left is Down',
         40_000,
@@ -241,7 +244,7 @@ describe(`refusals (${enginesLabel})`, () => {
 
   situation(
     'a host is revoked',
-    async () => void (await done('revokeHost', { id: world.hosts.free })),
+    async () => void (await done('revokeHost', { id: fixtures.hosts.free })),
     nothing,
   );
 });

@@ -66,7 +66,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
       random.below(3) === 0
         ? { remove: [`k${random.below(5)}`] }
         : { set: [{ key: `k${random.below(5)}`, value: `v${random.below(3)}` }] };
-    const asked = {
+    const request = {
       role: { mutation: random.below(2) === 0 ? 'promoteNodes' : 'demoteNodes', input: {} },
       availability: {
         mutation: 'setNodeAvailability',
@@ -74,9 +74,9 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
       },
       labels: { mutation: 'updateNodeLabels', input: labels },
     }[kind];
-    const name = `${asked.mutation[0]?.toUpperCase()}${asked.mutation.slice(1)}`;
+    const name = `${request.mutation[0]?.toUpperCase()}${request.mutation.slice(1)}`;
     const data = await system.graphql(
-      `mutation($input: ${name}Input!) { ${asked.mutation}(input: $input) { state failure { code message } } }`,
+      `mutation($input: ${name}Input!) { ${request.mutation}(input: $input) { state failure { code message } } }`,
       {
         input: {
           cluster,
@@ -84,11 +84,11 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
           waitSeconds: 120,
           reason: 'chance',
           override: ['NO_FAULT_TOLERANCE', 'LAST_ACTIVE_NODE'],
-          ...asked.input,
+          ...request.input,
         },
       },
     );
-    const { state, failure } = data[asked.mutation];
+    const { state, failure } = data[request.mutation];
     if (state !== 'SUCCEEDED')
       expect({ kind, state, code: failure?.code }).toMatchObject({ code: 'LAST_MANAGER' });
   };

@@ -70,10 +70,10 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
   };
 
   /** The one record that the act leaves. */
-  const externalOf = async (act: () => Promise<void>): Promise<AuditRecord> => {
+  const externalOf = async (change: () => Promise<void>): Promise<AuditRecord> => {
     const head = await readAuditHead(system.graphql);
     const from = system.now().getTime();
-    await act();
+    await change();
     const to = system.now().getTime();
     const [record] = await until(async () => {
       const found = await readExternalChanges(system.graphql, head);
@@ -138,7 +138,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     );
     expect(record).toMatchObject({ action: 'nodeChanged', targets: [{ kind: 'NODE', id: worker }] });
     expect([...record.changes].sort((a, b) => (a.path < b.path ? -1 : 1))).toEqual(changes);
-    const told = await until(
+    const received = await until(
       () =>
         events.received
           .slice(before)
@@ -147,7 +147,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
           ),
       'a subscriber hears of it',
     );
-    expect(told).toMatchObject({ kind: 'UPDATED', node: { id: worker }, operation: null });
+    expect(received).toMatchObject({ kind: 'UPDATED', node: { id: worker }, operation: null });
   });
 
   it('records a demotion', async () => {
@@ -232,7 +232,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
 
   it('records nothing as external when Skep makes the same changes', async () => {
     const head = await readAuditHead(system.graphql);
-    const act = async (mutation: string, input: object): Promise<void> => {
+    const mutate = async (mutation: string, input: object): Promise<void> => {
       const name = `${mutation[0]?.toUpperCase()}${mutation.slice(1)}`;
       const data = await system.graphql(
         `mutation($input: ${name}Input!) { ${mutation}(input: $input) { state failure { code message } } }`,
@@ -241,8 +241,8 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
       expect({ mutation, ...data[mutation] }).toMatchObject({ state: 'SUCCEEDED' });
     };
     const nodes = [worker];
-    await act('setNodeAvailability', { nodes, availability: 'PAUSE' });
-    await act('setNodeAvailability', { nodes, availability: 'ACTIVE' });
+    await mutate('setNodeAvailability', { nodes, availability: 'PAUSE' });
+    await mutate('setNodeAvailability', { nodes, availability: 'ACTIVE' });
     await changeLabels(system.graphql, {
       cluster,
       nodes,
@@ -257,16 +257,16 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
       set: [{ key: 'dotted.key', value: 'z' }],
       remove: ['flag'],
     });
-    await act('promoteNodes', { nodes });
-    await act('demoteNodes', { nodes });
-    await act('rotateJoinToken', { role: 'MANAGER' });
-    await act('joinHosts', {
+    await mutate('promoteNodes', { nodes });
+    await mutate('demoteNodes', { nodes });
+    await mutate('rotateJoinToken', { role: 'MANAGER' });
+    await mutate('joinHosts', {
       hosts: [{ host: at(system.members, 2).hostId, labels: [{ key: 'a', value: 'b' }] }],
     });
     const { node } = await system.graphql('query($ref: NodeRef!) { node(ref: $ref) { id } }', {
       ref: at(system.members, 2).host.hostname,
     });
-    await act('removeNodes', { nodes: [node.id], force: true });
+    await mutate('removeNodes', { nodes: [node.id], force: true });
     // A change of somebody else is the mark behind which nothing of ours can follow.
     await externalOf(() =>
       changeNode(manager, worker, (spec) => ({ Labels: { ...spec.Labels, mark: 'x' } })),

@@ -124,10 +124,14 @@ describe(`event cursors, on ${enginesLabel}`, () => {
       let writing = true;
       const follow = async (): Promise<void> => {
         for (;;) {
-          const patience = 1 + random.below(8);
+          const eventsBeforeCut = 1 + random.below(8);
           const after = resumed.at(-1)?.cursor ?? cursor;
           const cut = listen(system, nodeChanged, { after });
-          await until(() => cut.received.length >= patience || !writing, 'events to cut after', 60_000);
+          await until(
+            () => cut.received.length >= eventsBeforeCut || !writing,
+            'events to cut after',
+            60_000,
+          );
           if (!writing) await cut.next(isFinish(transport), 'the last change', 30_000);
           resumed.push(...(cut.received as Event[]));
           cut.stop();

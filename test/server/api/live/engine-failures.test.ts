@@ -38,15 +38,15 @@ describe(`engine failures, on ${enginesLabel}`, () => {
     const leading = system.members.find(({ host }) => host.hostname === old?.Description.Hostname);
     if (!old || !leading) throw new Error('no leader');
     await leading.host.kill9();
-    const told = await clusters.next(
+    const event = await clusters.next(
       ({ leader }) => leader !== null && leader !== old.ID,
       'another leader',
       60_000,
     );
-    expect(told.operation).toBeNull();
+    expect(event.operation).toBeNull();
     const others = system.members.filter((member) => member !== leading);
     const truth = (await listNodes(at(others, 0).host)).find(({ ManagerStatus }) => ManagerStatus?.Leader);
-    expect(told.leader).toBe(truth?.ID);
+    expect(event.leader).toBe(truth?.ID);
     await nodes.next(
       ({ node }) => node.id === old.ID && node.managerStatus?.reachability === 'UNREACHABLE',
       'the old leader is unreachable',
@@ -74,7 +74,7 @@ describe(`engine failures, on ${enginesLabel}`, () => {
       'the old leader is back',
       60_000,
     );
-    await clusters.next(({ state, cursor }) => state === 'HEALTHY' && cursor !== told.cursor, 'all is well');
+    await clusters.next(({ state, cursor }) => state === 'HEALTHY' && cursor !== event.cursor, 'all is well');
     // Nobody did it: a machine broke.
     expect(await readExternalChanges(system.graphql)).toEqual([]);
     for (const subscriber of [nodes, clusters, hosts]) {

@@ -37,8 +37,8 @@ describe(`past events of a node (${enginesLabel})`, () => {
     await at(system.members, 1).host.kill9();
     const all = await until(
       async () => {
-        const seen = await events();
-        return seen[0]?.node.status.state === 'DOWN' ? seen : null;
+        const receivedEvents = await events();
+        return receivedEvents[0]?.node.status.state === 'DOWN' ? receivedEvents : null;
       },
       'the node was seen down',
       60_000,

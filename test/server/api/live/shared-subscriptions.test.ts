@@ -37,7 +37,7 @@ describe('subscribers of one document', () => {
 
   const now = async (): Promise<string> => (await graphql('{ eventCursor }')).eventCursor;
   /** Refused operations: each is two records, without any engine. */
-  const act = (count: number, reason = 'r'): Promise<void> =>
+  const generateRecords = (count: number, reason = 'r'): Promise<void> =>
     runConcurrently(8, count, async () => {
       await graphql('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
         input: { id: 'none', reason },
@@ -57,10 +57,10 @@ describe('subscribers of one document', () => {
     );
     return { id: createApiKey.apiKey.id, key: createApiKey.key };
   };
-  const told = ({ messages }: RawSocket, id: string): Message[] =>
+  const getResults = ({ messages }: RawSocket, id: string): Message[] =>
     messages.filter((message) => message.type === 'next' && message.id === id);
   const seqsOf = (socket: RawSocket, id: string): number[] =>
-    told(socket, id).map(({ payload }) => payload.data.auditRecorded.record.seq);
+    getResults(socket, id).map(({ payload }) => payload.data.auditRecorded.record.seq);
   const newest = async (): Promise<number> =>
     (await graphql('{ auditLog(first: 1) { edges { node { seq } } } }')).auditLog.edges[0].node.seq;
   /** All of them, once and in order. */
@@ -70,27 +70,27 @@ describe('subscribers of one document', () => {
   it('each receive events under their own id, wherever they started', async () => {
     const began = await newest();
     const after = await now();
-    await act(3);
+    await generateRecords(3);
     const [one, other] = [await open(), await open()];
     one.subscribe('1', thin, { after });
     one.subscribe('an "id" \u2028 of é', thin, { after });
     other.subscribe('2', thin, { after });
     other.subscribe('live', thin);
-    await until(() => told(other, '2').length === 6, 'what was before is told');
-    await act(2);
+    await until(() => getResults(other, '2').length === 6, 'what was before is told');
+    await generateRecords(2);
     const last = await newest();
-    await until(() => told(other, 'live').length === 4, 'what came then is told');
+    await until(() => getResults(other, 'live').length === 4, 'what came then is told');
     for (const [socket, id] of [
       [one, '1'],
       [one, 'an "id" \u2028 of é'],
       [other, '2'],
     ] as const) {
-      await until(() => told(socket, id).length === 10, 'all is told');
+      await until(() => getResults(socket, id).length === 10, 'all is told');
       expectAllAfter(seqsOf(socket, id), began, last);
     }
     expectAllAfter(seqsOf(other, 'live'), last - 4, last);
-    expect(told(one, '1').map(({ payload }) => payload)).toEqual(
-      told(other, '2').map(({ payload }) => payload),
+    expect(getResults(one, '1').map(({ payload }) => payload)).toEqual(
+      getResults(other, '2').map(({ payload }) => payload),
     );
   });
 
@@ -102,17 +102,17 @@ describe('subscribers of one document', () => {
     for (const socket of sockets) {
       socket.subscribe('1', thin, { after });
       socket.send({ type: 'subscribe', id: '2', payload: { query: '{ __typename }' } });
-      await until(() => told(socket, '2').length === 1, 'it has subscribed');
+      await until(() => getResults(socket, '2').length === 1, 'it has subscribed');
     }
-    await act(3);
+    await generateRecords(3);
     const [scoped, scopedToo] = [at(sockets, 0), at(sockets, 2)];
     for (const seesAll of [at(sockets, 1), at(sockets, 3)])
-      await until(() => told(seesAll, '1').length === 6, 'who may see it is told');
+      await until(() => getResults(seesAll, '1').length === 6, 'who may see it is told');
     // The socket tells in order: what was to be told before this answer has been told.
     for (const socket of [scoped, scopedToo]) {
       socket.subscribe('3', '{ __typename }');
-      await until(() => told(socket, '3').length === 1, 'an answer');
-      expect(told(socket, '1')).toEqual([]);
+      await until(() => getResults(socket, '3').length === 1, 'an answer');
+      expect(getResults(socket, '1')).toEqual([]);
     }
   });
 
@@ -135,15 +135,15 @@ describe('subscribers of one document', () => {
       readers.push({ socket, seqs, from });
     };
     const reason = 'x'.repeat(1_000);
-    await act(5, reason);
-    await until(() => told(watched, '1').length === 10, 'there is something to begin after');
+    await generateRecords(5, reason);
+    await until(() => getResults(watched, '1').length === 10, 'there is something to begin after');
     for (let round = 0; round < 10; round += 1) {
       if (readers.length < 4) {
-        const { cursor, record } = random.pick(told(watched, '1')).payload.data.auditRecorded;
+        const { cursor, record } = random.pick(getResults(watched, '1')).payload.data.auditRecorded;
         await follow(cursor, record.seq);
       }
       for (const { socket } of readers) if (random.below(2) === 0) socket.socket.pause();
-      await act(4, reason);
+      await generateRecords(4, reason);
       const last = await newest();
       await until(() => seqsOf(watched, '1').at(-1) === last, 'the one that reads has heard of all');
       for (const { socket } of readers) socket.socket.resume();
@@ -156,9 +156,9 @@ describe('subscribers of one document', () => {
     expectAllAfter(seqsOf(watched, '1'), began, last);
     for (const { socket, seqs, from } of readers) {
       for (const id of ids) {
-        const heard = seqs.get(id) ?? [];
-        await until(() => heard.at(-1) === last, 'it has caught up', 30_000);
-        expectAllAfter(heard, from, last);
+        const receivedSeqs = seqs.get(id) ?? [];
+        await until(() => receivedSeqs.at(-1) === last, 'it has caught up', 30_000);
+        expectAllAfter(receivedSeqs, from, last);
       }
       socket.close();
     }
@@ -173,24 +173,24 @@ describe('subscribers of one document', () => {
     const began = await newest();
     for (const socket of [ends, leaves, stays]) socket.subscribe('1', thin, { after });
     leaves.subscribe('2', thin, { after });
-    await act(2);
+    await generateRecords(2);
     for (const socket of [ends, leaves, stays])
-      await until(() => told(socket, '1').length === 4, 'all are told');
+      await until(() => getResults(socket, '1').length === 4, 'all are told');
     let writing = true;
     const writers = (async () => {
-      while (writing) await act(8);
+      while (writing) await generateRecords(8);
     })();
-    await until(() => told(stays, '1').length > 10, 'amid the writing');
+    await until(() => getResults(stays, '1').length > 10, 'amid the writing');
     leaves.send({ type: 'complete', id: '1' });
     leaves.subscribe('answer', '{ __typename }');
-    await until(() => told(leaves, 'answer').length === 1, 'the server has heard of it');
-    const until1 = told(leaves, '1').length;
+    await until(() => getResults(leaves, 'answer').length === 1, 'the server has heard of it');
+    const until1 = getResults(leaves, '1').length;
     await graphql('mutation($input: RevokeApiKeyInput!) { revokeApiKey(input: $input) { state } }', {
       input: { id: doomed.id },
     });
     expect(await ends.closed).toMatchObject({ code: 4403 });
     // Its end came amid the writing, which goes on for a moment.
-    await act(2);
+    await generateRecords(2);
     writing = false;
     await writers;
     const last = await newest();
@@ -198,10 +198,10 @@ describe('subscribers of one document', () => {
     await until(() => seqsOf(leaves, '2').at(-1) === last, 'its other subscription has too');
     expectAllAfter(seqsOf(stays, '1'), began, last);
     expectAllAfter(seqsOf(leaves, '2'), began, last);
-    expect(told(leaves, '1').length).toBe(until1);
-    const heard = seqsOf(ends, '1');
-    expectAllAfter(heard, began, began + heard.length);
-    expect(heard.length).toBeLessThan(last - began);
+    expect(getResults(leaves, '1').length).toBe(until1);
+    const receivedSeqs = seqsOf(ends, '1');
+    expectAllAfter(receivedSeqs, began, began + receivedSeqs.length);
+    expect(receivedSeqs.length).toBeLessThan(last - began);
     // The id is free again.
     leaves.subscribe('1', thin, { after });
     await until(() => seqsOf(leaves, '1').at(-1) === last, 'it may come back');

@@ -52,8 +52,8 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
     const operations = listen(system, document('operationChanged', 'OperationFilter'), { after });
     const records = listen(system, document('auditRecorded', 'AuditFilter'), { after });
     const id = await label(1, [{ key: 'zone', value: transport }]);
-    const told = await nodes.next(({ kind }) => kind === 'UPDATED', 'the node’s event');
-    expect(told).toMatchObject({
+    const event = await nodes.next(({ kind }) => kind === 'UPDATED', 'the node’s event');
+    expect(event).toMatchObject({
       node: { id: ids[1], labels: [{ key: 'zone', value: transport }] },
       changes: [{ path: 'labels.zone', old: null, new: transport }],
       operation: { id, action: 'updateNodeLabels' },
@@ -155,17 +155,17 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
       clusters: ['elsewhere'],
     });
     const after = await now();
-    const told = listen(system, nodeChanged, { after }, viewer.key);
+    const subscriber = listen(system, nodeChanged, { after }, viewer.key);
     const untold = listen(system, nodeChanged, { after }, other.key);
     await label(1, [{ key: 'seen', value: transport }]);
-    await told.next(() => true, 'what a viewer sees');
+    await subscriber.next(() => true, 'what a viewer sees');
     expect(untold.received).toEqual([]);
     await system.graphql('mutation($input: RevokeApiKeyInput!) { revokeApiKey(input: $input) { state } }', {
       input: { id: viewer.id },
     });
     await label(1, [{ key: 'seen', value: 'no more' }]);
-    await until(() => told.ended(), 'the stream of the revoked key ends', 8_000);
-    expect(told.received).toHaveLength(1);
+    await until(() => subscriber.ended(), 'the stream of the revoked key ends', 8_000);
+    expect(subscriber.received).toHaveLength(1);
     untold.stop();
   });
 });

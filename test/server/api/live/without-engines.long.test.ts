@@ -39,7 +39,7 @@ describe('streams of a server without engines', () => {
   const now = async (of: GraphQLRequester = graphql): Promise<string> =>
     (await of('{ eventCursor }')).eventCursor;
   /** Refused operations: each is an operation, an intent and an outcome, without any engine. */
-  const act = (count: number, reason = 'r'): Promise<void> =>
+  const generateRecords = (count: number, reason = 'r'): Promise<void> =>
     runConcurrently(8, count, async () => {
       await graphql('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
         input: { id: 'none', reason },
@@ -49,7 +49,7 @@ describe('streams of a server without engines', () => {
   it('refuse a cursor that is too old, or of another server, over both transports', async () => {
     const old = await now();
     const quiet = transports.map(({ listen }) => listen({ server }, nodeChanged, { after: old }));
-    await act(700);
+    await generateRecords(700);
     const other = await now(createRequester(() => at(servers, 1).url, at(servers, 1).adminKey));
     const recent = await now();
     for (const { listen } of transports) {
@@ -63,7 +63,7 @@ describe('streams of a server without engines', () => {
         refused.stop();
       }
       const taken = listen({ server }, auditRecorded, { after: recent });
-      await act(1);
+      await generateRecords(1);
       await taken.next(({ record }) => record.phase === 'OUTCOME', 'what happened after a recent cursor');
       expect(taken.errors).toEqual([]);
       taken.stop();
@@ -114,7 +114,7 @@ describe('streams of a server without engines', () => {
       'all sockets have subscribed and stopped reading',
     );
     const reader = at(transports, 0).listen({ server }, auditRecorded, { after: cursor });
-    await act(150, 'x'.repeat(1_000));
+    await generateRecords(150, 'x'.repeat(1_000));
     await until(
       () => reader.received.filter(({ record }) => record.phase === 'OUTCOME').length === 150,
       'the one that reads has heard of all',
@@ -133,8 +133,8 @@ describe('streams of a server without engines', () => {
       'one that reads again hears all that it missed, or that it must ask anew',
       30_000,
     );
-    const told = messages.flatMap(({ payload }) => payload?.data?.auditRecorded?.record.seq ?? []);
-    expect(told).toEqual(seqs.slice(0, told.length));
+    const receivedSeqs = messages.flatMap(({ payload }) => payload?.data?.auditRecorded?.record.seq ?? []);
+    expect(receivedSeqs).toEqual(seqs.slice(0, receivedSeqs.length));
     for (const socket of sockets) socket.terminate();
     for (const stream of streams) stream.destroy();
     reader.stop();

@@ -81,16 +81,16 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       await until(() => changes > 20, 'changes are made');
       const folder = join(system.dir, 'backups');
       mkdirSync(folder);
-      const made = await runServerCommand(['backup', '--to', folder, '--data', join(system.dir, 'data')]);
+      const result = await runServerCommand(['backup', '--to', folder, '--data', join(system.dir, 'data')]);
       const during = changes;
       await until(() => changes > during + 20, 'changes are made after it too');
       isDone = true;
       await load;
       process.kill(agent.pid(), 'SIGCONT');
-      expect(made).toMatchObject({ code: 0 });
-      [, file = ''] = /^(\S+\.tar\.gz) is saved and verified:$/m.exec(made.text) ?? [];
-      const [, seq, hash] = /up to record (\d+), (\w{64})$/m.exec(made.text) ?? [];
-      expect(made.text).toMatch(/files .*sealed\/audit-.*server-key\.pem, skep\.db/);
+      expect(result).toMatchObject({ code: 0 });
+      [, file = ''] = /^(\S+\.tar\.gz) is saved and verified:$/m.exec(result.text) ?? [];
+      const [, seq, hash] = /up to record (\d+), (\w{64})$/m.exec(result.text) ?? [];
+      expect(result.text).toMatch(/files .*sealed\/audit-.*server-key\.pem, skep\.db/);
 
       expect(await waitForOperation(system.graphql, open.id)).toMatchObject({ state: 'SUCCEEDED' });
       expect(await label('lost')).toMatchObject({ state: 'SUCCEEDED' });
@@ -120,11 +120,11 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
         failure: { code: 'RESTORED' },
       });
       await waitForAgents(system.graphql);
-      const told = await until(async () => {
+      const lostTimeRecords = await until(async () => {
         const records = await readAudit(system.graphql, { action: 'commandsOfLostTime' });
         return records.length > 0 ? records : null;
       }, 'the agent has told what was carried out');
-      expect(JSON.stringify(told)).toContain('"lost"');
+      expect(JSON.stringify(lostTimeRecords)).toContain('"lost"');
       expect(await labels()).toMatchObject({ kept: 'yes', once: 'yes', lost: 'yes' });
       expect(listJournaledCommands(system.members)).toHaveLength(before);
       expect(findCommandsStartedTwice(system.members)).toEqual([]);

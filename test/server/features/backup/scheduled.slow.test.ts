@@ -95,9 +95,9 @@ it('records a manual backup, and saves and restores a changed audit log with a w
   const file = getPath('manual.tar.gz');
   const auditFault = expect.stringContaining('record 1: its content was changed');
   const warned = { code: 0, text: expect.stringMatching(/^warning: the audit log failed.*record 1/m) };
-  const made = await runServerCommand(['backup', '--to', file], { env: server.storageEnv });
-  expect(made).toMatchObject(warned);
-  expect(made.text).toContain(`add --recipient ${recipient}`);
+  const result = await runServerCommand(['backup', '--to', file], { env: server.storageEnv });
+  expect(result).toMatchObject(warned);
+  expect(result.text).toContain(`add --recipient ${recipient}`);
   expect((await listBackups()).at(-1)).toEqual({ file, isScheduled: false, isEncrypted: false, auditFault });
   expect(await runServerCommand(['restore', '--from', file, '--to', getPath('changed')])).toMatchObject(
     warned,

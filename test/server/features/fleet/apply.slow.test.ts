@@ -293,10 +293,10 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     expect((await childrenOf(id)).map(({ action, state }) => `${action} ${state}`)).toEqual(
       services.map(() => 'createService SUCCEEDED'),
     );
-    const made = (await readAudit(system.graphql, { action: 'createService' })).filter(
+    const intents = (await readAudit(system.graphql, { action: 'createService' })).filter(
       ({ phase, targets }) => phase === 'INTENT' && services.some(({ name }) => name === targets[0]?.name),
     );
-    expect(made.map(({ targets }) => targets[0]?.name)).toEqual(['one', 'two', 'three']);
+    expect(intents.map(({ targets }) => targets[0]?.name)).toEqual(['one', 'two', 'three']);
   });
 
   it('is forgotten on request, and the cluster is unchanged', async () => {

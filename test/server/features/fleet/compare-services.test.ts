@@ -139,7 +139,7 @@ describe('services against their document', () => {
     await fc.assert(
       fc.asyncProperty(service, async (declared) => {
         const entry = entryOf(declared);
-        const made = await serviceOf(entry);
+        const current = await serviceOf(entry);
         const turned = Object.fromEntries(
           [
             'labels',
@@ -151,9 +151,9 @@ describe('services against their document', () => {
             'constraints',
             'networks',
             'ports',
-          ].map((name) => [name, [...(made[name as 'labels'] as unknown[])].reverse()]),
+          ].map((name) => [name, [...(current[name as 'labels'] as unknown[])].reverse()]),
         );
-        expect(pathsOf(entry, { ...made, ...turned } as Service)).toEqual([]);
+        expect(pathsOf(entry, { ...current, ...turned } as Service)).toEqual([]);
       }),
       { numRuns: 200 },
     );
@@ -182,7 +182,7 @@ describe('services against their document', () => {
     ['endpointMode', { endpointMode: 'dnsrr' }],
     ['ports', { ports: [{ target: 80, mode: 'host' }] }],
   ])('show a difference in %s, and in nothing else', async (path, changed) => {
-    const made = {
+    const fields = {
       image: 'nginx:1.27',
       command: ['a', 'b'],
       user: 'a',
@@ -196,16 +196,16 @@ describe('services against their document', () => {
       networks: ['a'],
       ports: [{ target: 80 }],
     };
-    expect(pathsOf(entryOf({ image: 'nginx:1.27', ...changed }), await serviceOf(entryOf(made)))).toEqual([
+    expect(pathsOf(entryOf({ image: 'nginx:1.27', ...changed }), await serviceOf(entryOf(fields)))).toEqual([
       path,
     ]);
   });
 
   it('leave alone what is not declared', async () => {
-    const made = await serviceOf(
+    const current = await serviceOf(
       entryOf({ labels: { a: 'b' }, replicas: 4, user: 'a', ports: [{ target: 80 }] }),
     );
-    expect(pathsOf(entryOf({}), made)).toEqual([]);
+    expect(pathsOf(entryOf({}), current)).toEqual([]);
   });
 
   it('match less specific files and ports after more specific ones', async () => {
@@ -213,12 +213,12 @@ describe('services against their document', () => {
       secrets: [{ ref: 's' }, { ref: 's', fileName: 'b', mode: 0o400 }],
       ports: [{ target: 80 }, { target: 80, published: 8_080 }],
     };
-    const made = await serviceOf(
+    const current = await serviceOf(
       entryOf({ ...some, ports: [{ target: 80, published: 9 }, ...some.ports.slice(1)] }),
     );
     for (const turned of [
-      made,
-      { ...made, secrets: made.secrets.toReversed(), ports: made.ports.toReversed() },
+      current,
+      { ...current, secrets: current.secrets.toReversed(), ports: current.ports.toReversed() },
     ])
       expect(pathsOf(entryOf(some), turned)).toEqual([]);
   });

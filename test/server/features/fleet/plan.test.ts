@@ -148,13 +148,13 @@ describe(`planFleet, on ${enginesLabel}`, () => {
 
   it('is in sync once all steps are done, according to Docker’s state', async () => {
     const [first, ...others] = system.members;
-    const made = await perform('initCluster', {
+    const initialized = await perform('initCluster', {
       host: first?.hostId,
       name: 'fleet',
       advertiseAddr: first?.host.address,
     });
-    expect(made).toMatchObject({ state: 'SUCCEEDED' });
-    cluster = made.clusterId.id;
+    expect(initialized).toMatchObject({ state: 'SUCCEEDED' });
+    cluster = initialized.clusterId.id;
     expect(keys(await plan(declared()))).not.toContain(`init:${nameOf(0)}`);
     const joined = await perform('joinHosts', {
       cluster,
@@ -194,8 +194,8 @@ describe(`planFleet, on ${enginesLabel}`, () => {
     const change = async (path: string, edit: (spec: any) => void): Promise<void> => {
       const { ID, Version, Spec } = await api.get(path);
       edit(Spec);
-      const answer = await api.post(`${path.replace(/[^/]+$/, ID)}/update?version=${Version.Index}`, Spec);
-      expect(answer.status, answer.text).toBe(200);
+      const response = await api.post(`${path.replace(/[^/]+$/, ID)}/update?version=${Version.Index}`, Spec);
+      expect(response.status, response.text).toBe(200);
     };
     const nodes = await api.nodes();
     await change(`/nodes/${nodes[nameOf(2)].ID}`, (spec) => {

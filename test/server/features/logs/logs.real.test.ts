@@ -42,7 +42,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  const ending = (service: string, last: string) =>
+  const waitForLastLine = (service: string, last: string) =>
     until(
       async () => {
         const { out } = await skep(`service logs --raw --tail 1 ${service}`);
@@ -53,7 +53,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
     );
 
   it('100,000 lines arrive complete and in order, also while and after another client stalls', async () => {
-    await ending('many', '100000');
+    await waitForLastLine('many', '100000');
     const late: string[] = [];
     const slow = await subscribeWithRawSocket(
       system,
@@ -77,19 +77,19 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
   });
 
   it('a line of 1 MB is one line, and binary output is text', async () => {
-    await ending('long', 'end');
+    await waitForLastLine('long', 'end');
     const { out } = await skep('service logs --raw long');
     expect(out.split('\n').map(({ length }) => length)).toEqual([1_000_000, 3, 0]);
-    await ending('bytes', ' end');
+    await waitForLastLine('bytes', ' end');
     expect((await skep('service logs --raw bytes')).out).toBe('\ufffd\u0000\u001b]0;owned\u0007 end\n');
   });
 
   it('a log that cannot be read is named', async () => {
-    const told = await until(async () => {
-      const answer = await skep('service logs silent');
-      return answer.err === '' ? undefined : answer;
+    const result = await until(async () => {
+      const outcome = await skep('service logs silent');
+      return outcome.err === '' ? undefined : outcome;
     }, 'the task runs');
-    expect(told).toMatchObject({
+    expect(result).toMatchObject({
       code: 1,
       err: expect.stringMatching(
         /^Warning: \S+: task \S+ keeps no log that can be read: its log driver is none/,
@@ -100,7 +100,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
   it('replacement tasks are followed, although they wait before they start', async () => {
     const RestartPolicy = { Condition: 'any', Delay: 2e9 };
     await make('again', 'echo here; sleep 1', { template: { RestartPolicy } });
-    await ending('again', 'here');
+    await waitForLastLine('again', 'here');
     const following = skep.start('service logs --follow --tail 1 again');
     const tasks = new Set<string>();
     following.stdout?.on('data', (text) => {
@@ -116,22 +116,22 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
   it('a node that dies while its logs are followed is named, and the others continue', async () => {
     const [first, second] = [at(system.members, 0), at(system.members, 1)];
     const following = skep.start('service logs --follow --tail 1 pair');
-    const told = { out: '', err: '' };
+    const output = { out: '', err: '' };
     following.stdout?.on('data', (text) => {
-      told.out += text;
+      output.out += text;
     });
     following.stderr?.on('data', (text) => {
-      told.err += text;
+      output.err += text;
     });
     const { ID } = await callDocker<{ ID: string }>(second.host, 'GET', '/info').then((info: any) => ({
       ID: info.Swarm.NodeID as string,
     }));
     expect(await listRunningTasks(first.host, ID)).not.toEqual([]);
-    await until(() => told.out.includes(`@${second.host.hostname}`), 'lines of both', 30_000);
+    await until(() => output.out.includes(`@${second.host.hostname}`), 'lines of both', 30_000);
     await Promise.all([second.host.kill9(), second.agent.end()]);
-    await until(() => told.err.includes(second.host.hostname), 'the node is named', 60_000);
-    const size = told.out.length;
-    await until(() => told.out.slice(size).includes(`@${first.host.hostname}`), 'the other one goes on');
+    await until(() => output.err.includes(second.host.hostname), 'the node is named', 60_000);
+    const size = output.out.length;
+    await until(() => output.out.slice(size).includes(`@${first.host.hostname}`), 'the other one goes on');
     following.kill('SIGINT');
   });
 });

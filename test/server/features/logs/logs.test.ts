@@ -117,7 +117,7 @@ describe(`logs, on ${enginesLabel}`, () => {
   });
 
   it('continue without a gap across restarts of an agent and of the server', async () => {
-    const seen: string[] = [];
+    const receivedLines: string[] = [];
     const restarts = [
       async () => {
         const { agent } = at(system.members, 1);
@@ -132,7 +132,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     const { hostname } = at(system.members, 1).host;
     let since = '';
     for await (const { logs } of client.subscribe<any>(follow, { cluster, service: 'talk' }, { after: '' })) {
-      seen.push(...logs.lines.map((line: any) => `${line.task.id} ${line.at} ${line.text}`));
+      receivedLines.push(...logs.lines.map((line: any) => `${line.task.id} ${line.at} ${line.text}`));
       const isBack = logs.lines.some((line: any) => line.task.node === hostname && line.at > since);
       if (!isBack) continue;
       const restart = restarts.shift();
@@ -143,7 +143,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     const whole = await readAllPages();
     const known: string[] = whole.lines.map((line: any) => `${line.task.id} ${line.at} ${line.text}`);
     for (const id of new Set(whole.lines.map(({ task }: any) => task.id as string))) {
-      const lines = seen.filter((line) => line.startsWith(String(id)));
+      const lines = receivedLines.filter((line) => line.startsWith(String(id)));
       expect(lines).toEqual(known.filter((line) => line.startsWith(String(id))).slice(0, lines.length));
     }
   });

@@ -18,8 +18,8 @@ const watchCluster = (members: readonly Member[]): Watch => {
   let stopped = false;
   const watch: Watch = { looks: 0, most: 0, lost: [], stop: async () => undefined };
   const nodesBy = async ({ host }: Member): Promise<EngineNode[] | null> => {
-    const answer = await callEngine(host.socketPath, { path: '/nodes' }).catch(() => null);
-    return answer?.status === 200 ? JSON.parse(answer.text) : null;
+    const response = await callEngine(host.socketPath, { path: '/nodes' }).catch(() => null);
+    return response?.status === 200 ? JSON.parse(response.text) : null;
   };
   const look = async (): Promise<void> => {
     const views = (await Promise.all(members.map(nodesBy))).flatMap((view) => view ?? []);
@@ -182,7 +182,7 @@ describe.each(everyEngine)(
       const watch = await carriedThrough('GO_AHEAD', async (id, node) => {
         await restart(memberOf(node));
         // The server may be dying just now.
-        const said = await until(
+        const proceeded = await until(
           () =>
             startOperation(system.graphql, 'proceedMaintenance', {
               operation: id,
@@ -192,7 +192,7 @@ describe.each(everyEngine)(
           'it was heard',
           60_000,
         );
-        expect(['SUCCEEDED', 'REFUSED'], JSON.stringify(said.failure)).toContain(said.state);
+        expect(['SUCCEEDED', 'REFUSED'], JSON.stringify(proceeded.failure)).toContain(proceeded.state);
       });
       console.log(`looks ${watch.looks}, most away ${watch.most}`);
       expect(watch.lost).toEqual([]);

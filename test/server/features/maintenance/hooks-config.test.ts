@@ -22,12 +22,12 @@ it.each([
   're boot=https://ops.example/secret-path',
   'reboot=https://ops.example/1,reboot=https://ops.example/secret-path',
 ])('refuses %s and does not echo it', (list) => {
-  let told = '';
+  let message = '';
   try {
     hooksOf(list);
   } catch (error) {
-    told = String(error);
+    message = String(error);
   }
-  expect(told).toContain('SKEP_MAINTENANCE_HOOKS: use name=https://…');
-  expect(told).not.toContain('secret-path');
+  expect(message).toContain('SKEP_MAINTENANCE_HOOKS: use name=https://…');
+  expect(message).not.toContain('secret-path');
 });

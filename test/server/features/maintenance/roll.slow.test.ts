@@ -60,7 +60,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       async () => JSON.stringify((await waiting(id)).sort()) === JSON.stringify([...nodes].sort()),
       `${nodes.length} nodes wait for a go-ahead`,
     );
-  const told = (id: string, what: RegExp) =>
+  const waitForStepDetail = (id: string, what: RegExp) =>
     until(
       async () =>
         (await readOperation(system.graphql, id)).steps.some(
@@ -202,7 +202,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       const now = await availabilities();
       expect(now.filter((availability) => availability === 'drain')).toHaveLength(1);
       expect(now[ids.indexOf(next)]).toBe('drain');
-      if (turn < 4) await told(id, /in maintenance/);
+      if (turn < 4) await waitForStepDetail(id, /in maintenance/);
       expect(await steer('proceedMaintenance', id, { nodes: [next] })).toMatchObject({ state: 'SUCCEEDED' });
     }
     expect(order.slice(0, 2).sort()).toEqual([at(ids, 3), at(ids, 4)].sort());
@@ -266,7 +266,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const [first] = await waiting(id);
     expect(await steer('pauseMaintenance', id)).toMatchObject({ state: 'SUCCEEDED' });
     await steer('proceedMaintenance', id);
-    await told(id, /^paused by first admin/);
+    await waitForStepDetail(id, /^paused by first admin/);
     await until(
       async () => stateOf(await readOperation(system.graphql, id), String(first)) === 'SUCCEEDED',
       'done',
@@ -299,10 +299,10 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     );
     const drains = operation.steps.filter(({ name }: any) => name === 'drain');
     expect(drains).toHaveLength(2);
-    const seen = operation.steps.find(
+    const observeStep = operation.steps.find(
       ({ name, target }: any) => name === 'observe' && target === drains[0].target,
     );
-    expect(Date.parse(drains[1].startedAt)).toBeGreaterThanOrEqual(Date.parse(seen.endedAt));
+    expect(Date.parse(drains[1].startedAt)).toBeGreaterThanOrEqual(Date.parse(observeStep.endedAt));
     await perform('cancelOperation', { id });
     expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'CANCELLED' });
   });
@@ -312,7 +312,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const { id } = await roll({ nodes: ids.slice(3) });
     await waits(id, [at(ids, 4)]);
     await steer('proceedMaintenance', id);
-    await told(id, /of the selection is in maintenance, drained or not Ready; at most 1 may be/);
+    await waitForStepDetail(id, /of the selection is in maintenance, drained or not Ready; at most 1 may be/);
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 4)], availability: 'ACTIVE' });
     await waits(id, [at(ids, 3)]);
     await steer('proceedMaintenance', id);
@@ -327,7 +327,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await perform('setNodeAvailability', { cluster, nodes: ids.slice(0, 3), availability: 'DRAIN' });
     const { id } = await roll({ nodes: ids.slice(3), maxUnavailable: 2 });
     await until(async () => (await waiting(id)).length === 1, 'one waits');
-    await told(id, /no Ready node would be ACTIVE/);
+    await waitForStepDetail(id, /no Ready node would be ACTIVE/);
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 0)], availability: 'ACTIVE' });
     await waits(id, ids.slice(3));
     await steer('proceedMaintenance', id);
@@ -383,20 +383,20 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       key: `${done.id}:${hook.calls[0]?.body.node.id}`,
       body: { operation: done.id, cluster, node: { role: 'WORKER' }, host: { name: expect.any(String) } },
     });
-    for (const [answer, why] of [
+    for (const [response, why] of [
       [500, 'hook reboot answered 500'],
       [302, 'hook reboot answered 302'],
       ['hang up', 'hook reboot could not be reached'],
       ['never', 'hook reboot did not answer within 2 seconds'],
     ] as const) {
       // Only this case gets a short timeout: on a busy machine the others could run into it.
-      if (answer === 'never') {
+      if (response === 'never') {
         env.SKEP_MAINTENANCE_HOOK_SECONDS = '2';
         await system.server.stop();
         await system.server.start();
         await waitForAgents(system.graphql);
       }
-      hook.respondWith(answer);
+      hook.respondWith(response);
       const failed = await perform('rollMaintenance', {
         cluster,
         nodes: [at(ids, 3)],
@@ -407,9 +407,9 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       expect(failed.failure.message).toContain(why);
       expect((await availabilities())[3]).toBe('drain');
       await perform('setNodeAvailability', { cluster, nodes: [at(ids, 3)], availability: 'ACTIVE' });
-      const told = JSON.stringify([failed, await readAudit(system.graphql, { operation: failed.id })]);
-      expect(told).not.toContain('not-for-records');
-      expect(told).not.toContain('127.0.0.1');
+      const serialized = JSON.stringify([failed, await readAudit(system.graphql, { operation: failed.id })]);
+      expect(serialized).not.toContain('not-for-records');
+      expect(serialized).not.toContain('127.0.0.1');
     }
   });
 
@@ -434,7 +434,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await until(async () => (await failure()) === null, 'the engine answers again', 60_000);
     const stoppedMs = Date.now();
     await host.stop();
-    await told(id, /does not answer/);
+    await waitForStepDetail(id, /does not answer/);
     expect((await availabilities())[3]).toBe('drain');
     await host.start();
     const end = await waitForOperation(system.graphql, id);
@@ -487,7 +487,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       async () => stateOf(await readOperation(system.graphql, id), at(ids, 3)) === 'SUCCEEDED',
       'the first is done',
     );
-    await told(id, /^paused by/);
+    await waitForStepDetail(id, /^paused by/);
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'pause', 'drain']);
     await steer('proceedMaintenance', id);
     await steer('resumeMaintenance', id);

@@ -143,10 +143,12 @@ it('never exceeds the limit and never loses quorum, whatever else fails and reco
           if (!node) continue;
           const ours = [...nodes.filter(({ id }) => working.has(id))];
           if (kind === 'take') {
-            const seen = observed(nodes, leaderOf(nodes));
+            const observation = observed(nodes, leaderOf(nodes));
             // In any order: the rule does not lean on whose turn it is.
-            const next = seen.find(({ id }) => id === node.id && selection.has(id) && !working.has(id));
-            if (!next || getWaitReason(seen, next, { selection, working, maxUnavailable })) continue;
+            const next = observation.find(
+              ({ id }) => id === node.id && selection.has(id) && !working.has(id),
+            );
+            if (!next || getWaitReason(observation, next, { selection, working, maxUnavailable })) continue;
             const taken = nodes.find(({ id }) => id === next.id);
             if (!taken) continue;
             working.add(taken.id);

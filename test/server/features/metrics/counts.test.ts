@@ -27,8 +27,8 @@ describe(`counts (${enginesLabel})`, () => {
 
   const get = (): Promise<ScrapeResult> => scrape(system.server.url, system.server.adminKey);
   /** 0 before the first: a counter that nothing was counted by has no sample. */
-  const count = (told: ScrapeResult, name: string, labels: Record<string, string> = {}): number =>
-    told.filter(name, labels).reduce((sum, { value }) => sum + value, 0);
+  const count = (metrics: ScrapeResult, name: string, labels: Record<string, string> = {}): number =>
+    metrics.filter(name, labels).reduce((sum, { value }) => sum + value, 0);
   const last = (): string => system.members.at(-1)?.host.hostname ?? '';
 
   it('operations by action and final state, their duration, and those that are open', async () => {
@@ -39,17 +39,17 @@ describe(`counts (${enginesLabel})`, () => {
     await perform('updateNodeLabels', { cluster, nodes, set, dryRun: true });
     await perform('updateNodeLabels', { cluster, nodes, set });
     await perform('updateNodeLabels', { cluster, nodes: ['nosuch'], set });
-    const told = await get();
+    const metrics = await get();
     // What is not found is of no cluster: which one would be in scope is nobody's business.
-    expect(told.value('skep_operations_total', { ...labels, state: 'SUCCEEDED' })).toBe(1);
+    expect(metrics.value('skep_operations_total', { ...labels, state: 'SUCCEEDED' })).toBe(1);
     expect(
-      told.value('skep_operations_total', { cluster: '', action: 'updateNodeLabels', state: 'REFUSED' }),
+      metrics.value('skep_operations_total', { cluster: '', action: 'updateNodeLabels', state: 'REFUSED' }),
     ).toBe(1);
     const { action } = labels;
-    expect(told.value('skep_operation_duration_seconds_count', { action })).toBe(2);
-    expect(told.value('skep_operation_duration_seconds_bucket', { action, le: '+Inf' })).toBe(2);
-    expect(told.types.get('skep_operation_duration_seconds')).toBe('histogram');
-    expect(told.filter('skep_operations_open')).toEqual([]);
+    expect(metrics.value('skep_operation_duration_seconds_count', { action })).toBe(2);
+    expect(metrics.value('skep_operation_duration_seconds_bucket', { action, le: '+Inf' })).toBe(2);
+    expect(metrics.types.get('skep_operation_duration_seconds')).toBe('histogram');
+    expect(metrics.filter('skep_operations_open')).toEqual([]);
   });
 
   it('guards that tripped, and those that were overridden', async () => {
@@ -80,9 +80,9 @@ describe(`counts (${enginesLabel})`, () => {
     const failures = count(before, 'skep_command_failures_total', { kind: 'ReadCluster' });
     const created = await perform('createSecret', { cluster, name: 'canary', value: secretValue });
     expect(created.state).toBe('SUCCEEDED');
-    const told = await get();
-    expect(told.value('skep_commands_total', { kind: 'CreateSecret', outcome: 'DONE' })).toBe(1);
-    expect(told.value('skep_command_duration_seconds_count', { kind: 'CreateSecret' })).toBe(1);
+    const metrics = await get();
+    expect(metrics.value('skep_commands_total', { kind: 'CreateSecret', outcome: 'DONE' })).toBe(1);
+    expect(metrics.value('skep_command_duration_seconds_count', { kind: 'CreateSecret' })).toBe(1);
     // Its agent is there and hears from no engine.
     await system.members[0]?.host.stop();
     await until(
@@ -156,11 +156,13 @@ describe(`counts (${enginesLabel})`, () => {
     expect(before.filter('skep_audit_verification_ok')).toEqual([]);
     await system.graphql('{ verifyAudit { ok } }');
     const history = await readAuditRecords(system.graphql);
-    const told = await get();
-    expect(told.value('skep_audit_verification_ok')).toBe(1);
-    expect(told.value('skep_audit_verification_timestamp_seconds')).toBeGreaterThan(Date.now() / 1_000 - 60);
+    const metrics = await get();
+    expect(metrics.value('skep_audit_verification_ok')).toBe(1);
+    expect(metrics.value('skep_audit_verification_timestamp_seconds')).toBeGreaterThan(
+      Date.now() / 1_000 - 60,
+    );
     for (const phase of ['INTENT', 'OUTCOME', 'OBSERVED'])
-      expect(told.value('skep_audit_records_total', { phase })).toBe(
+      expect(metrics.value('skep_audit_records_total', { phase })).toBe(
         history.filter((record) => record.phase === phase).length,
       );
     await until(

@@ -25,7 +25,7 @@ const { families, scrape } = createMetrics({
 });
 
 /** By name, what prom-client says of each family. */
-const told = async (): Promise<Map<string, { type: string; help: string }>> => {
+const readMetricDefinitions = async (): Promise<Map<string, { type: string; help: string }>> => {
   const { text } = await scrape(null, 'text');
   return new Map(
     [...text.matchAll(/^# HELP (\S+) (.*)\n# TYPE \S+ (\S+)$/gm)].map(
@@ -35,7 +35,7 @@ const told = async (): Promise<Map<string, { type: string; help: string }>> => {
 };
 
 it('docs/metrics.md lists every metric of Skep; otherwise run: npm run docs', async () => {
-  const all = await told();
+  const all = await readMetricDefinitions();
   const rows = families.map(({ name, type, labels, help }) => {
     expect(all.get(name), name).toEqual({ type, help });
     return `| \`${name}\` | ${labels.join(', ')} | ${help} |\n`;

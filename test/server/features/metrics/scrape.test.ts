@@ -62,8 +62,8 @@ describe(`metrics (${enginesLabel})`, () => {
   });
 
   it('reports the same nodes, hosts and cluster as the API', async () => {
-    const told = await as('all');
-    expect(told.contentType).toBe('text/plain; version=0.0.4; charset=utf-8');
+    const metrics = await as('all');
+    expect(metrics.contentType).toBe('text/plain; version=0.0.4; charset=utf-8');
     const { nodes, hosts } = await system.graphql(
       '{ nodes { edges { node { id hostname role availability status { state } managerStatus { leader } host { id } engineVersion } } } hosts { edges { node { id name agentVersion status } } } }',
     );
@@ -72,7 +72,7 @@ describe(`metrics (${enginesLabel})`, () => {
       const { id, hostname, role, availability, engineVersion } = node;
       const labels = { cluster, node: id };
       expect(
-        told.value('skep_node_info', {
+        metrics.value('skep_node_info', {
           ...labels,
           hostname,
           role,
@@ -80,29 +80,29 @@ describe(`metrics (${enginesLabel})`, () => {
           engine_version: engineVersion,
         }),
       ).toBe(1);
-      expect(told.value('skep_node_up', labels)).toBe(node.status.state === 'READY' ? 1 : 0);
-      expect(told.filter('skep_node_availability', labels)).toMatchObject([
+      expect(metrics.value('skep_node_up', labels)).toBe(node.status.state === 'READY' ? 1 : 0);
+      expect(metrics.filter('skep_node_availability', labels)).toMatchObject([
         { labels: { availability }, value: 1 },
       ]);
-      expect(told.value('skep_node_manager', labels)).toBe(node.managerStatus ? 1 : 0);
-      expect(told.filter('skep_node_leader', labels).map(({ value }) => value)).toEqual(
+      expect(metrics.value('skep_node_manager', labels)).toBe(node.managerStatus ? 1 : 0);
+      expect(metrics.filter('skep_node_leader', labels).map(({ value }) => value)).toEqual(
         node.managerStatus ? [1] : [],
       );
-      expect(told.value('skep_node_stale', labels)).toBe(0);
+      expect(metrics.value('skep_node_stale', labels)).toBe(0);
     }
     for (const { node } of hosts.edges) {
       const labels = { cluster, host: node.id };
       expect(
-        told.value('skep_host_info', { ...labels, name: node.name, agent_version: node.agentVersion }),
+        metrics.value('skep_host_info', { ...labels, name: node.name, agent_version: node.agentVersion }),
       ).toBe(1);
-      expect(told.value('skep_host_connected', labels)).toBe(1);
-      expect(told.value('skep_host_last_seen_timestamp_seconds', labels)).toBeGreaterThan(1_700_000_000);
+      expect(metrics.value('skep_host_connected', labels)).toBe(1);
+      expect(metrics.value('skep_host_last_seen_timestamp_seconds', labels)).toBeGreaterThan(1_700_000_000);
     }
-    expect(told.value('skep_cluster_info', { cluster, name: 'test' })).toBe(1);
-    expect(told.filter('skep_cluster_state', { cluster }).filter(({ value }) => value === 1)).toMatchObject([
-      { labels: { state: 'AT_RISK' } },
-    ]);
-    const ofCluster = (name: string): number => told.value(`skep_cluster_${name}`, { cluster });
+    expect(metrics.value('skep_cluster_info', { cluster, name: 'test' })).toBe(1);
+    expect(
+      metrics.filter('skep_cluster_state', { cluster }).filter(({ value }) => value === 1),
+    ).toMatchObject([{ labels: { state: 'AT_RISK' } }]);
+    const ofCluster = (name: string): number => metrics.value(`skep_cluster_${name}`, { cluster });
     expect(
       ['nodes', 'managers', 'managers_reachable', 'managers_needed', 'managers_tolerated', 'stale'].map(
         ofCluster,
@@ -111,15 +111,15 @@ describe(`metrics (${enginesLabel})`, () => {
     expect(ofCluster('observed_timestamp_seconds')).toBeGreaterThan(Date.now() / 1_000 - 60);
     // Series of each kind.
     const about = (prefix: string): number =>
-      told.samples.filter(({ name }) => name.startsWith(`skep_${prefix}_`)).length;
+      metrics.samples.filter(({ name }) => name.startsWith(`skep_${prefix}_`)).length;
     expect([about('node'), about('host'), about('cluster')]).toEqual([7 + 2 * 5, 3 * 5, 16]);
-    expect(told.value('process_start_time_seconds')).toBeGreaterThan(1_700_000_000);
+    expect(metrics.value('process_start_time_seconds')).toBeGreaterThan(1_700_000_000);
   });
 
   it('a key for one cluster sees that cluster, and nothing of the server', async () => {
-    const told = await as('one');
-    expect(told.filter('skep_node_up')).toHaveLength(3);
-    expect(new Set(told.samples.map(({ labels }) => labels.cluster))).toEqual(new Set([cluster]));
+    const metrics = await as('one');
+    expect(metrics.filter('skep_node_up')).toHaveLength(3);
+    expect(new Set(metrics.samples.map(({ labels }) => labels.cluster))).toEqual(new Set([cluster]));
     const { payload } = await perform('createApiKey', {
       name: 'other',
       role: 'VIEWER',
@@ -132,11 +132,11 @@ describe(`metrics (${enginesLabel})`, () => {
     const accept =
       'application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.3,*/*;q=0.2';
     for (let again = 0; again < 2; again += 1) {
-      const told = await as('all', { accept });
-      expect(told.contentType).toBe('application/openmetrics-text; version=1.0.0; charset=utf-8');
-      expect(told.text.endsWith('\n# EOF\n')).toBe(true);
-      expect(told.types.get('process_cpu_seconds')).toBe('counter');
-      expect(told.filter('process_cpu_seconds_total')).toHaveLength(1);
+      const metrics = await as('all', { accept });
+      expect(metrics.contentType).toBe('application/openmetrics-text; version=1.0.0; charset=utf-8');
+      expect(metrics.text.endsWith('\n# EOF\n')).toBe(true);
+      expect(metrics.types.get('process_cpu_seconds')).toBe('counter');
+      expect(metrics.filter('process_cpu_seconds_total')).toHaveLength(1);
       expect((await as('all')).filter('process_cpu_seconds_total')).toHaveLength(1);
     }
   });

@@ -39,10 +39,10 @@ const addresses = { from: 'skep@example.com', to: ['ops@example.com'] };
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-notify-'));
   const createCertificate = async () => {
-    const made = await openCertificate({ kind: 'self-signed' }, mkdtempSync(join(folder, 'tls-')), [
+    const certificate = await openCertificate({ kind: 'self-signed' }, mkdtempSync(join(folder, 'tls-')), [
       '127.0.0.1',
     ]);
-    return { key: String(made?.key), cert: String(made?.cert) };
+    return { key: String(certificate?.key), cert: String(certificate?.cert) };
   };
   const trusted = await createCertificate();
   writeFileSync(join(folder, 'ca.pem'), trusted.cert);

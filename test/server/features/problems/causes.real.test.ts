@@ -56,10 +56,10 @@ describe.runIf(findRealEngineBlocker() === null)('failures, on a real engine', (
 
   it('are explained for each task, with a next step', async () => {
     const { host } = system.members[0] ?? expect.fail();
-    for (const [name, [given]] of Object.entries(cases))
-      await createService(host, { template: once, endpoint: { Mode: 'dnsrr' }, ...given, name });
+    for (const [name, [options]] of Object.entries(cases))
+      await createService(host, { template: once, endpoint: { Mode: 'dnsrr' }, ...options, name });
     const found: Record<string, string> = {};
-    const isTold = async (): Promise<boolean> => {
+    const hasAllCauses = async (): Promise<boolean> => {
       const { services } = await system.graphql(
         'query($cluster: ID!) { services(cluster: $cluster) { edges { node { name tasks { cause { text nextStep { text } } } } } } }',
         { cluster },
@@ -67,7 +67,7 @@ describe.runIf(findRealEngineBlocker() === null)('failures, on a real engine', (
       for (const { node } of services.edges) found[node.name] = node.tasks[0]?.cause?.text ?? '';
       return Object.entries(cases).every(([name, [, text]]) => text.test(found[name] ?? ''));
     };
-    await until(isTold, 'all causes are told', 50_000).catch(() => {
+    await until(hasAllCauses, 'all causes are told', 50_000).catch(() => {
       for (const [name, [, text]] of Object.entries(cases)) expect(found[name], name).toMatch(text);
     });
   });

@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await system?.stop();
-  for (const door of doors.values()) door.close();
+  for (const interceptor of doors.values()) interceptor.close();
 });
 
 const listed = async (): Promise<string[]> => {

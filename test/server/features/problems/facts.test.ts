@@ -166,8 +166,8 @@ it.each<[string, object, Task[], unknown[][]]>([
     [task(1, 'PREPARING', 600)],
     [['TASKS_MISSING', 'ERROR', 'web has 0 of 1 tasks']],
   ],
-])('services: %s', async (_, given, own, problems) => {
-  expect(shown(await ofService(service(given), own))).toEqual(problems);
+])('services: %s', async (_, options, own, problems) => {
+  expect(shown(await ofService(service(options), own))).toEqual(problems);
 });
 
 it('a failed task is a problem at once, and a starting one gets time', async () => {
@@ -193,13 +193,13 @@ const noHosts = { findByMember: () => null };
 it('containers: one that docker restart started again next to its successor', () => {
   const host = { name: 'w', status: 'CONNECTED', membership: { clusterId: 'c' } } as unknown as Host;
   const own = [task(1, 'RUNNING', 9), task(1, 'SHUTDOWN', 9), task(1, 'SHUTDOWN', 9)];
-  const told = new Map(
+  const containers = new Map(
     [own[0]?.id, own[1]?.id, 'forgotten'].map((id) => [
       id ?? '',
       { service: 's', serviceName: 'web', isPaused: false },
     ]),
   );
-  const left = (known: readonly Task[] | null) => detectContainerProblems(host, told, () => known, 0);
+  const left = (known: readonly Task[] | null) => detectContainerProblems(host, containers, () => known, 0);
   expect(left(own).map(({ kind, next }) => [kind, next.command])).toEqual([
     [
       'TASK_LEFT_RUNNING',
@@ -298,8 +298,8 @@ it('hosts: agents, engines, certificates, clocks, disks', () => {
     }) as unknown as Host;
   const usage = (more: object) => ({ usage: more as never, clockAheadMs: 0 });
   const none = { usage: null, clockAheadMs: null };
-  const facts = (of: Host, told: Parameters<typeof detectHostProblems>[1] = none) =>
-    shown(detectHostProblems(of, told, 0));
+  const facts = (of: Host, report: Parameters<typeof detectHostProblems>[1] = none) =>
+    shown(detectHostProblems(of, report, 0));
   expect(facts(host({}))).toEqual([]);
   expect(facts(host({ status: 'DISCONNECTED' }))).toEqual([
     ['AGENT_SILENT', 'WARNING', 'the agent of w is not connected'],

@@ -112,9 +112,9 @@ it('reports how much of a resource is missing, and counts the reservations of ta
   ]);
   expect(textsOf(reserved, node('a'), [task('a', { nanoCpus: 1e9, state: 'FAILED' })])).toEqual([]);
   const gpu = (Value: number) => [{ DiscreteResourceSpec: { Kind: 'gpu', Value } }];
-  const wanted = { Resources: { Reservations: { GenericResources: gpu(2) } } };
+  const template = { Resources: { Reservations: { GenericResources: gpu(2) } } };
   const withGpu = node('a', { description: { Resources: { GenericResources: gpu(1) } } });
-  expect(textsOf(wanted, withGpu)).toEqual(['RESOURCES: has 1 gpu unreserved, 1 gpu too few']);
+  expect(textsOf(template, withGpu)).toEqual(['RESOURCES: has 1 gpu unreserved, 1 gpu too few']);
 });
 
 it('names what occupies a port of the node, and counts replicas that stay', () => {

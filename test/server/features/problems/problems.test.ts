@@ -44,8 +44,8 @@ describe(`problems in a cluster (${enginesLabel})`, () => {
   it('explains why a task waits and who removed the node’s label, and restores it', async () => {
     const label = { cluster, nodes: [last], waitSeconds: 60 };
     await perform('updateNodeLabels', { ...label, set: [{ key: 'disk', value: 'ssd' }] });
-    const given = service('api', { constraints: ['node.labels.disk == ssd'] });
-    expect(await perform('createService', { ...given, dryRun: true })).toMatchObject({
+    const typedName = service('api', { constraints: ['node.labels.disk == ssd'] });
+    expect(await perform('createService', { ...typedName, dryRun: true })).toMatchObject({
       warnings: [
         {
           code: 'NODES_EXCLUDED',
@@ -53,7 +53,7 @@ describe(`problems in a cluster (${enginesLabel})`, () => {
         },
       ],
     });
-    expect(await perform('createService', given)).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
+    expect(await perform('createService', typedName)).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
     await perform('updateNodeLabels', { ...label, remove: ['disk'], reason: 'relabel after disk swap' });
     const cause = await until(async () => {
       const waiting = (await causesOf('api')).find(({ state }) => state === 'PENDING');
@@ -82,13 +82,13 @@ describe(`problems in a cluster (${enginesLabel})`, () => {
         cluster,
       })
     ).problems;
-  const problem = (id: RegExp, wanted: Record<string, unknown>) =>
+  const problem = (id: RegExp, expected: Record<string, unknown>) =>
     until(
       async () =>
         (await problems()).find(
-          (each) => id.test(each.id) && Object.entries(wanted).every(([key, value]) => each[key] === value),
+          (each) => id.test(each.id) && Object.entries(expected).every(([key, value]) => each[key] === value),
         ),
-      `there is ${JSON.stringify(wanted)}`,
+      `there is ${JSON.stringify(expected)}`,
     );
   const isOver = (id: RegExp) =>
     until(async () => !(await problems()).some((each) => id.test(each.id)), `${id} is over`);
@@ -110,10 +110,10 @@ describe(`problems in a cluster (${enginesLabel})`, () => {
     });
     expect(await isHealthy()).toBe(false);
     const skep = createAdminCli(system);
-    const told = await skep('problems');
-    expect(told.code).toBe(7);
-    expect(told.out).toContain('crashing has 0 of 1 tasks');
-    expect(told.out).toContain('\n             skep service logs --tail 50 crashing\n');
+    const result = await skep('problems');
+    expect(result.code).toBe(7);
+    expect(result.out).toContain('crashing has 0 of 1 tasks');
+    expect(result.out).toContain('\n             skep service logs --tail 50 crashing\n');
     await perform(
       'createService',
       service('waiting', { constraints: ['node.labels.gpu==yes'], waitSeconds: 0 }),

@@ -26,7 +26,7 @@ const engineTexts = {
   MAX_REPLICAS: /max replicas per node limit exceed/,
 } as const;
 
-const saidByEngine = (error: string): object =>
+const countEngineReasons = (error: string): object =>
   Object.fromEntries(
     Object.entries(engineTexts).flatMap(([rule, text]) => {
       const found = text.exec(error);
@@ -122,7 +122,7 @@ describe.runIf(findRealEngineBlocker() === null)('placement, on real engines', (
       }
       return found.filter(({ state }) => state === 'PENDING');
     };
-    const saidBySkep = ({ cause }: any): object => {
+    const countSkepReasons = ({ cause }: any): object => {
       const counts: Record<string, number> = {};
       for (const { refusals } of cause?.excludedNodes ?? []) {
         const { rule } = refusals[0];
@@ -135,7 +135,7 @@ describe.runIf(findRealEngineBlocker() === null)('placement, on real engines', (
       async () => {
         const pending = await explained();
         differing = pending
-          .map((task) => ({ engine: saidByEngine(task.error ?? ''), skep: saidBySkep(task) }))
+          .map((task) => ({ engine: countEngineReasons(task.error ?? ''), skep: countSkepReasons(task) }))
           .filter(
             ({ engine, skep }) =>
               JSON.stringify(Object.entries(engine).sort()) !== JSON.stringify(Object.entries(skep).sort()),
@@ -159,10 +159,10 @@ describe.runIf(findRealEngineBlocker() === null)('placement, on real engines', (
     const running = all.filter(({ state }) => state === 'RUNNING');
     expect(running.length).toBeGreaterThan(2);
     await changeNode(manager, third, () => ({ Availability: 'active' }));
-    const seen = (await nodes()).map((node) => nodeObservationSchema.parse(node));
+    const observedNodes = (await nodes()).map((node) => nodeObservationSchema.parse(node));
     for (const task of running) {
       const rooms = computeCapacities(
-        seen,
+        observedNodes,
         known,
         placed.filter(({ id }) => id !== task.id),
       );

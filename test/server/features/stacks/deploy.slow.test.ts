@@ -32,7 +32,7 @@ describe('a stack', () => {
   let perform: Perform;
   let cluster: string;
   let engine: EngineApi;
-  let door: EngineInterceptor;
+  let interceptor: EngineInterceptor;
 
   beforeAll(async () => {
     system = await startSystem({
@@ -41,10 +41,10 @@ describe('a stack', () => {
       // A queued deployment waits for a whole other one, which can take more than ten seconds.
       launch: (options) => startInProcessServer({ ...options, hasRealTimeouts: true }),
       resolveAgentUrl: async (url, host) => {
-        door = await startEngineInterceptor(host);
+        interceptor = await startEngineInterceptor(host);
         return url;
       },
-      agentEnv: () => ({ SKEP_AGENT_DOCKER_SOCKET: door.path }),
+      agentEnv: () => ({ SKEP_AGENT_DOCKER_SOCKET: interceptor.path }),
     });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
@@ -52,7 +52,7 @@ describe('a stack', () => {
   });
   afterAll(async () => {
     await system?.stop();
-    door?.close();
+    interceptor?.close();
   });
 
   const source = (content: string, key = 'secret-of-the-file') => ({
@@ -64,7 +64,7 @@ describe('a stack', () => {
     folder: '/home/op/shop',
   });
   const deploy = (content: string, more = {}) => perform('deployStack', { ...source(content), ...more });
-  const ask = async (query: string, variables = {}): Promise<any> => {
+  const request = async (query: string, variables = {}): Promise<any> => {
     const { data, errors } = (await postGraphQL(system.server.url, system.server.adminKey, query, variables))
       .body;
     expect(errors).toBeUndefined();
@@ -73,7 +73,7 @@ describe('a stack', () => {
   const plan = async (content: string, more = {}): Promise<any> => {
     const query =
       'query($input: PlanStackInput!) { planStack(input: $input) { steps { kind name action file line restarts problems waits changes { path old new } } warnings { line path message } } }';
-    return (await ask(query, { input: { ...source(content), ...more } })).planStack;
+    return (await request(query, { input: { ...source(content), ...more } })).planStack;
   };
   const taskIds = async (): Promise<string[]> => (await engine.get('/tasks')).map(({ ID }: any) => ID).sort();
 
@@ -100,7 +100,7 @@ describe('a stack', () => {
     expect(web.Spec.TaskTemplate.ContainerSpec.Env).toEqual(['TOKEN=value-of-the-shell']);
     expect((await engine.get('/networks/shop_back')).Labels).toMatchObject({ team: 'a' });
     expect(JSON.stringify(operation)).not.toMatch(/value-of-the-shell|secret-of-the-file/);
-    const { stacks } = await ask(`{ stacks(cluster: "${cluster}") { name services { name stack } } }`);
+    const { stacks } = await request(`{ stacks(cluster: "${cluster}") { name services { name stack } } }`);
     expect(stacks).toEqual([
       {
         name: 'shop',
@@ -159,10 +159,10 @@ describe('a stack', () => {
     const other = file()
       .replace('{labels: {team: a}}', '{attachable: true, ipam: {config: [{subnet: 10.7.0.0/24}]}}')
       .replace('data: }', 'data: {driver_opts: {type: tmpfs}}}');
-    const told = (await plan(other, { resolveImage: 'NEVER' })).warnings.map(
+    const warnings = (await plan(other, { resolveImage: 'NEVER' })).warnings.map(
       ({ line, message }: any) => `${line}: ${message}`,
     );
-    expect(told).toEqual([
+    expect(warnings).toEqual([
       expect.stringMatching(/^11: the network shop_back exists, .*\(attachable, subnet\)/),
       expect.stringMatching(/^9: the volume shop_data exists on \S+ with another driver or other options/),
     ]);
@@ -309,7 +309,7 @@ describe('a stack', () => {
       return id;
     });
     await until(
-      async () => (await ask(`{ operation(id: "${id}") { state } }`)).operation.state === 'SUCCEEDED',
+      async () => (await request(`{ operation(id: "${id}") { state } }`)).operation.state === 'SUCCEEDED',
       'it is deployed',
     );
     expect(await perform('undoOperation', { id, dryRun: true })).toMatchObject({
@@ -380,14 +380,14 @@ describe('a stack', () => {
     };
     expect(await perform('deployStack', busy('1'))).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
     const { ID } = await engine.get('/services/busy_late');
-    door.before(new RegExp(`POST .*/services/${ID}/update`), async () => {
+    interceptor.before(new RegExp(`POST .*/services/${ID}/update`), async () => {
       await until(async () => (await envOf('early')) === 'V=2', 'the other one is written');
       for (const name of ['early', 'late', 'kept']) await scale(name, 2);
       await callDocker(at(system.members, 0).host, 'DELETE', '/services/busy_gone');
     });
     const operation = await perform('deployStack', busy('2'));
-    const told = operation.warnings.map(({ code, message }: any) => `${code}: ${message}`).sort();
-    expect(told).toEqual([
+    const warnings = operation.warnings.map(({ code, message }: any) => `${code}: ${message}`).sort();
+    expect(warnings).toEqual([
       'CHANGED_BY_OTHERS: busy_early was changed during this deployment, and differs from the files now: Replicas 1 → 2',
       'CHANGED_BY_OTHERS: busy_kept was changed during this deployment, and differs from the files now: Replicas 1 → 2',
       'CHANGED_BY_OTHERS: busy_late was changed during this deployment, which replaced that change: Replicas 1 → 2',

@@ -27,7 +27,7 @@ let agent: FakeAgent;
 let swarm: ReturnType<typeof createFakeSwarm>;
 let commands: ReturnType<typeof createCommandReader>;
 /** Whether commands asked for the calls of the engine. */
-let asked: Set<boolean | undefined>;
+let traceFlags: Set<boolean | undefined>;
 
 /** @param more beside the result, as an agent sends it. */
 const complete = (command: string, result: unknown, more: object = {}) =>
@@ -46,10 +46,10 @@ const start = async (env: Record<string, string>): Promise<void> => {
   swarm = createFakeSwarm();
   agent = await attachManager(server, managerId, 'engine-1');
   const taken = createCommandReader(agent);
-  asked = new Set();
+  traceFlags = new Set();
   commands = () => {
     const fresh = taken();
-    for (const { trace } of fresh) asked.add(trace);
+    for (const { trace } of fresh) traceFlags.add(trace);
     return fresh;
   };
   await adoptFakeSwarm(server, answerReads);
@@ -57,7 +57,7 @@ const start = async (env: Record<string, string>): Promise<void> => {
 
 /** Sets a label; the agent answers the write with `more` beside the result. */
 const setLabel = async (more: object): Promise<void> => {
-  const answer = server.graphql(
+  const response = server.graphql(
     `mutation { updateNodeLabels(input: { cluster: "${clusterId}", nodes: ["node1"], set: [{ key: "value", value: "1" }] }) { state } }`,
   );
   const effect = await until(async () => {
@@ -69,7 +69,7 @@ const setLabel = async (more: object): Promise<void> => {
   }, 'the write is sent');
   swarm.write('node1');
   await complete(effect, { changed: true, version: 10, attempts: 1 }, { seen: swarm.node('node1'), ...more });
-  expect((await answer).updateNodeLabels.state).toBe('SUCCEEDED');
+  expect((await response).updateNodeLabels.state).toBe('SUCCEEDED');
 };
 
 beforeEach(async () => {
@@ -124,7 +124,7 @@ describe('a server that traces', () => {
         ],
       },
     });
-    expect(asked).toContain(true);
+    expect(traceFlags).toContain(true);
     const { spanId, start: from, end: to } = await command();
     const calls = receiver.spans.filter(({ parentSpanId }) => parentSpanId === spanId);
     expect(calls.length).toBeLessThanOrEqual(100);
@@ -151,8 +151,8 @@ describe('a server that does not', () => {
     await start({});
     expect(agent.welcome.traces).toBeUndefined();
     await setLabel({});
-    expect(asked.size).toBe(1);
-    expect(asked).toEqual(new Set([false]));
+    expect(traceFlags.size).toBe(1);
+    expect(traceFlags).toEqual(new Set([false]));
     expect(receiver.connections()).toBe(0);
   });
 

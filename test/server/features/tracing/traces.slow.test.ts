@@ -167,7 +167,7 @@ describe(`traces (${enginesLabel})`, () => {
 
   it('unauthenticated callers and refused documents write into no trace', async () => {
     const [stranger, refused, after] = [begin(), begin(), begin()];
-    const ask = async (query: string, key: string, { traceparent }: { traceparent: string }) => {
+    const request = async (query: string, key: string, { traceparent }: { traceparent: string }) => {
       const headers = {
         'content-type': 'application/json',
         authorization: `Bearer ${key}`,
@@ -176,9 +176,9 @@ describe(`traces (${enginesLabel})`, () => {
       const body = JSON.stringify({ query });
       await (await fetch(system.server.url, { method: 'POST', headers, body })).text();
     };
-    await ask('{ viewer { name } }', 'nosuch', stranger);
-    await ask('{ nosuch }', system.server.adminKey, refused);
-    await ask('{ viewer { name } }', system.server.adminKey, after);
+    await request('{ viewer { name } }', 'nosuch', stranger);
+    await request('{ nosuch }', system.server.adminKey, refused);
+    await request('{ viewer { name } }', system.server.adminKey, after);
     expect(await spansOf(after.traceId, after.spanId)).toMatchObject([{ name: 'query viewer' }]);
     for (const { traceId } of [stranger, refused])
       expect(receiver.spans.filter((span) => span.traceId === traceId)).toEqual([]);
@@ -186,12 +186,12 @@ describe(`traces (${enginesLabel})`, () => {
 
   it('over a socket a query has its own trace; subscriptions and watchers have none', async () => {
     const client = connect(system.server.socketUrl, system.server.adminKey);
-    const told = subscribe(client, 'subscription { hostChanged { cursor } }');
-    const asked = subscribe(client, '{ viewer { name } }');
-    await until(() => asked.received.length === 1, 'it is answered');
+    const subscriber = subscribe(client, 'subscription { hostChanged { cursor } }');
+    const queryResult = subscribe(client, '{ viewer { name } }');
+    await until(() => queryResult.received.length === 1, 'it is answered');
     await perform('renameHost', { id: system.members[0]?.hostId, name: 'heard' });
-    await until(() => told.received.length === 1, 'the subscriber has heard');
-    told.stop();
+    await until(() => subscriber.received.length === 1, 'the subscriber has heard');
+    subscriber.stop();
     await until(() => receiver.spans.some(({ name }) => name === 'query viewer'), 'the query has come');
     await client.dispose();
     expect(receiver.spans.filter(({ name }) => name.startsWith('subscription'))).toEqual([]);
@@ -202,12 +202,12 @@ describe(`traces (${enginesLabel})`, () => {
   it('contain no argument, reason or secret', async () => {
     const value = Buffer.from(secretValue).toString('base64');
     const { traceId, spanId, traceparent } = begin();
-    const made = await send(
+    const created = await send(
       'createSecret',
       { cluster, name: 'named-in-a-trace', value, reason },
       { traceparent },
     );
-    expect(made.state).toBe('SUCCEEDED');
+    expect(created.state).toBe('SUCCEEDED');
     const spans = await spansOf(traceId, spanId);
     expect(spans.map(({ name }) => name)).toContain('POST /secrets/create');
     await perform('revealJoinToken', { cluster, role: 'WORKER', reason });

@@ -83,8 +83,8 @@ describe(`undo (${enginesLabel})`, () => {
     const { id } = await change('r2', 'moved');
     await change('r3', 'moved again');
     const refused = await until(async () => {
-      const answer = await undo(id);
-      return answer.guards[0]?.message.includes('moved again') ? answer : undefined;
+      const result = await undo(id);
+      return result.guards[0]?.message.includes('moved again') ? result : undefined;
     }, 'the change is known');
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'CHANGED_SINCE' } });
     expect(refused.guards[0].message).toMatch(
@@ -176,17 +176,17 @@ describe(`undo (${enginesLabel})`, () => {
   });
 
   it('restores networks, and reports what it cannot restore', async () => {
-    const made = await perform('createNetwork', {
+    const created = await perform('createNetwork', {
       cluster,
       name: 'back',
       attachable: true,
       subnets: [{ subnet: '10.77.0.0/24' }],
       waitSeconds: 60,
     });
-    expect(made).toMatchObject({ state: 'SUCCEEDED' });
+    expect(created).toMatchObject({ state: 'SUCCEEDED' });
     const networks = async () =>
       (await callDocker<any[]>(manager(), 'GET', '/networks')).filter(({ Name }) => Name === 'back');
-    const removed = await undo(made.id);
+    const removed = await undo(created.id);
     expect(removed).toMatchObject({ state: 'SUCCEEDED' });
     expect(await networks()).toEqual([]);
     expect(await undo(removed.id)).toMatchObject({ state: 'SUCCEEDED', failure: null });

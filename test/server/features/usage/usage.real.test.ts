@@ -32,7 +32,7 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
       command: ['sh', '-c', 'head -c 50000000 /dev/zero > /dev/shm/half; while :; do sleep 0.01; done'],
       template: { Resources: { Limits: { MemoryBytes: 256 * 1024 ** 2 } } },
     });
-    const ask = () =>
+    const readUsage = () =>
       system.graphql(
         `query($host: ID!, $cluster: ID!, $id: ID!) {
           host(id: $host) { usage { cpuPercent memoryUsedBytes memoryTotalBytes diskUsedBytes diskTotalBytes receivedBytesPerSecond } }
@@ -40,16 +40,20 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
         }`,
         { host: hostId, cluster, id },
       );
-    await until(async () => (await ask()).service.usage?.cpuPercent > 0, 'the task has told its CPU', 60_000);
+    await until(
+      async () => (await readUsage()).service.usage?.cpuPercent > 0,
+      'the task has told its CPU',
+      60_000,
+    );
     const [{ Id }] = await callDocker<[{ Id: string }]>(host, 'GET', '/containers/json');
     const stats = (): Promise<Stats> =>
       callDocker<Stats>(host, 'GET', `/containers/${Id}/stats?stream=false&one-shot=true`);
     const before = await stats();
     // Two more messages of the agent, whose readings are 2 seconds apart.
-    const first = (await ask()).service.usage.cpuPercent;
-    const seen = await until(
+    const first = (await readUsage()).service.usage.cpuPercent;
+    const observed = await until(
       async () => {
-        const next = await ask();
+        const next = await readUsage();
         return next.service.usage.cpuPercent === first ? undefined : next;
       },
       'the agent has told it again',
@@ -61,17 +65,17 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
         (after.cpu_stats.system_cpu_usage - before.cpu_stats.system_cpu_usage)) *
       after.cpu_stats.online_cpus *
       100;
-    const { usage, limit, stats: parts } = after.memory_stats;
-    const memory = usage - (parts.total_inactive_file ?? parts.inactive_file ?? 0);
-    const told = seen.service.usage;
-    expect(Math.abs(told.cpuPercent - cpu)).toBeLessThan(Math.max(5, cpu));
-    expect(Math.abs(told.memoryUsedBytes - memory)).toBeLessThan(memory / 10);
-    expect(told.memoryUsedBytes).toBeGreaterThan(50_000_000);
-    expect(told.memoryLimitBytes).toBe(limit);
+    const { usage, limit, stats: memoryStats } = after.memory_stats;
+    const memory = usage - (memoryStats.total_inactive_file ?? memoryStats.inactive_file ?? 0);
+    const reportedUsage = observed.service.usage;
+    expect(Math.abs(reportedUsage.cpuPercent - cpu)).toBeLessThan(Math.max(5, cpu));
+    expect(Math.abs(reportedUsage.memoryUsedBytes - memory)).toBeLessThan(memory / 10);
+    expect(reportedUsage.memoryUsedBytes).toBeGreaterThan(50_000_000);
+    expect(reportedUsage.memoryLimitBytes).toBe(limit);
 
     const numberIn = async (command: string): Promise<number> =>
       Number(await host.exec?.(['sh', '-c', command]));
-    const own = seen.host.usage;
+    const own = observed.host.usage;
     expect(own.memoryTotalBytes).toBe(
       (await numberIn("awk '/^MemTotal/ { print $2 }' /proc/meminfo")) * 1024,
     );

@@ -41,13 +41,13 @@ describe('usage on simulated engines', () => {
   };
 
   it('reports CPU, memory, disk and network of a host', async () => {
-    const seen = await until(async () => {
+    const observed = await until(async () => {
       roots[0]?.advance(10, { busyPercent: 25, receivedBytes: 50_000 });
       const usage = await usageOf(0);
       return usage?.cpuPercent ? usage : undefined;
     }, 'the host has told its CPU');
-    expect(seen.cpuPercent).toBeCloseTo(25);
-    expect(seen).toMatchObject({
+    expect(observed.cpuPercent).toBeCloseTo(25);
+    expect(observed).toMatchObject({
       memoryUsedBytes: 2 * gib,
       memoryTotalBytes: 8 * gib,
       // Of the network card alone: neither loopback nor containers.
@@ -55,14 +55,14 @@ describe('usage on simulated engines', () => {
       sentBytesPerSecond: 2_500,
     });
     const disk = statfsSync(join(roots[0]?.path ?? '', 'var/lib/docker'));
-    expect(seen.diskTotalBytes).toBeGreaterThan(0);
-    expect(seen.diskTotalBytes).toBeLessThanOrEqual(disk.blocks * disk.bsize);
-    expect(seen.inodesTotal).toBe(disk.files === 0 ? null : disk.files);
+    expect(observed.diskTotalBytes).toBeGreaterThan(0);
+    expect(observed.diskTotalBytes).toBeLessThanOrEqual(disk.blocks * disk.bsize);
+    expect(observed.inodesTotal).toBe(disk.files === 0 ? null : disk.files);
   });
 
   it('reports null, never 0, for what an agent cannot know', async () => {
-    const seen = await until(() => usageOf(2), 'the third host has told something');
-    expect(Object.values(seen)).toEqual(Object.values(seen).map(() => null));
+    const observed = await until(() => usageOf(2), 'the third host has told something');
+    expect(Object.values(observed)).toEqual(Object.values(observed).map(() => null));
   });
 
   it('reports CPU and memory of tasks and of their service, with both cgroup versions', async () => {
@@ -83,7 +83,7 @@ describe('usage on simulated engines', () => {
     for (const { ID, NodeID } of tasks)
       rootOf(NodeID)?.addContainer(containerOf(ID), { used: gib / 4, cache: gib, limit: 2 * gib });
     const usage = 'usage { cpuPercent memoryUsedBytes memoryLimitBytes }';
-    const seen = await until(async () => {
+    const observed = await until(async () => {
       for (const { ID, NodeID } of tasks) rootOf(NodeID)?.advance(10, { tasks: { [containerOf(ID)]: 150 } });
       const { service: web } = await system.graphql(
         `query($cluster: ID!, $id: ID!) { service(cluster: $cluster, id: $id) { ${usage.replace('{', '{ tasks')} tasks { id ${usage} } usageHistory { memoryUsedBytes } } }`,
@@ -92,11 +92,11 @@ describe('usage on simulated engines', () => {
       return web.usage?.cpuPercent > 290 ? web : undefined;
     }, 'two of three tasks have told their CPU');
     const own = { cpuPercent: expect.closeTo(150), memoryUsedBytes: gib / 4, memoryLimitBytes: 2 * gib };
-    expect(seen.tasks.filter(({ usage: known }: { usage: unknown }) => known)).toMatchObject([
+    expect(observed.tasks.filter(({ usage: known }: { usage: unknown }) => known)).toMatchObject([
       { usage: own },
       { usage: own },
     ]);
-    expect(seen.usage).toEqual({
+    expect(observed.usage).toEqual({
       tasks: 2,
       cpuPercent: expect.closeTo(300),
       memoryUsedBytes: gib / 2,
@@ -105,11 +105,11 @@ describe('usage on simulated engines', () => {
   });
 
   it('reports the same in /metrics, and omits unknown values', async () => {
-    const told = await scrape(system.server.url, system.server.adminKey);
+    const metrics = await scrape(system.server.url, system.server.adminKey);
     const labels = (index: number) => ({ cluster, host: system.members[index]?.hostId ?? '' });
-    expect(told.value('skep_host_memory_used_bytes', labels(0))).toBe(2 * gib);
-    expect(told.filter('skep_host_memory_used_bytes', labels(2))).toEqual([]);
-    expect(told.value('skep_service_memory_used_bytes', { cluster, name: 'web' })).toBe(gib / 2);
+    expect(metrics.value('skep_host_memory_used_bytes', labels(0))).toBe(2 * gib);
+    expect(metrics.filter('skep_host_memory_used_bytes', labels(2))).toEqual([]);
+    expect(metrics.value('skep_service_memory_used_bytes', { cluster, name: 'web' })).toBe(gib / 2);
   });
 
   // https://github.com/moby/moby/issues/37809

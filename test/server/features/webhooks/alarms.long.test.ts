@@ -46,8 +46,8 @@ describe('alarms, on SIMULATED engines', () => {
     await waitForClusterState(system.graphql, cluster, 'HEALTHY');
     const { __type } = await system.graphql('{ __type(name: "AlarmKind") { enumValues { name } } }');
     const alarms = __type.enumValues.map(({ name }: { name: string }) => name);
-    const made = await perform('createWebhook', { name: 'all', url: receiver.url, alarms });
-    secret = made.payload.secret;
+    const created = await perform('createWebhook', { name: 'all', url: receiver.url, alarms });
+    secret = created.payload.secret;
     await perform('createWebhook', { name: 'one', url: ofCluster.url, alarms, clusters: [cluster] });
   });
   afterAll(async () => {
@@ -79,8 +79,8 @@ describe('alarms, on SIMULATED engines', () => {
     const failed = await perform('updateNodeLabels', { cluster, nodes, set: [{ key: 'a', value: 'b' }] });
     for (const each of system.machines.world?.engines() ?? []) each.clearFaults();
     expect(failed).toMatchObject({ state: 'FAILED' });
-    const told = await receiver.waitFor('operation.failed');
-    expect(verifyWebhook(secret, told)).toMatchObject({
+    const delivery = await receiver.waitFor('operation.failed');
+    expect(verifyWebhook(secret, delivery)).toMatchObject({
       data: {
         alarm: { kind: 'OPERATION_FAILED' },
         cluster: { id: cluster },
@@ -95,7 +95,7 @@ describe('alarms, on SIMULATED engines', () => {
         to: 'FAILED',
       },
     });
-    expect((await ofCluster.waitFor('operation.failed')).body.data).toEqual(told.body.data);
+    expect((await ofCluster.waitFor('operation.failed')).body.data).toEqual(delivery.body.data);
   });
 
   it('a cluster that drifts from its document, and is in sync again', async () => {
@@ -237,20 +237,20 @@ describe('alarms, on SIMULATED engines', () => {
     const waiting = `SELECT "id" FROM "WebhookDelivery" WHERE "state" = 'PENDING' AND "id" LIKE 'waits-%'`;
     expect(await queryDatabase(system.dir, waiting)).toEqual([{ id: `waits-${cluster}` }]);
     await queryDatabase(system.dir, `DELETE FROM "WebhookDelivery" WHERE "id" LIKE 'waits-%'`);
-    const made = await perform('createApiKey', { name: 'scoped', role: 'ADMIN', clusters: [cluster] });
+    const created = await perform('createApiKey', { name: 'scoped', role: 'ADMIN', clusters: [cluster] });
     const read =
       'query($id: ID!) { webhook(id: $id) { deliveries(first: 100) { edges { node { id type } } } } }';
-    const typesOf = (answer: any): string[] =>
-      answer.webhook.deliveries.edges.map(({ node }: any) => node.type);
+    const typesOf = (response: any): string[] =>
+      response.webhook.deliveries.edges.map(({ node }: any) => node.type);
     const all = await system.graphql(read, { id });
-    const seen = typesOf(await system.as(made.payload.key)(read, { id }));
+    const visibleTypes = typesOf(await system.as(created.payload.key)(read, { id }));
     expect(typesOf(all)).toContain('audit.available');
-    expect(seen).toContain('node.down');
-    expect(seen.filter((type) => type.startsWith('audit.'))).toEqual([]);
+    expect(visibleTypes).toContain('node.down');
+    expect(visibleTypes.filter((type) => type.startsWith('audit.'))).toEqual([]);
     const delivery = all.webhook.deliveries.edges.find(
       ({ node }: any) => node.type === 'audit.available',
     ).node;
-    const asScoped = createPerform(system.server.url, made.payload.key);
+    const asScoped = createPerform(system.server.url, created.payload.key);
     expect(await asScoped('updateWebhook', { id, url: ofCluster.url })).toMatchObject({
       state: 'REFUSED',
       failure: { code: 'FORBIDDEN' },

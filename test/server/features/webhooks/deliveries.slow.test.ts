@@ -31,13 +31,13 @@ describe(`deliveries (${enginesLabel})`, () => {
     other = await startReceiver();
     witness = await startReceiver();
     await perform('createWebhook', { name: 'witness', url: witness.url, alarms: ['AGENT_SILENT'] });
-    const made = await perform('createWebhook', {
+    const created = await perform('createWebhook', {
       name: 'pager',
       url: receiver.url,
       alarms: ['AGENT_SILENT'],
     });
-    id = made.payload.webhook.id;
-    secret = made.payload.secret;
+    id = created.payload.webhook.id;
+    secret = created.payload.secret;
   });
   afterAll(async () => {
     await Promise.all([receiver, other, witness].map((one) => one?.close()));

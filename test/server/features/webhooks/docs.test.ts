@@ -55,8 +55,8 @@ describe('receivers, on no engines', () => {
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'skep-hooks-'));
-    const made = await openCertificate({ kind: 'self-signed' }, folder, ['localhost']);
-    writeFileSync(join(folder, 'ca.pem'), made?.cert ?? '');
+    const certificate = await openCertificate({ kind: 'self-signed' }, folder, ['localhost']);
+    writeFileSync(join(folder, 'ca.pem'), certificate?.cert ?? '');
     system = await startSystem({
       processes: 'server',
       engines: { kind: 'simulated', version: '28.5' },
@@ -71,7 +71,7 @@ describe('receivers, on no engines', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  const answers = (port: number): Promise<boolean> =>
+  const isListening = (port: number): Promise<boolean> =>
     new Promise((resolve) => {
       const socket = connect(port, '127.0.0.1', () => {
         socket.destroy();
@@ -85,11 +85,11 @@ describe('receivers, on no engines', () => {
   ])('$file accepts genuine messages only', async ({ file, command }) => {
     const port = await reservePort();
     const url = `http://127.0.0.1:${port}/`;
-    const made = await perform('createWebhook', { name: file, url, alarms: ['NODE_DOWN'] });
-    const { id } = made.payload.webhook;
-    const { secret } = made.payload;
+    const created = await perform('createWebhook', { name: file, url, alarms: ['NODE_DOWN'] });
+    const { id } = created.payload.webhook;
+    const { secret } = created.payload;
     writeFileSync(join(folder, file), read(`examples/${file}`));
-    let told = '';
+    let output = '';
     const program = spawn(command, [file], {
       cwd: folder,
       env: { ...process.env, PORT: String(port), WEBHOOK_SECRET: secret },
@@ -97,15 +97,15 @@ describe('receivers, on no engines', () => {
     running.push(program);
     for (const stream of [program.stdout, program.stderr])
       stream.on('data', (part: Buffer) => {
-        told += part.toString();
+        output += part.toString();
       });
-    await until(() => answers(port), `the receiver answers: ${told}`);
+    await until(() => isListening(port), `the receiver answers: ${output}`);
     const tested = await perform('testWebhook', { id });
     expect(tested).toMatchObject({
       state: 'SUCCEEDED',
       payload: { delivery: { attempts: [{ status: 204 }] } },
     });
-    await until(() => told.includes('webhook.test'), 'it says so');
+    await until(() => output.includes('webhook.test'), 'it says so');
     // By both secrets for a while: it still has the old one.
     await perform('rotateWebhookSecret', { id });
     expect(await perform('testWebhook', { id })).toMatchObject({ state: 'SUCCEEDED' });

@@ -30,12 +30,12 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     cluster = await system.formSwarm();
     receiver = await startReceiver();
     const perform = createPerform(system.server.url, system.server.adminKey);
-    const made = await perform('createWebhook', {
+    const created = await perform('createWebhook', {
       name: 'pager',
       url: receiver.url,
       alarms: ['NODE_DOWN', 'OPERATION_FAILED'],
     });
-    secret = made.payload.secret;
+    secret = created.payload.secret;
   });
   afterAll(async () => {
     await receiver?.close();

@@ -92,8 +92,10 @@ describe('retention of deliveries, on no engines', () => {
       'query($id: ID!) { webhook(id: $id) { deliveries(first: 100, state: [PENDING]) { edges { node { id attempts { error } } } } } }',
       { id },
     );
-    const told = webhook.deliveries.edges.filter(({ node }: any) => node.id.startsWith('f-broken-'));
-    expect(told.map(({ node }: any) => node.attempts)).toEqual(broken.map(() => [{ error: 'REFUSED' }]));
+    const deliveries = webhook.deliveries.edges.filter(({ node }: any) => node.id.startsWith('f-broken-'));
+    expect(deliveries.map(({ node }: any) => node.attempts)).toEqual(
+      broken.map(() => [{ error: 'REFUSED' }]),
+    );
     const lines = readLog(system.server.logPath)
       .split('\n')
       .filter((line) => line.includes('before cannot be read'));

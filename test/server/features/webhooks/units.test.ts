@@ -33,8 +33,8 @@ it('backs off as Standard Webhooks specifies, with up to a fifth of jitter, and 
 });
 
 it('waits at least as long as the receiver requests, and no longer than the maximum delay', () => {
-  const wait = (tries: number, asked: number): number =>
-    ((computeNextAttemptAt(tries, webhookRetrySeconds, now, 0, asked)?.getTime() ?? 0) - now.getTime()) /
+  const wait = (tries: number, retryAfter: number): number =>
+    ((computeNextAttemptAt(tries, webhookRetrySeconds, now, 0, retryAfter)?.getTime() ?? 0) - now.getTime()) /
     1_000;
   expect([wait(1, 120), wait(2, 120), wait(1, 1e9)]).toEqual([120, 300, 36_000]);
   expect(computeNextAttemptAt(8, webhookRetrySeconds, now, 0, 120)).toBeNull();
@@ -90,12 +90,12 @@ it('an alarm that ends within the grace period is never sent, however often it r
   const { after, messages } = applyTransitions(new Map(), [begin, begin], now);
   expect(messages).toEqual([]);
   expect(notifyDueConditions(after, later(999), now, 1_000).messages).toEqual([]);
-  const told = notifyDueConditions(after, later(1_000), now, 1_000);
-  expect(typesOf(told.messages)).toEqual(['node.down']);
-  expect(notifyDueConditions(told.after, later(9_000), now, 1_000).messages).toEqual([]);
-  const ended = applyTransitions(told.after, [end, end], later(2_000));
+  const notified = notifyDueConditions(after, later(1_000), now, 1_000);
+  expect(typesOf(notified.messages)).toEqual(['node.down']);
+  expect(notifyDueConditions(notified.after, later(9_000), now, 1_000).messages).toEqual([]);
+  const ended = applyTransitions(notified.after, [end, end], later(2_000));
   expect(typesOf(ended.messages)).toEqual(['node.up']);
-  expect(ended.messages[0]?.alarm).toEqual(told.messages[0]?.alarm);
+  expect(ended.messages[0]?.alarm).toEqual(notified.messages[0]?.alarm);
 });
 
 it('the grace period restarts with the server: what ended while it was down is not sent', () => {
@@ -111,26 +111,26 @@ it('an alarm whose subject is gone is dropped if unsent, and withdrawn if sent',
   const drop: AlarmTransition = { do: 'drop', ...of, reason: 'NODE_REMOVED' };
   const { after } = applyTransitions(new Map(), [begin], now);
   expect(applyTransitions(after, [drop], now)).toEqual({ after: new Map(), messages: [] });
-  const told = notifyDueConditions(after, now, now, 0);
-  expect(applyTransitions(told.after, [drop], now).messages).toMatchObject([
+  const notified = notifyDueConditions(after, now, now, 0);
+  expect(applyTransitions(notified.after, [drop], now).messages).toMatchObject([
     { type: 'alarm.withdrawn', reason: 'NODE_REMOVED' },
   ]);
 });
 
 it('honours a receiver’s Retry-After, in seconds or as a date', async () => {
-  const answers = ['30', new Date(Date.now() + 60_000).toUTCString(), 'soon'];
+  const retryAfterHeaders = ['30', new Date(Date.now() + 60_000).toUTCString(), 'soon'];
   const server = createServer((_, response) => {
-    response.writeHead(503, { 'retry-after': answers.shift() }).end();
+    response.writeHead(503, { 'retry-after': retryAfterHeaders.shift() }).end();
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   const post = createPost({ timeoutMs: 5_000, linkLocalAllowed: false });
-  const ask = async () =>
+  const request = async () =>
     (await post(`http://127.0.0.1:${port}/`, {}, '{}', new AbortController().signal)).retryAfterSeconds;
-  expect(await ask()).toBe(30);
-  const byDate = await ask();
+  expect(await request()).toBe(30);
+  const byDate = await request();
   expect(byDate).toBeGreaterThan(50);
   expect(byDate).toBeLessThanOrEqual(60);
-  expect(await ask()).toBeUndefined();
+  expect(await request()).toBeUndefined();
   server.close();
 });

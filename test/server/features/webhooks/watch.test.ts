@@ -65,7 +65,7 @@ const problem = (kind: string, id: string, since = new Date()): Listed => ({
   clusterId: 'c',
   since,
 });
-const world = {
+const services = {
   problems: { listAll: () => problems, onChange: (listener: () => void) => void listeners.add(listener) },
   hosts: {
     findByMember: () => null,
@@ -88,10 +88,10 @@ const opened = async () => {
   const written = new Map<unknown, number>();
   /** @param read as after a restart, when nothing is in memory. */
   const watch = async (read = events): Promise<void> => {
-    const made = await createAlarmWatcher({
+    const watcher = await createAlarmWatcher({
       db,
       events: read,
-      sources: world,
+      sources: services,
       graceMs,
       clock,
       log: createLog({ level: 'silent' }),
@@ -103,7 +103,7 @@ const opened = async () => {
       } as never,
       deliver: { wake: () => undefined, sendUnrecorded: async () => undefined } as never,
     });
-    onTestFinished(() => made.stop());
+    onTestFinished(() => watcher.stop());
   };
   const emit = (topic: Topic, before: unknown, after: unknown, changes: Change[] = []): Promise<void> =>
     events.transact((_, write) =>

@@ -68,15 +68,15 @@ describe(`webhooks (${enginesLabel})`, () => {
   });
 
   it('sends a receiver signed messages for a node that is Down and one that is back', async () => {
-    const made = await perform('createWebhook', input({ reason: 'the night shift' }));
-    expect(made).toMatchObject({
+    const created = await perform('createWebhook', input({ reason: 'the night shift' }));
+    expect(created).toMatchObject({
       state: 'SUCCEEDED',
       payload: {
         secret: expect.stringMatching(/^whsec_[\w+/]{43}=$/),
         webhook: { name: 'pager', url: receiver.url, host: `127.0.0.1:${receiver.port}`, disabledAt: null },
       },
     });
-    const { secret } = made.payload;
+    const { secret } = created.payload;
     expect(await perform('createWebhook', input())).toMatchObject({
       state: 'REFUSED',
       failure: { code: 'NAME_TAKEN' },

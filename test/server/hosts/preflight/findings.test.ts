@@ -68,8 +68,8 @@ describe('addresses', () => {
     const place = resolveHostAddresses(two, { advertiseAddr: 'eth1:2377', dataPathAddr: 'eth0' }, []);
     expect(place).toEqual({ address: '192.168.7.2', dataPath: '10.0.0.2', findings: [] });
   });
-  it.each(['0.0.0.0', '127.0.0.1', '169.254.1.1', '::', 'eth9'])('%s names no host', (wanted) => {
-    const { address, findings } = resolveHostAddresses(one, { ...nowhere, advertiseAddr: wanted }, []);
+  it.each(['0.0.0.0', '127.0.0.1', '169.254.1.1', '::', 'eth9'])('%s names no host', (advertiseAddr) => {
+    const { address, findings } = resolveHostAddresses(one, { ...nowhere, advertiseAddr: advertiseAddr }, []);
     expect([address, codes(findings)]).toEqual([null, ['BLOCKS ADDRESS_UNUSABLE']]);
   });
   it('one that the host does not have blocks, as the guard of a join does', () => {
@@ -274,9 +274,9 @@ describe('pairs', () => {
       [named, { isNamed: false, managerListenPort: 2_377 }, { isNamed: false, managerListenPort: null }],
       4_789,
     );
-    const told = links.map(({ from, to, port, protocol }) => `${from}${to} ${port}/${protocol}`);
+    const summaries = links.map(({ from, to, port, protocol }) => `${from}${to} ${port}/${protocol}`);
     const always = (pair: string) => [`${pair} 7946/tcp`, `${pair} 7946/udp`, `${pair} 4789/udp`];
-    expect(told.sort()).toEqual(
+    expect(summaries.sort()).toEqual(
       [...always('01'), '01 2377/tcp', ...always('10'), ...always('02'), ...always('20')].sort(),
     );
     expect(leftOut).toBe(0);

@@ -27,7 +27,7 @@ describe(`preflight (${enginesLabel})`, () => {
 
   const name = ({ host }: Member): string => host.hostname;
   const of = (members: readonly Member[]) => members.map(({ hostId }) => ({ host: hostId }));
-  const told = (links: readonly Link[]): string[] =>
+  const formatLinks = (links: readonly Link[]): string[] =>
     links.map(
       ({ from, to, port, protocol, result }) =>
         `${from.name} ${to.name} ${port ?? ''}${port === null ? '' : '/'}${protocol} ${result}`,
@@ -55,7 +55,7 @@ describe(`preflight (${enginesLabel})`, () => {
       [a, b],
       [b, a],
     ] as const;
-    expect(told(payload.readiness.links).sort()).toEqual(
+    expect(formatLinks(payload.readiness.links).sort()).toEqual(
       directions
         .flatMap(([from, to]) => [
           ...['2377/TCP', '7946/TCP', '7946/UDP', '4789/UDP'].map(
@@ -88,7 +88,7 @@ describe(`preflight (${enginesLabel})`, () => {
       const blocked = payload.readiness.links.filter(
         ({ result }: Link) => result === 'CLOSED' || result === 'FILTERED',
       );
-      expect(told(blocked).sort()).toEqual([
+      expect(formatLinks(blocked).sort()).toEqual([
         `${name(a)} ${name(b)} 2377/TCP CLOSED`,
         `${name(a)} ${name(b)} 7946/UDP FILTERED`,
       ]);

@@ -42,8 +42,8 @@ beforeAll(async () => {
   });
   perform = createPerform(system.server.url, system.server.adminKey);
   skep = createAdminCli(system);
-  const made = await perform('initCluster', { host: member(0).hostId, name: 'test' });
-  cluster = made.clusterId.id;
+  const initialized = await perform('initCluster', { host: member(0).hostId, name: 'test' });
+  cluster = initialized.clusterId.id;
 });
 afterAll(() => system?.stop());
 
@@ -125,9 +125,9 @@ it('a rejoining host is shown the settings of its previous node, and gets them w
   ).toMatchObject({ code: 0 });
   expect(await skep(`swarm leave --host ${hostname}`)).toMatchObject({ code: 0 });
   const dry = await skep(`swarm join --host ${hostname} --label-add disk=nvme --dry-run`);
-  const told = `${dry.out}${dry.err}`;
-  expect(told).toContain('without the label rack=7, the availability PAUSE');
-  expect(told).toContain(`skep swarm join --restore --host ${hostname}`);
+  const output = `${dry.out}${dry.err}`;
+  expect(output).toContain('without the label rack=7, the availability PAUSE');
+  expect(output).toContain(`skep swarm join --restore --host ${hostname}`);
   const joined = await skep(`swarm join --restore --host ${hostname} --label-add disk=nvme`);
   expect(joined).toMatchObject({ code: 0 });
   expect(joined.err).not.toContain('rack=7');
@@ -142,13 +142,13 @@ it('hosts in 10.0.0.0/24: preflight, init, join and a network with that subnet w
   Object.assign(env[host.hostname] ?? {}, { SKEP_AGENT_ADDRESSES: '10.0.0.7/24,10.0.77.7/24' });
   await agent.start();
   const init = { host: member(2).hostId, advertiseAddr: '10.0.0.7', dryRun: true };
-  const made = await until(async () => {
+  const initialized = await until(async () => {
     const done = await perform('initCluster', init);
     return done.warnings.length === 2 ? done : null;
   }, 'init warns');
-  expect(made.warnings[0]).toMatchObject({ code: 'SUBNET_OF_HOSTS', target: member(2).hostId });
-  expect(made.warnings[0].message).toContain(`${host.hostname} (10.0.0.0/24)`);
-  expect(made.warnings[0].message).toContain('--default-addr-pool 172.30.0.0/16');
+  expect(initialized.warnings[0]).toMatchObject({ code: 'SUBNET_OF_HOSTS', target: member(2).hostId });
+  expect(initialized.warnings[0].message).toContain(`${host.hostname} (10.0.0.0/24)`);
+  expect(initialized.warnings[0].message).toContain('--default-addr-pool 172.30.0.0/16');
   const other = await perform('initCluster', { ...init, defaultAddrPool: ['172.30.0.0/16'] });
   expect(other.warnings).toHaveLength(1);
   const { payload } = await perform('preflight', { hosts: [{ host: member(2).hostId }] });

@@ -12,7 +12,7 @@ const [old, ours, other] = [
   createCertificateAuthority(),
 ];
 const digestOf = ({ trustRoot }: typeof old) => createHash('sha256').update(trustRoot).digest('hex');
-const seen = (
+const buildObservation = (
   root: typeof old,
   {
     count = 3,
@@ -40,38 +40,46 @@ const follow = (caRotation: CaRotation | null, swarm: SwarmObservation) =>
   followRotation({ caRotation, caDigest: digestOf(old) }, swarm);
 
 it('keeps the pin without a rotation, or before the rotation is in the spec', () => {
-  expect(follow(null, seen(other))).toMatchObject({ caDigest: digestOf(old), ended: null });
-  expect(follow(begun, seen(other, { count: 2 }))).toMatchObject({ caDigest: digestOf(old), ended: null });
+  expect(follow(null, buildObservation(other))).toMatchObject({ caDigest: digestOf(old), ended: null });
+  expect(follow(begun, buildObservation(other, { count: 2 }))).toMatchObject({
+    caDigest: digestOf(old),
+    ended: null,
+  });
 });
 
 it('keeps the first announced key of the new root while the rotation is open', () => {
-  const first = follow(begun, seen(old, { inProgress: true, issuer: ours }));
+  const first = follow(begun, buildObservation(old, { inProgress: true, issuer: ours }));
   expect(first).toEqual({ caRotation: announced, caDigest: digestOf(old), ended: null });
-  expect(follow(announced, seen(old, { inProgress: true, issuer: other })).caRotation).toEqual(announced);
+  expect(follow(announced, buildObservation(old, { inProgress: true, issuer: other })).caRotation).toEqual(
+    announced,
+  );
 });
 
 it('completes the rotation once on the announced root, and pins it', () => {
-  const end = follow(announced, seen(ours));
+  const end = follow(announced, buildObservation(ours));
   expect(end).toMatchObject({
     caDigest: digestOf(ours),
     ended: announced,
     caRotation: { to: digestOf(ours) },
   });
-  const after = followRotation(end, seen(other, { count: 3 }));
+  const after = followRotation(end, buildObservation(other, { count: 3 }));
   expect(after).toMatchObject({ caDigest: digestOf(ours), ended: null });
 });
 
 it('does not attribute an unannounced root, or that of a later rotation, to Skep', () => {
-  expect(follow(announced, seen(other))).toEqual({
+  expect(follow(announced, buildObservation(other))).toEqual({
     caRotation: announced,
     caDigest: digestOf(old),
     ended: null,
   });
-  expect(follow(announced, seen(ours, { count: 4 }))).toMatchObject({ caDigest: digestOf(old), ended: null });
+  expect(follow(announced, buildObservation(ours, { count: 4 }))).toMatchObject({
+    caDigest: digestOf(old),
+    ended: null,
+  });
 });
 
 it('ends a reverted rotation with the previous root', () => {
-  expect(follow(announced, seen(old))).toMatchObject({
+  expect(follow(announced, buildObservation(old))).toMatchObject({
     caRotation: { to: digestOf(old) },
     caDigest: digestOf(old),
     ended: null,

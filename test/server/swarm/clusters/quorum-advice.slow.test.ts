@@ -18,10 +18,10 @@ const adviceWith = async (...words: string[]): Promise<string> => {
   let last = '';
   return until(
     async () => {
-      const answer = await system.graphql('query($id: ID!) { cluster(id: $id) { quorum { advice } } }', {
+      const response = await system.graphql('query($id: ID!) { cluster(id: $id) { quorum { advice } } }', {
         id: cluster,
       });
-      last = answer.cluster.quorum.advice ?? '';
+      last = response.cluster.quorum.advice ?? '';
       return words.every((word) => last.includes(word)) ? last : null;
     },
     `the advice has ${words.join(', ')}`,

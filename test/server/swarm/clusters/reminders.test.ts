@@ -108,8 +108,8 @@ it('the root certificate, valid for twenty years, is reported in its last ninety
   const rotated = (now: Date) => ({
     tokens: { WORKER: { ...never, seenAt: now }, MANAGER: { ...never, seenAt: now } },
   });
-  const made = new Date();
-  const at = (days: number) => new Date(made.getTime() + (20 * 365.25 + days) * 86_400_000);
+  const createdAt = new Date();
+  const at = (days: number) => new Date(createdAt.getTime() + (20 * 365.25 + days) * 86_400_000);
   expect(codes(rotated(at(-100)), at(-100))).toEqual([]);
   expect(codes(rotated(at(-80)), at(-80))).toEqual(['ROOT_CERTIFICATE_EXPIRES']);
   const [over] = getReminders({ ...cluster, ...rotated(at(10)) }, noHosts, at(10));

@@ -34,8 +34,8 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     until(
       async () => {
         const nodes = await api.nodes();
-        const seen = await system.graphql('{ nodes { edges { node { hostname status { state } } } } }');
-        const mine = seen.nodes.edges.find(({ node }: any) => node.hostname === worker.host.hostname);
+        const response = await system.graphql('{ nodes { edges { node { hostname status { state } } } } }');
+        const mine = response.nodes.edges.find(({ node }: any) => node.hostname === worker.host.hostname);
         return (
           nodes[worker.host.hostname].Status.State === state && mine.node.status.state === state.toUpperCase()
         );
@@ -178,8 +178,8 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
 
   it('an external rotation is EXTERNAL, and the cluster no longer matches the pinned digest', async () => {
     await workerIs('ready');
-    const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
-    expect(seen.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
+    const observedRecords = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
+    expect(observedRecords.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
     const { caDigest } = await clusterIs();
     const { Spec, Version } = await api.get('/swarm');
     const CAConfig = { ...Spec.CAConfig, ForceRotate: Spec.CAConfig.ForceRotate + 1 };

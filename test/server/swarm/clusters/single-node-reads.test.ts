@@ -44,15 +44,18 @@ const valuesShown = async (): Promise<Record<string, number>> => {
 };
 
 /** Every value that each node was told to have, in the order of the events. */
-const valuesTold = async (): Promise<Map<string, number[]>> => {
+const readPublishedValues = async (): Promise<Map<string, number[]>> => {
   const rows = await queryDatabase(
     folder,
     `SELECT "subjectId", "afterJson" FROM "Event" WHERE "topic" = 'NODE' ORDER BY "seq"`,
   );
-  const told = new Map<string, number[]>();
+  const valuesByNode = new Map<string, number[]>();
   for (const { subjectId, afterJson } of rows)
-    told.set(subjectId, [...(told.get(subjectId) ?? []), Number(JSON.parse(afterJson).labels.value)]);
-  return told;
+    valuesByNode.set(subjectId, [
+      ...(valuesByNode.get(subjectId) ?? []),
+      Number(JSON.parse(afterJson).labels.value),
+    ]);
+  return valuesByNode;
 };
 
 test('in any order of single-node and full reads, no node regresses and the newest version wins', async () => {
@@ -83,8 +86,8 @@ test('in any order of single-node and full reads, no node regresses and the newe
     const what = upTo(4);
     if (what === 0) newest[id] = swarm.write(id);
     else if (what === 1) {
-      const seen = [swarm.node(id)];
-      onTheWay.push(() => sendNotice(agent, { nodes: [id], seen }));
+      const observed = [swarm.node(id)];
+      onTheWay.push(() => sendNotice(agent, { nodes: [id], seen: observed }));
     } else if (what === 2) onTheWay.push(() => sendNotice(agent, { nodes: [id] }));
     else await deliver();
     take();
@@ -95,7 +98,7 @@ test('in any order of single-node and full reads, no node regresses and the newe
     if (onTheWay.length === 0) await sendNotice(agent, { nodes: [] });
     return expect.objectContaining(newest).asymmetricMatch(await valuesShown());
   }, `the newest of each node is shown (seed ${seed})`);
-  for (const [id, values] of await valuesTold())
+  for (const [id, values] of await readPublishedValues())
     expect(values, `${id} (seed ${seed})`).toEqual([...new Set(values)].sort((a, b) => a - b));
   agent.socket.terminate();
 });
@@ -155,9 +158,9 @@ test('ignores reports from a host that is not a listed manager of the cluster', 
     );
     expect(adoptCluster).toMatchObject({ state: 'SUCCEEDED' });
     const liar = await attachManager(server, 'stranger', 'engine-2');
-    const seen = { ...swarm.node('node1'), Version: { Index: 1_000_000 } };
-    seen.Spec = { ...seen.Spec, Labels: { value: '1000000' } };
-    await sendNotice(liar, { nodes: ['node1'], seen: [seen] });
+    const observed = { ...swarm.node('node1'), Version: { Index: 1_000_000 } };
+    observed.Spec = { ...observed.Spec, Labels: { value: '1000000' } };
+    await sendNotice(liar, { nodes: ['node1'], seen: [observed] });
     // Another agent's word that is true comes after it, and is not overtaken by the lie's version.
     const value = swarm.write('node1');
     await sendNotice(agent, { nodes: ['node1'], seen: [swarm.node('node1')] });

@@ -146,10 +146,10 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     const failed = await unlock({ hosts: [member(2).hostId] });
     expect(failed).toMatchObject({ state: 'FAILED', failure: { code: 'UNLOCK_KEY_INVALID' } });
     expect(failed.failure.hint).toContain('use the old key');
-    const given = { hosts: [member(2).hostId], unlockKey: old, idempotencyKey: 'once' };
-    const done = await unlock(given);
+    const input = { hosts: [member(2).hostId], unlockKey: old, idempotencyKey: 'once' };
+    const done = await unlock(input);
     expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
-    expect(await unlock(given)).toMatchObject({ id: done.id });
+    expect(await unlock(input)).toMatchObject({ id: done.id });
     const [intent, ...others] = await readAuditRecords(system.graphql, { operation: done.id });
     expect(intent?.input).toMatchObject({ hosts: [member(2).hostId], unlockKey: '[redacted]' });
     expect(others.map(({ phase }) => phase)).toEqual(['OUTCOME']);
@@ -219,7 +219,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
   });
 
   it('no supplied key appears in any file of the server or an agent, or is echoed', async () => {
-    const told = JSON.stringify([
+    const serialized = JSON.stringify([
       await readAuditRecords(system.graphql),
       await system.graphql(
         '{ operations(first: 100) { edges { node { failure { message hint } steps { name detail } warnings { message } } } } }',
@@ -230,7 +230,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));
     expect(files.some((file) => file.endsWith(rows))).toBe(true);
-    const texts = [told, ...files.map((file) => readFileSync(file, 'latin1'))];
+    const texts = [serialized, ...files.map((file) => readFileSync(file, 'latin1'))];
     expect(texts.some((text) => text.includes('UnlockSwarm'))).toBe(true);
     for (const key of keys)
       for (const part of [key, key.slice('SWMKEY-1-'.length)])
@@ -238,7 +238,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
   });
 
   it('the audit log has no EXTERNAL record', async () => {
-    const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
-    expect(seen.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
+    const observedRecords = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
+    expect(observedRecords.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
   });
 });

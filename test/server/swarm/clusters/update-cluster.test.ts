@@ -103,14 +103,14 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
       const labels = { ...Spec, Labels: { by: 'hand' } };
       return (await api.post(`/swarm/update?version=${Version.Index}`, labels)).status;
     };
-    const asked = [
+    const pending = [
       perform('updateCluster', { cluster, taskHistoryLimit: 9 }),
       perform('updateCluster', { cluster, keepOldSnapshots: 2 }),
       perform('updateCluster', { cluster, heartbeatPeriodSeconds: 0 }),
       perform('updateCluster', { cluster, snapshotInterval: 20_000 }),
     ];
     await until(async () => (await beside()) === 200, 'a change by hand is taken');
-    for (const done of await Promise.all(asked)) expect(done.state).toBe('SUCCEEDED');
+    for (const done of await Promise.all(pending)) expect(done.state).toBe('SUCCEEDED');
     expect(await specOf()).toMatchObject({
       Labels: { by: 'hand' },
       CAConfig: { NodeCertExpiry: 7_200e9 },
@@ -124,8 +124,8 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
   it('without autolock there is no unlock key to rotate, and none is revealed', async () => {
     const refused = await perform('rotateUnlockKey', { cluster });
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'AUTOLOCK_OFF' } });
-    const told = await perform('revealUnlockKey', { cluster });
-    expect(told).toMatchObject({ state: 'SUCCEEDED', payload: { unlockKey: null } });
+    const revealed = await perform('revealUnlockKey', { cluster });
+    expect(revealed).toMatchObject({ state: 'SUCCEEDED', payload: { unlockKey: null } });
     expect((await clusterIs()).unlockKey).toMatchObject({ fingerprint: null, revealedAt: null });
   });
 
@@ -140,11 +140,11 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
       rotatedAt: expect.any(String),
       revealedAt: null,
     });
-    const told = await perform('revealUnlockKey', { cluster, reason: 'for the safe' });
+    const revealedKey = await perform('revealUnlockKey', { cluster, reason: 'for the safe' });
     const { UnlockKey } = await api.get('/swarm/unlockkey');
-    expect(told.payload.unlockKey).toBe(UnlockKey);
+    expect(revealedKey.payload.unlockKey).toBe(UnlockKey);
     expect(
-      (await readAuditRecords(system.graphql, { operation: told.id })).map(({ phase }) => phase),
+      (await readAuditRecords(system.graphql, { operation: revealedKey.id })).map(({ phase }) => phase),
     ).toEqual(['INTENT', 'SECRET_READ', 'OUTCOME']);
     const revealed = (await clusterIs()).unlockKey;
     expect(revealed).toMatchObject({ fingerprint: first.fingerprint, revealedAt: expect.any(String) });
@@ -167,7 +167,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
   it('an external key rotation is published as an event, and audited as EXTERNAL by its digest', async () => {
     const { fingerprint } = (await clusterIs()).unlockKey;
     const { eventCursor } = await system.graphql('{ eventCursor }');
-    const heard = subscribeSse(
+    const subscriber = subscribeSse(
       system.server.url,
       system.server.adminKey,
       'subscription($after: String) { clusterChanged(after: $after) { changes { path old new } } }',
@@ -177,11 +177,11 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     expect(
       (await api.post(`/swarm/update?version=${Version.Index}&rotateManagerUnlockKey=true`, Spec)).status,
     ).toBe(200);
-    const event = await heard.next(
+    const event = await subscriber.next(
       ({ changes }) => changes.some(({ path }: any) => path === 'unlockKey'),
       'the new key’s fingerprint',
     );
-    heard.stop();
+    subscriber.stop();
     const change = event.changes.find(({ path }: any) => path === 'unlockKey');
     expect(change).toMatchObject({ old: fingerprint, new: (await clusterIs()).unlockKey.fingerprint });
     const records = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
@@ -195,8 +195,8 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
   });
 
   it('only manual changes are audited as EXTERNAL', async () => {
-    const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
-    const changed = seen.flatMap(({ actor, changes }) =>
+    const observedRecords = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
+    const changed = observedRecords.flatMap(({ actor, changes }) =>
       actor.kind === 'EXTERNAL' ? changes.map(({ path }: any) => path) : [],
     );
     expect(changed.sort()).toEqual(['spec.Labels.by', 'unlockKey']);

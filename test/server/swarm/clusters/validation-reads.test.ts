@@ -19,7 +19,7 @@ const engineNode = (ID: string, leader: boolean) => ({
   Status: { State: 'ready' },
   ManagerStatus: { Leader: leader, Reachability: 'reachable', Addr: `${ID}:2377` },
 });
-const answer = (leader: string) => ({
+const buildResponse = (leader: string) => ({
   swarm: { ID: 'c', Version: { Index: 1 }, CreatedAt: '', UpdatedAt: '', Spec: {} },
   joinTokenDigests: { worker: 'w', manager: 'm' },
   nodes: ['a', 'b', 'c'].map((id) => engineNode(id, id === leader)),
@@ -32,16 +32,16 @@ const agreed = (first: string, second: (string | null)[]) => {
     role: 'MANAGER',
     managerStatus: { leader: id === first, reachability: 'REACHABLE', address: `${id}:2377` },
   });
-  let asked = 0;
+  let readCount = 0;
   const listCluster = createListCluster({
     agentConnections: { onClose: () => undefined },
     commands: {
       read: async (hostId: string) => {
         expect(hostId).toBe('host b');
-        const leader = second[Math.min(asked, second.length - 1)] ?? null;
-        asked += 1;
+        const leader = second[Math.min(readCount, second.length - 1)] ?? null;
+        readCount += 1;
         if (leader === null) throw new Failure('ENGINE_TIMEOUT', 'no answer in time');
-        return answer(leader);
+        return buildResponse(leader);
       },
     },
   } as unknown as Parameters<typeof createListCluster>[0]);
@@ -95,21 +95,21 @@ it('a demotion some seconds ago is found behind a thousand other events, and wai
     hosts: {},
     agentConnections: {},
   } as unknown as Parameters<typeof createRoleSettler>[0]);
-  const told: string[] = [];
+  const details: string[] = [];
   const run = {
     signal: new AbortController().signal,
     clock,
-    step: (_name: string, _target: string, work: (tell: (detail: string) => void) => Promise<void>) =>
+    step: (_name: string, _target: string, work: (report: (detail: string) => void) => Promise<void>) =>
       work((detail) => {
-        told.push(detail);
+        details.push(detail);
         now = began + 13_000;
       }),
   } as unknown as Run;
   await settle.waitForDemotion(run, 'long ago');
   await settle.waitForDemotion(run, 'another');
-  expect(told).toEqual([]);
+  expect(details).toEqual([]);
   await settle.waitForDemotion(run, 'just now');
-  expect(told).toEqual([
+  expect(details).toEqual([
     'it was demoted 3 seconds ago; Skep waits until 15 have passed, because an earlier promotion takes 30 seconds',
   ]);
 });

@@ -18,11 +18,11 @@ describe('clean-up, on SIMULATED engines', () => {
   const idOf = async ({ host }: Member): Promise<string> =>
     (await createEngineApi(host).get('/info')).Swarm.NodeID;
   const cleanup = async (downForSeconds = 3_600): Promise<Record<string, any>[]> => {
-    const answer = await system.graphql(
+    const response = await system.graphql(
       'query($id: ID!, $seconds: Int) { cluster(id: $id) { cleanup(downForSeconds: $seconds) { kind since advice mutation node { id downSince } host { id } } } }',
       { id: cluster, seconds: downForSeconds },
     );
-    return answer.cluster.cleanup;
+    return response.cluster.cleanup;
   };
   const isDown = (id: string) =>
     until(

@@ -50,10 +50,10 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
   it('is refused while a member could not be notified, and names it', async () => {
     await at(system.members, 4).agent.stop();
     await until(async () => {
-      const { host: seen } = await system.graphql('query($id: ID!) { host(id: $id) { status } }', {
+      const { host: observedHost } = await system.graphql('query($id: ID!) { host(id: $id) { status } }', {
         id: host(4),
       });
-      return seen.status === 'DISCONNECTED';
+      return observedHost.status === 'DISCONNECTED';
     }, 'the agent is gone');
     const guarded = await refused('MEMBERS_LEFT_BEHIND');
     expect(guarded.guards[0].message).toContain(name(4));
@@ -80,8 +80,8 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
     expect(leaves.map(({ args }) => args.force).sort()).toEqual([false, true, true, true]);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
 
-    const seen = await readCluster(system.graphql, cluster);
-    expect(seen).toMatchObject({ state: 'DISSOLVED', nodes: { edges: [] } });
+    const observed = await readCluster(system.graphql, cluster);
+    expect(observed).toMatchObject({ state: 'DISSOLVED', nodes: { edges: [] } });
     expect(await perform('dissolveCluster', { cluster, ...input })).toMatchObject({
       state: 'REFUSED',
       failure: { code: 'NOT_FOUND' },
@@ -93,11 +93,11 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
   it('marks nodes without an agent as ORPHANED, so that they can leave by force', async () => {
     await at(system.members, 4).agent.start();
     await until(async () => {
-      const { host: seen } = await system.graphql(
+      const { host: observedHost } = await system.graphql(
         'query($id: ID!) { host(id: $id) { status swarm { membership } } }',
         { id: host(4) },
       );
-      return seen.status === 'CONNECTED' && seen.swarm.membership === 'ORPHANED';
+      return observedHost.status === 'CONNECTED' && observedHost.swarm.membership === 'ORPHANED';
     }, 'the host that was left behind is ORPHANED');
     expect(await perform('leaveSwarm', { hosts: [host(4)], force: true })).toMatchObject({
       state: 'SUCCEEDED',

@@ -21,11 +21,11 @@ describe(`leaving by force (${enginesLabel})`, () => {
   const refused = (code: string, input: Record<string, unknown>) =>
     expectRefusal(system, perform, [api(0)], { mutation: 'leaveSwarm', code, input });
   const membershipOf = async (member: number): Promise<Record<string, any>> => {
-    const { host: seen } = await system.graphql(
+    const { host: observedHost } = await system.graphql(
       'query($id: ID!) { host(id: $id) { swarm { localState membership } } }',
       { id: host(member) },
     );
-    return seen.swarm ?? {};
+    return observedHost.swarm ?? {};
   };
 
   beforeAll(async () => {

@@ -216,7 +216,7 @@ describe(`membership (${enginesLabel})`, () => {
   });
 
   it('none of Skep’s own changes is audited as EXTERNAL', async () => {
-    const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
-    expect(seen.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
+    const observedRecords = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
+    expect(observedRecords.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
   });
 });

@@ -13,11 +13,11 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
   let system: System;
   let cluster: string;
   let client: Client;
-  let heard: Subscriber;
+  let subscriber: Subscriber;
 
   const name = (member: number): string => at(system.members, member).host.hostname;
   const states = (): string[] =>
-    heard.received
+    subscriber.received
       .filter(({ changes }) => changes.some(({ path }: { path: string }) => path === 'state'))
       .map(({ state }) => state);
   const isIn = (state: string, withinMs?: number) =>
@@ -28,7 +28,7 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
     cluster = await system.formSwarm({ managers: 3 });
     await isIn('HEALTHY');
     client = connect(system.server.socketUrl, system.server.adminKey);
-    heard = subscribe(
+    subscriber = subscribe(
       client,
       'subscription { clusterChanged { state changes { path old new } cluster { id } } }',
     );
@@ -50,7 +50,7 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
   });
 
   it('reports a lost quorum, and which engines must return', async () => {
-    const before = heard.received.length;
+    const before = subscriber.received.length;
     await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
     const lost = await isIn('QUORUM_LOST', 120_000);
     expect(lost.watcher.stale).toBe(true);
@@ -61,7 +61,7 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
     expect(lost.quorum.advice).toContain(`start the engine of ${name(1)}, ${name(2)}`);
     // The query may be answered a moment before the event is told.
     const order = await until(() => {
-      const states = heard.received.slice(before).map(({ state }) => state);
+      const states = subscriber.received.slice(before).map(({ state }) => state);
       return states.includes('QUORUM_LOST') ? states : null;
     }, 'a lost quorum is told');
     expect(order.lastIndexOf('NO_LEADER')).toBeGreaterThanOrEqual(0);

@@ -17,7 +17,7 @@ it('keeps a recovered cluster readable when an earlier read fails late', async (
   await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST');
   const client = connect(system.server.socketUrl, system.server.adminKey);
   onTestFinished(() => client.dispose());
-  const heard = subscribe(client, 'subscription { clusterChanged { state } }');
+  const subscriber = subscribe(client, 'subscription { clusterChanged { state } }');
 
   engine.fault({ match: 'POST /swarm/init', kind: 'hold', times: 1 });
   const { id } = await startOperation(system.graphql, 'recoverCluster', {
@@ -41,6 +41,6 @@ it('keeps a recovered cluster readable when an earlier read fails late', async (
   const recoveredAt = await readObservedAt();
   await until(async () => (await readObservedAt()) !== recoveredAt, 'the watcher has read again');
   expect(await readCluster(system.graphql, cluster)).toMatchObject({ state: 'AT_RISK' });
-  const states = heard.received.map(({ state }: any) => state);
+  const states = subscriber.received.map(({ state }: any) => state);
   expect(new Set(states.slice(states.indexOf('AT_RISK')))).toEqual(new Set(['AT_RISK']));
 });

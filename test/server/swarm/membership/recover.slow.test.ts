@@ -19,7 +19,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
   let perform: Perform;
   let cluster: string;
   let client: Client;
-  let heard: Subscriber;
+  let subscriber: Subscriber;
   let tokens: unknown;
   let root: unknown;
   /** Of a cluster of their own, with autolock on. */
@@ -47,8 +47,8 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       await system.enrol(await system.machines.addHost()),
     ];
     const [first, second] = locked.map(({ hostId }) => hostId);
-    const made = await perform('initCluster', { host: first, name: 'locked', autolock: true });
-    lockedCluster = made.clusterId.id;
+    const initialized = await perform('initCluster', { host: first, name: 'locked', autolock: true });
+    lockedCluster = initialized.clusterId.id;
     await perform('joinHosts', {
       cluster: lockedCluster,
       hosts: [{ host: second }],
@@ -60,7 +60,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
     tokens = swarm.JoinTokens;
     root = swarm.TLSInfo.TrustRoot;
     client = connect(system.server.socketUrl, system.server.adminKey);
-    heard = subscribe(
+    subscriber = subscribe(
       client,
       'subscription { clusterChanged { state operation { action } cluster { id } } }',
     );
@@ -181,7 +181,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
         managerStatus: null,
         status: { state: 'UNKNOWN' },
       });
-    expect(heard.received.at(-1)).toMatchObject({ state: 'AT_RISK' });
+    expect(subscriber.received.at(-1)).toMatchObject({ state: 'AT_RISK' });
     expect(await readExternalChanges(system.graphql)).toEqual([]);
   });
 

@@ -61,14 +61,14 @@ describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
     });
     await running(name, on);
   };
-  const answers = (from: LabHost, service: string, name: string): Promise<boolean> =>
+  const isReachable = (from: LabHost, service: string, name: string): Promise<boolean> =>
     inside(from, service, 'sh', '-c', `nc -w 2 ${name} 8080 < /dev/null || true`).then((text) =>
       text.includes('hello'),
     );
   /** The address that a name leads to, whether anything answers there or not. */
   const resolved = async (from: LabHost, service: string, name: string): Promise<string | undefined> => {
-    const told = await inside(from, service, 'sh', '-c', `ping -c 1 -W 1 ${name} 2>&1 || true`);
-    return /\((\d+\.\d+\.\d+\.\d+)\)/.exec(told)?.[1];
+    const output = await inside(from, service, 'sh', '-c', `ping -c 1 -W 1 ${name} 2>&1 || true`);
+    return /\((\d+\.\d+\.\d+\.\d+)\)/.exec(output)?.[1];
   };
   const networkNamed = async (name: string): Promise<any> =>
     (
@@ -107,17 +107,17 @@ describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
       ['tasks.there', 'TASKS'],
     ]);
     for (const [name] of names)
-      await until(() => answers(near, 'near', name), `${name} answers from the other host`);
-    await until(() => answers(far, 'far', 'near'), 'and the other way');
+      await until(() => isReachable(near, 'near', name), `${name} answers from the other host`);
+    await until(() => isReachable(far, 'far', 'near'), 'and the other way');
   });
 
   it('the tasks behind a virtual IP are found by tasks.NAME; the virtual IP itself responds if the kernel has IPVS', async () => {
     const { services } = await networkNamed('plain');
     const vip = services.find(({ name }: any) => name === 'farvip');
     expect(vip.virtualIp).toMatch(/^\d+\.\d+\.\d+\.\d+$/);
-    await until(() => answers(near, 'near', 'tasks.farvip'), 'its task answers');
+    await until(() => isReachable(near, 'near', 'tasks.farvip'), 'its task answers');
     expect(await resolved(near, 'near', 'farvip')).toBe(vip.virtualIp);
-    expect(await answers(near, 'near', 'farvip')).toBe(hasIpvs);
+    expect(await isReachable(near, 'near', 'farvip')).toBe(hasIpvs);
     // And the product says so, before anybody tries.
     const [byVip, byTasks] = vip.discovery;
     const dead = hasIpvs ? [] : [near.hostname, far.hostname].sort();
@@ -164,8 +164,8 @@ describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
       await serve('sealednear', near, 'sealed', 'dnsrr');
       await serve('sealedfar', far, 'sealed', 'dnsrr');
       await until(() => resolved(near, 'sealednear', 'sealedfar'), 'the name resolves');
-      expect(await answers(near, 'sealednear', 'sealedfar')).toBe(false);
-      expect(await answers(near, 'sealednear', 'sealednear')).toBe(true);
+      expect(await isReachable(near, 'sealednear', 'sealedfar')).toBe(false);
+      expect(await isReachable(near, 'sealednear', 'sealednear')).toBe(true);
     },
   );
 
@@ -174,6 +174,6 @@ describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
     expect(done).toMatchObject({ state: 'SUCCEEDED', guards: [] });
     await serve('sealednear', near, 'sealed', 'dnsrr');
     await serve('sealedfar', far, 'sealed', 'dnsrr');
-    await until(() => answers(near, 'sealednear', 'sealedfar'), 'it answers');
+    await until(() => isReachable(near, 'sealednear', 'sealedfar'), 'it answers');
   });
 });

@@ -135,7 +135,7 @@ describe(`networks (${enginesLabel})`, () => {
   it.each([
     ['10.91.0.5/24', '10.91.0.0/24'],
     ['FD00:0091::/64', 'fd00:91::/64'],
-  ])('treats %s as %s, as the engine does', async (subnet, made) => {
+  ])('treats %s as %s, as the engine does', async (subnet, expected) => {
     const ipv6 = subnet.includes(':');
     const done = await perform('createNetwork', { cluster, name: 'odd', ipv6, subnets: [{ subnet }] });
     const theirs = (await swarmNetworks()).find(({ Name }) => Name === 'odd');
@@ -149,7 +149,7 @@ describe(`networks (${enginesLabel})`, () => {
       expect(theirs).toMatchObject({ IPAM: { Config: null } });
     } else {
       expect(done).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
-      expect(theirs).toMatchObject({ IPAM: { Config: [{ Subnet: made }] } });
+      expect(theirs).toMatchObject({ IPAM: { Config: [{ Subnet: expected }] } });
     }
     expect(await perform('removeNetwork', { cluster, network: 'odd' })).toMatchObject({ state: 'SUCCEEDED' });
   });

@@ -130,12 +130,12 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     ],
     ['more CPUs than there are', { template: { Resources: { Reservations: { NanoCPUs: 1e15 } } } }, ['web']],
     ['what is not evaluated', only('node.ip != 203.0.113.7'), []],
-  ])('considers %s', async (_, parts, unplaceable) => {
+  ])('considers %s', async (_, overrides, unplaceable) => {
     // The simulated scheduler knows fewer rules: the tasks are placed first, then the rule is set.
     await createService(manager, { name: 'web', replicas: 2 });
     await running(2);
     const { ID, Version, Spec } = await createEngineApi(manager).get('/services/web');
-    const spec = { ...Spec, TaskTemplate: { ...Spec.TaskTemplate, ...parts.template } };
+    const spec = { ...Spec, TaskTemplate: { ...Spec.TaskTemplate, ...overrides.template } };
     await createEngineApi(manager).post(`/services/${ID}/update?version=${Version.Index}`, spec);
     const { impact } = await preview([at(ids, 1)]);
     expect(impact).toMatchObject({ unplaceable });
@@ -156,8 +156,8 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     expect(one.warnings[0].message).toMatch(/: registry$/);
     await other.agent.stop();
     const both = await until(async () => {
-      const seen = await preview(ids.slice(1));
-      return seen.impact.standaloneContainers === null ? seen : null;
+      const previewed = await preview(ids.slice(1));
+      return previewed.impact.standaloneContainers === null ? previewed : null;
     }, 'the agent is gone');
     expect(both.warnings.map(({ code, target }: any) => [code, target])).toEqual([
       ['SERVICE_GAP', null],

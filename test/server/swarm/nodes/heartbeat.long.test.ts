@@ -42,16 +42,16 @@ it('a drain reports that its node is down, and a second drain reports that anoth
     'it says why',
   );
   const second = createAdminCli(system).start(`drain ${host.hostname}`);
-  let said = '';
+  let output = '';
   second.stderr?.on('data', (text) => {
-    said += text;
+    output += text;
   });
   await until(
-    () => said.includes(`runs first. Cancel that one: skep op cancel ${id}`),
+    () => output.includes(`runs first. Cancel that one: skep op cancel ${id}`),
     'the second says why',
   );
   await perform('cancelOperation', { id });
-  await until(() => said.includes(reason), 'it begins');
+  await until(() => output.includes(reason), 'it begins');
   const hasEnded = once(second, 'close');
   await host.start();
   expect(await hasEnded).toEqual([0, null]);

@@ -12,7 +12,7 @@ describe('a promotion without the manager through which its host joined, on SIMU
   let system: System;
   let cluster: string;
   const hostname = (index: number): string => at(system.members, index).host.hostname;
-  const act = async (
+  const mutate = async (
     mutation: string,
     index: number,
     ...override: string[]
@@ -35,14 +35,14 @@ describe('a promotion without the manager through which its host joined, on SIMU
   it('is refused before the node is Down, and a demotion warns of it', async () => {
     const { address } = at(system.members, 0).host;
     at(system.machines.world?.engines() ?? [], 1).restrictRaftJoinTo(address);
-    const first = await act('demoteNodes', 0);
+    const first = await mutate('demoteNodes', 0);
     expect(first).toMatchObject({ state: 'SUCCEEDED' });
     const warned = first.warnings.find(({ code }: { code: string }) => code === 'OTHERS_JOINED_BY_IT');
     expect(warned.message).toContain(
       `${hostname(1)}, ${hostname(2)} joined the swarm through ${hostname(0)}`,
     );
-    expect(await act('demoteNodes', 1)).toMatchObject({ state: 'SUCCEEDED' });
-    const refused = await act('promoteNodes', 1);
+    expect(await mutate('demoteNodes', 1)).toMatchObject({ state: 'SUCCEEDED' });
+    const refused = await mutate('promoteNodes', 1);
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'JOIN_ADDRESS_GONE' } });
     expect(refused.failure.message).toContain(`${hostname(1)} joined the swarm through ${address}:2377`);
     const nodes = await listNodes(at(system.members, 2).host);
@@ -60,13 +60,13 @@ describe('a promotion without the manager through which its host joined, on SIMU
 
   it('if overridden, ends as PROMOTION_STUCK with a remedy that works', async () => {
     const { address } = at(system.members, 0).host;
-    const stuck = await act('promoteNodes', 1, 'JOIN_ADDRESS_GONE');
+    const stuck = await mutate('promoteNodes', 1, 'JOIN_ADDRESS_GONE');
     expect(stuck).toMatchObject({ state: 'FAILED', failure: { code: 'PROMOTION_STUCK' } });
     expect(stuck.failure.message).toContain(`${hostname(1)} joined the swarm through ${address}:2377`);
     expect(stuck.failure.hint).toContain(`promote the node at ${address}:2377`);
     // Asked again, while its engine does not even tell its node id.
-    expect(await act('promoteNodes', 1)).toMatchObject({ failure: { code: 'PROMOTION_STUCK' } });
-    expect(await act('promoteNodes', 0)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await mutate('promoteNodes', 1)).toMatchObject({ failure: { code: 'PROMOTION_STUCK' } });
+    expect(await mutate('promoteNodes', 0)).toMatchObject({ state: 'SUCCEEDED' });
     await until(
       async () => {
         const nodes = await listNodes(at(system.members, 2).host);
@@ -75,12 +75,12 @@ describe('a promotion without the manager through which its host joined, on SIMU
       'the engine that was stuck has found its way',
       30_000,
     );
-    expect(await act('promoteNodes', 1)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await mutate('promoteNodes', 1)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('waits until a demotion has settled before it promotes again', async () => {
-    expect(await act('demoteNodes', 1)).toMatchObject({ state: 'SUCCEEDED' });
-    const done = await act('promoteNodes', 1);
+    expect(await mutate('demoteNodes', 1)).toMatchObject({ state: 'SUCCEEDED' });
+    const done = await mutate('promoteNodes', 1);
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
     expect(done.steps.map(({ name }: { name: string }) => name)).toEqual([
       'await the last demotion settled',

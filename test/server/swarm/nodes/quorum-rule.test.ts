@@ -81,9 +81,9 @@ const named = (model: Model, which: readonly number[]): NodeObservation[] => {
 const now = (model: Model, ids: ReadonlySet<string>): NodeObservation[] =>
   observed(model).filter(({ id }) => ids.has(id));
 
-const isAllowed = (judge: () => ValidationResult, overrides: readonly GuardName[]): boolean => {
+const isAllowed = (validate: () => ValidationResult, overrides: readonly GuardName[]): boolean => {
   try {
-    checkGuards(judge(), { overrides });
+    checkGuards(validate(), { overrides });
     return true;
   } catch {
     return false;
@@ -91,16 +91,16 @@ const isAllowed = (judge: () => ValidationResult, overrides: readonly GuardName[
 };
 
 /** As roles.ts acts: judged as a whole, then each target again on what is so by then. */
-const carryOut = (model: Model, event: Extract<Event, { which: number[] }>, allowed: () => void): void => {
+const applyEvent = (model: Model, event: Extract<Event, { which: number[] }>, allowed: () => void): void => {
   const overrides = event.overridden ? guardNames : [];
-  const judge = event.kind === 'demote' ? checkDemotionRules : checkPromotionRules;
+  const validate = event.kind === 'demote' ? checkDemotionRules : checkPromotionRules;
   const targets = named(model, event.which);
-  if (!isAllowed(() => judge(observed(model), targets), overrides)) return;
+  if (!isAllowed(() => validate(observed(model), targets), overrides)) return;
   const others = [...event.between];
   for (const { id } of event.kind === 'demote' ? sortForDemotion(targets) : targets) {
     const other = others.shift();
     if (other && !Array.isArray(other.which)) happen(model, other as Extract<Event, { which: number }>);
-    if (!isAllowed(() => judge(observed(model), now(model, new Set([id]))), overrides)) continue;
+    if (!isAllowed(() => validate(observed(model), now(model, new Set([id]))), overrides)) continue;
     const node = model.nodes.find((one) => one.id === id);
     if (!node) continue;
     const tolerated = toleratesOf(model.nodes);
@@ -146,7 +146,7 @@ describe('the quorum rule against a model', () => {
           const model: Model = { nodes, leader: 'n0' };
           for (const event of events) {
             if ('between' in event)
-              carryOut(model, event, () => {
+              applyEvent(model, event, () => {
                 steps += 1;
                 expect(isSafe(model)).toBe(true);
                 expect(observed(model).some((node) => isReachable(node))).toBe(true);
@@ -165,11 +165,11 @@ describe('the quorum rule against a model', () => {
     const nodes = [1, 2, 3, 4].map(
       (at): ModelNode => ({ id: `n${at}`, wished: at < 4 ? 'MANAGER' : 'WORKER', inRaft: at < 4, up: true }),
     );
-    const seen = observed({ nodes, leader: '' });
-    expect(() => checkDemotionRules(seen, seen.slice(0, 1))).toThrow(
+    const observation = observed({ nodes, leader: '' });
+    expect(() => checkDemotionRules(observation, observation.slice(0, 1))).toThrow(
       expect.objectContaining({ code: 'NO_LEADER' }),
     );
-    expect(() => checkPromotionRules(seen, seen.slice(3))).toThrow(
+    expect(() => checkPromotionRules(observation, observation.slice(3))).toThrow(
       expect.objectContaining({ code: 'NO_LEADER' }),
     );
   });
@@ -182,11 +182,11 @@ describe('the quorum rule against a model', () => {
       up: isUp,
     });
     // Without b three of four are reachable or two of three; without a and b one of two would be.
-    const seen = observed({
+    const observation = observed({
       nodes: [up('a', 'WORKER'), up('b'), up('c'), up('d'), up('e', 'MANAGER', false)],
       leader: 'c',
     });
-    expect(() => checkDemotionRules(seen, seen.slice(1, 3))).toThrow(
+    expect(() => checkDemotionRules(observation, observation.slice(1, 3))).toThrow(
       expect.objectContaining({ code: 'WOULD_LOSE_QUORUM' }),
     );
     const last = observed({ nodes: [up('a', 'WORKER'), up('b')], leader: 'b' });

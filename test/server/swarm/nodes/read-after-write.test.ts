@@ -58,11 +58,11 @@ const setValue = (value: number) =>
 const written = { changed: true, version: 10, attempts: 1 };
 
 test('the read proves success without another read, and the node is shown as it was read', async () => {
-  const asked = setValue(1);
+  const pending = setValue(1);
   const id = await nextEffect();
   swarm.write('node1');
   await completeCommand(agent, id, written, swarm.node('node1'));
-  const { updateNodeLabels: operation } = await asked;
+  const { updateNodeLabels: operation } = await pending;
   expect(operation).toMatchObject({ state: 'SUCCEEDED', observedAt: expect.any(String) });
   expect(commands()).toEqual([]);
   const { nodes } = await server.graphql('{ nodes { edges { node { id labels { value } } } } }');
@@ -88,7 +88,7 @@ test.each([
   { what: 'is not what the Docker API promises', seen: () => ({ ID: 'node1', ...shown() }) },
   { what: 'was not made, as by an agent of before', seen: () => null },
 ])('a read that $what is not proof, so the cluster is polled until it shows the change', async ({ seen }) => {
-  const asked = setValue(1);
+  const pending = setValue(1);
   const id = await nextEffect();
   await completeCommand(agent, id, written, seen());
   const read = await until(
@@ -101,7 +101,7 @@ test.each([
   expect(operations.edges[0].node.state).toBe('RUNNING');
   swarm.write('node1');
   await completeCommand(agent, again.id, swarm.list());
-  await expect(asked).resolves.toMatchObject({ updateNodeLabels: { state: 'SUCCEEDED' } });
+  await expect(pending).resolves.toMatchObject({ updateNodeLabels: { state: 'SUCCEEDED' } });
 });
 
 const shown = () => ({ Spec: { Labels: { value: '1' }, Role: 'worker', Availability: 'active' } });

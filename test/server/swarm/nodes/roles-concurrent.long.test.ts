@@ -56,18 +56,18 @@ describe(`five concurrent clients, including leaves and joins, on ${enginesLabel
 
   /** The cluster as each engine sees it that speaks for it now. */
   const views = async (): Promise<EngineNode[][]> => {
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       system.members.map(({ host }) => callEngine(host.socketPath, { path: '/nodes' }).catch(() => null)),
     );
-    return answers.flatMap((answer) => (answer?.status === 200 ? [JSON.parse(answer.text)] : []));
+    return responses.flatMap((response) => (response?.status === 200 ? [JSON.parse(response.text)] : []));
   };
 
   const nodes = async (): Promise<{ id: string; state: string; host: string | null }[]> => {
-    const answer = await system.graphql(
+    const response = await system.graphql(
       'query($id: ID!) { cluster(id: $id) { nodes(first: 1000) { edges { node { id status { state } host { id } } } } } }',
       { id: cluster },
     );
-    return answer.cluster.nodes.edges.map(({ node }: any) => ({
+    return response.cluster.nodes.edges.map(({ node }: any) => ({
       id: node.id,
       state: node.status.state,
       host: node.host?.id ?? null,
@@ -95,7 +95,7 @@ describe(`five concurrent clients, including leaves and joins, on ${enginesLabel
       if (state === 'DOWN') await change('removeNodes', { cluster, nodes: [id] });
   };
 
-  const act = async (number: number): Promise<void> => {
+  const performRandomChange = async (number: number): Promise<void> => {
     const of = async () => [random.pick(await nodes()).id];
     const kind = number < 2 ? 'leave' : number === 2 ? 'demote' : random.pick(kinds);
     if (kind === 'leave') await leave();
@@ -148,11 +148,11 @@ describe(`five concurrent clients, including leaves and joins, on ${enginesLabel
     const watch = async (): Promise<void> => {
       let since = performance.now();
       while (acting) {
-        const seen = await views();
-        if (seen.some((all) => all.some(({ ManagerStatus }) => ManagerStatus?.Leader)))
+        const observed = await views();
+        if (observed.some((all) => all.some(({ ManagerStatus }) => ManagerStatus?.Leader)))
           since = performance.now();
         longestMs = Math.max(longestMs, performance.now() - since);
-        for (const all of seen) {
+        for (const all of observed) {
           const managers = all.filter(({ ManagerStatus }) => ManagerStatus);
           const reachable = managers.filter(
             ({ ManagerStatus }) => ManagerStatus?.Reachability === 'reachable',
@@ -167,7 +167,7 @@ describe(`five concurrent clients, including leaves and joins, on ${enginesLabel
       }
     };
     const watching = watch();
-    await runConcurrently(5, jobs, act).finally(() => {
+    await runConcurrently(5, jobs, performRandomChange).finally(() => {
       acting = false;
     });
     await watching;
@@ -178,11 +178,13 @@ describe(`five concurrent clients, including leaves and joins, on ${enginesLabel
     // An election takes less; a lost quorum never ends by itself.
     expect(longestMs).toBeLessThan(30_000);
     const view = await until(async () => {
-      const seen = await views();
+      const observed = await views();
       const leaders = new Set(
-        seen.flatMap((all) => all.filter(({ ManagerStatus }) => ManagerStatus?.Leader).map(({ ID }) => ID)),
+        observed.flatMap((all) =>
+          all.filter(({ ManagerStatus }) => ManagerStatus?.Leader).map(({ ID }) => ID),
+        ),
       );
-      return leaders.size === 1 ? seen[0] : null;
+      return leaders.size === 1 ? observed[0] : null;
     }, 'one leader, whomever is asked');
     expect(view.some(({ Spec }) => Spec.Role === 'manager')).toBe(true);
     // A new leader calls every node unknown until it has come to it (up to some seconds).

@@ -37,18 +37,18 @@ describe('steps of role changes, on SIMULATED engines', () => {
     startOperation(system.graphql, 'demoteNodes', { cluster, nodes: indexes.map(name), ...more });
   const promote = (index: number) =>
     perform('promoteNodes', { cluster, nodes: [name(index)], ...override, waitSeconds: 120 });
-  const step = ({ steps }: Record<string, any>, wanted: string): Step =>
-    at(steps.filter((one: Step) => one.name === wanted) as Step[], 0);
+  const step = ({ steps }: Record<string, any>, stepName: string): Step =>
+    at(steps.filter((one: Step) => one.name === stepName) as Step[], 0);
   /** A step's detail while it runs. */
-  const told = (id: string, wanted: string, words: string) =>
+  const waitForStepDetail = (id: string, stepName: string, words: string) =>
     until(
       async () => {
         const found = (await readOperation(system.graphql, id)).steps.find(
-          (one: Step) => one.name === wanted,
+          (one: Step) => one.name === stepName,
         );
         return found?.detail?.includes(words) ? (found as Step) : null;
       },
-      `${wanted} says «${words}»`,
+      `${stepName} says «${words}»`,
       30_000,
     );
   const nodeOf = async (through: number, index: number) =>
@@ -87,7 +87,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
   it('a demotion of several nodes is validated again before each target, so a manager that dies meanwhile stops it', async () => {
     const id = await system.whileHolding('demotion', async () => {
       const { id } = await demote([first, second]);
-      await told(id, 'observe', 'Docker delays the demotion');
+      await waitForStepDetail(id, 'observe', 'Docker delays the demotion');
       await member(4).host.kill9();
       await until(async () => (await reachability(0, 4)) === 'unreachable', 'the leader has noticed');
       return id;
@@ -186,7 +186,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     expect(await promote(3)).toMatchObject({ state: 'SUCCEEDED' });
     simulated(3).delayDemotions(3_600_000);
     const { id } = await demote([3], override);
-    expect((await told(id, 'observe', 'Docker delays the demotion')).state).toBe('RUNNING');
+    expect((await waitForStepDetail(id, 'observe', 'Docker delays the demotion')).state).toBe('RUNNING');
     const done = await waitForOperation(system.graphql, id);
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'DEMOTION_PUT_OFF' } });
     // While it hangs it counts as gone, too: without it and that one none but 0 would be left, and without both of them nobody.

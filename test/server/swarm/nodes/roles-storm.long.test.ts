@@ -57,7 +57,7 @@ describe('a storm on five managers, on SIMULATED engines', () => {
       throw new Error(`not explained: ${mutation} ${JSON.stringify({ state, failure, targets, steps })}`);
   };
 
-  const act = async (): Promise<void> => {
+  const performRandomChange = async (): Promise<void> => {
     const { hosts } = await system.graphql(
       '{ hosts(first: 10) { edges { node { id swarm { localState nodeId } } } } }',
     );
@@ -124,7 +124,7 @@ describe('a storm on five managers, on SIMULATED engines', () => {
       for (const mend of broken.values()) await mend();
     };
     const others = [watch(), breakThem()];
-    await runConcurrently(3, 45, act).finally(() => {
+    await runConcurrently(3, 45, performRandomChange).finally(() => {
       acting = false;
     });
     await Promise.all(others);

@@ -42,15 +42,15 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     let isWatched = false;
     for (let count = 1; !isWatched; count += 1) {
       const name = `first-${count}`;
-      const isTold = (kind: string): Promise<boolean> =>
-        services.next(heard(kind, name), kind, 3_000).then(
+      const receivesEvent = (kind: string): Promise<boolean> =>
+        services.next(matchesEvent(kind, name), kind, 3_000).then(
           () => true,
           () => false,
         );
       const id = await createService(manager, { name });
-      await isTold('ADDED');
+      await receivesEvent('ADDED');
       await callDocker(manager, 'DELETE', `/services/${id}`);
-      isWatched = await isTold('REMOVED');
+      isWatched = await receivesEvent('REMOVED');
     }
   });
   afterAll(async () => {
@@ -77,7 +77,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       name: targets[0]?.name,
       changes,
     }));
-  const heard = (kind: string, name: string) => (event: Record<string, any>) =>
+  const matchesEvent = (kind: string, name: string) => (event: Record<string, any>) =>
     event.kind === kind && (event.service?.name ?? event.name) === name;
   const settled = async (name: string): Promise<void> => {
     await until(async () => {
@@ -92,7 +92,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
   it('are published and audited when a service is created, scaled and removed without Skep', async () => {
     const head = await readAuditHead(system.graphql);
     const id = await createService(manager, { name: 'byhand', container: { Env: ['TOKEN=open-sesame'] } });
-    const added = await services.next(heard('ADDED', 'byhand'), 'it was made');
+    const added = await services.next(matchesEvent('ADDED', 'byhand'), 'it was made');
     expect(added).toMatchObject({
       service: { id, replicas: 1, env: [{ name: 'TOKEN', value: null }] },
       operation: null,
@@ -106,7 +106,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     );
     expect(scaled.changes).toContainEqual({ path: 'replicas', old: 1, new: 2 });
     await services.next(
-      (event) => heard('UPDATED', 'byhand')(event) && event.service.runningTasks === 2,
+      (event) => matchesEvent('UPDATED', 'byhand')(event) && event.service.runningTasks === 2,
       'both run',
     );
     await change('byhand', (spec) => {
@@ -117,7 +117,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       'its environment was changed',
     );
     await callDocker(manager, 'DELETE', `/services/${id}`);
-    await services.next(heard('REMOVED', 'byhand'), 'it was removed');
+    await services.next(matchesEvent('REMOVED', 'byhand'), 'it was removed');
     expect(await external(head)).toEqual([
       { action: 'serviceAdded', name: 'byhand', changes: [] },
       { action: 'serviceChanged', name: 'byhand', changes: [{ path: 'replicas', old: 1, new: 2 }] },
@@ -134,7 +134,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
 
   it('are not reported as external when Skep creates, updates, scales, rolls back and removes a service', async () => {
     const head = await readAuditHead(system.graphql);
-    const made = await perform('createService', {
+    const created = await perform('createService', {
       cluster,
       name: 'ours',
       image: 'bb:1',
@@ -143,9 +143,9 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       restartPolicy: { condition: 'ANY', delaySeconds: 0.1 },
       updateConfig: { monitorSeconds: 0.5 },
     });
-    expect(made.state).toBe('SUCCEEDED');
-    expect(await services.next(heard('ADDED', 'ours'), 'it was made')).toMatchObject({
-      operation: { id: made.id },
+    expect(created.state).toBe('SUCCEEDED');
+    expect(await services.next(matchesEvent('ADDED', 'ours'), 'it was made')).toMatchObject({
+      operation: { id: created.id },
     });
     const doings: [string, Record<string, unknown>][] = [
       [
@@ -162,7 +162,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     }
     const gone = await perform('removeService', { cluster, service: 'ours' });
     expect(gone.state).toBe('SUCCEEDED');
-    expect(await services.next(heard('REMOVED', 'ours'), 'it was removed')).toMatchObject({
+    expect(await services.next(matchesEvent('REMOVED', 'ours'), 'it was removed')).toMatchObject({
       operation: { id: gone.id },
     });
     expect(await external(head)).toEqual([]);
@@ -170,7 +170,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
 
   it('distinguish Skep’s change from a concurrent external one', async () => {
     await createService(manager, { name: 'both' });
-    await services.next(heard('ADDED', 'both'), 'it was made');
+    await services.next(matchesEvent('ADDED', 'both'), 'it was made');
     await settled('both');
     const head = await readAuditHead(system.graphql);
     const [done] = await Promise.all([
@@ -206,7 +206,8 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     expect(failed.failure?.code).toBe('ROLLED_BACK');
     await services.next(
       (event) =>
-        heard('UPDATED', 'fragile')(event) && event.service.updateStatus?.state === 'ROLLBACK_COMPLETED',
+        matchesEvent('UPDATED', 'fragile')(event) &&
+        event.service.updateStatus?.state === 'ROLLBACK_COMPLETED',
       'it is as it was',
     );
     expect(await external(head)).toEqual([]);
@@ -218,11 +219,11 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     const data = Buffer.from('open-sesame').toString('base64');
     const [network, secret, config] = others;
     await callDocker(manager, 'POST', '/networks/create', { Name: 'net', Driver: 'overlay' });
-    await network?.next(heard('ADDED', 'net'), 'the network was made');
+    await network?.next(matchesEvent('ADDED', 'net'), 'the network was made');
     await callDocker(manager, 'POST', '/secrets/create', { Name: 'sec', Data: data });
-    await secret?.next(heard('ADDED', 'sec'), 'the secret was made');
+    await secret?.next(matchesEvent('ADDED', 'sec'), 'the secret was made');
     await callDocker(manager, 'POST', '/configs/create', { Name: 'con', Data: data });
-    await config?.next(heard('ADDED', 'con'), 'the config was made');
+    await config?.next(matchesEvent('ADDED', 'con'), 'the config was made');
     for (const [at, path] of [
       [network, 'networks/net'],
       [secret, 'secrets/sec'],
@@ -252,7 +253,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     for (const [mutation, input, feed, kind] of ours) {
       const done = await perform(mutation, { cluster, ...input });
       expect([mutation, done.state, done.failure]).toEqual([mutation, 'SUCCEEDED', null]);
-      expect(await feed?.next(heard(kind, 'mine'), `${mutation} was told`)).toMatchObject({
+      expect(await feed?.next(matchesEvent(kind, 'mine'), `${mutation} was told`)).toMatchObject({
         operation: { id: done.id },
       });
     }
@@ -261,7 +262,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
 
   it('report after a restart only what changed during the downtime', async () => {
     await createService(manager, { name: 'kept' });
-    await services.next(heard('ADDED', 'kept'), 'it was made');
+    await services.next(matchesEvent('ADDED', 'kept'), 'it was made');
     await settled('kept');
     const head = await readAuditHead(system.graphql);
     await system.server.kill9();

@@ -112,8 +112,8 @@ describe('registry credentials', () => {
     const update = { cluster: other, service: 'alone', credentials };
     const operation = await perform('updateService', update);
     expect(operation).toMatchObject({ state: 'SUCCEEDED' });
-    const kept = JSON.stringify([operation, readJournal(at(system.members, 1))]);
-    expect(kept).not.toContain(credentials[0]?.auth);
+    const stored = JSON.stringify([operation, readJournal(at(system.members, 1))]);
+    expect(stored).not.toContain(credentials[0]?.auth);
   });
 
   it('are renewed on running services when they are saved again', async () => {
@@ -162,13 +162,13 @@ describe('the credentials that an engine receives with a service', () => {
   const registries = {
     authFor: (_: string, image: string) => (image.startsWith('saved.test/') ? 'saved' : null),
   };
-  const given = JSON.stringify([{ registry: 'given.test', auth: 'given' }]);
+  const callerCredentials = JSON.stringify([{ registry: 'given.test', auth: 'given' }]);
   const own = { 'skep.saved-credentials': 'false' };
   const authOf = (image: string, before: string | null, labels = {}, old = {}) =>
     resolveRegistryAuth(registries, 'c', {
       after: { image, labels },
       before: before === null ? null : { image: before, labels: old },
-      credentials: given,
+      credentials: callerCredentials,
     });
 
   it.each([

@@ -49,20 +49,20 @@ describe(`rotation, on ${enginesLabel}`, () => {
     return createPerform(system.server.url, payload.key);
   };
   const listed = async ({ all }: Kind, text: string): Promise<any[]> => {
-    const answer = await system.graphql(
+    const response = await system.graphql(
       `query($cluster: ID, $text: String) { ${all}(cluster: $cluster, text: $text) { edges { node { id name rotationOf labels { key value } services { name files } } } } }`,
       { cluster, text },
     );
-    return answer[all].edges.map(({ node }: any) => node);
+    return response[all].edges.map(({ node }: any) => node);
   };
   const make = async (kind: Kind, name: string, services: Record<string, object>): Promise<string> => {
-    const made = await perform(mutationOf('create', kind), {
+    const created = await perform(mutationOf('create', kind), {
       cluster,
       name,
       value: 'first',
       labels: [{ key: 'team', value: 'web' }],
     });
-    expect(made).toMatchObject({ state: 'SUCCEEDED' });
+    expect(created).toMatchObject({ state: 'SUCCEEDED' });
     for (const [service, more] of Object.entries(services)) {
       const files = [{ ref: name, fileName: kind.file, uid: '7', gid: '8', mode: 0o440 }];
       const input = {
@@ -78,7 +78,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
       };
       expect(await perform('createService', input)).toMatchObject({ state: 'SUCCEEDED' });
     }
-    return made.targets[0].id;
+    return created.targets[0].id;
   };
   const removeAll = async (...services: string[]): Promise<void> => {
     for (const service of services)
@@ -111,7 +111,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
         [`user${singular}`]: {},
         [`other${singular}`]: { [kind.all]: null },
       });
-      const asked = { cluster, [singular]: `${singular}.r`, ...input };
+      const typedName = { cluster, [singular]: `${singular}.r`, ...input };
       const half = await keyOf('VIEWER', [`${singular}:write`]);
       for (const dryRun of [true, false]) {
         for (const [more, code, words] of [
@@ -121,22 +121,24 @@ describe(`rotation, on ${enginesLabel}`, () => {
           [{ services: [`other${singular}`] }, 'INVALID_ARGUMENT', `other${singular} does not use`],
           [{ services: [], removeOld: true }, 'IN_USE', `user${singular}`],
         ] as const) {
-          const refused = await perform(rotate, { ...asked, dryRun, ...more });
+          const refused = await perform(rotate, { ...typedName, dryRun, ...more });
           expect(refused).toMatchObject({ state: 'REFUSED', failure: { code } });
           expect(refused.failure.message).toContain(words);
         }
-        expect(await half(rotate, { ...asked, dryRun })).toMatchObject({
+        expect(await half(rotate, { ...typedName, dryRun })).toMatchObject({
           state: 'REFUSED',
           failure: { code: 'FORBIDDEN', message: expect.stringContaining('service:write') },
         });
       }
       const long = 'x'.repeat(63);
       await perform(mutationOf('create', kind), { cluster, name: long, value: 'v' });
-      expect(await perform.error(rotate, { ...asked, [singular]: long })).toMatchObject({
+      expect(await perform.error(rotate, { ...typedName, [singular]: long })).toMatchObject({
         code: 'BAD_USER_INPUT',
         message: expect.stringContaining('longer than 64'),
       });
-      expect(await perform.error(rotate, { ...asked, value: '' })).toMatchObject({ code: 'BAD_USER_INPUT' });
+      expect(await perform.error(rotate, { ...typedName, value: '' })).toMatchObject({
+        code: 'BAD_USER_INPUT',
+      });
       expect(await listed(kind, `${singular}.r`)).toMatchObject([
         { id: old, services: [{ name: `user${singular}` }] },
       ]);
@@ -146,15 +148,15 @@ describe(`rotation, on ${enginesLabel}`, () => {
     it('switches all services that use it, one at a time, and removes the old one on request', async () => {
       const name = `${singular}-password`;
       const old = await make(kind, name, { [`b${singular}`]: {}, [`a${singular}`]: {} });
-      const asked = { cluster, [singular]: name, ...input, removeOld: true };
-      const shown = await perform(rotate, { ...asked, dryRun: true });
+      const typedName = { cluster, [singular]: name, ...input, removeOld: true };
+      const shown = await perform(rotate, { ...typedName, dryRun: true });
       expect(shown.targets.map((target: any) => target.name)).toEqual([
         `${name}-v2`,
         `a${singular}`,
         `b${singular}`,
         name,
       ]);
-      const done = await perform(rotate, { ...asked, waitSeconds: 100 });
+      const done = await perform(rotate, { ...typedName, waitSeconds: 100 });
       expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null, warnings: [] });
       expect(done.targets).toMatchObject([
         { kind: kind.kind, name: `${name}-v2`, state: 'SUCCEEDED' },
@@ -162,18 +164,18 @@ describe(`rotation, on ${enginesLabel}`, () => {
         { kind: 'SERVICE', name: `b${singular}`, state: 'SUCCEEDED' },
         { kind: kind.kind, id: old, name, state: 'SUCCEEDED' },
       ]);
-      const [made] = done.targets;
+      const [created] = done.targets;
       const File = { Name: kind.file, UID: '7', GID: '8', Mode: 0o440 };
       const word = kind.singular === 'secret' ? 'Secret' : 'Config';
       for (const service of [`a${singular}`, `b${singular}`])
         expect(await filesOf(service, kind)).toEqual([
-          { File, [`${word}ID`]: made.id, [`${word}Name`]: `${name}-v2` },
+          { File, [`${word}ID`]: created.id, [`${word}Name`]: `${name}-v2` },
         ]);
       const begun = done.steps.filter((step: any) => step.name === 'update' || step.name === 'converge');
       expect(begun.map((step: any) => step.name)).toEqual(['update', 'converge', 'update', 'converge']);
       expect(await listed(kind, name)).toEqual([
         {
-          id: made.id,
+          id: created.id,
           name: `${name}-v2`,
           rotationOf: name,
           labels: expect.arrayContaining([
@@ -263,14 +265,14 @@ describe(`rotation, on ${enginesLabel}`, () => {
     it('that a privileged service uses needs the permission to change that service', async () => {
       const mounts = [{ type: 'BIND', source: '/srv', target: '/srv' }];
       await make(kind, `${singular}.bound`, { [`bound${singular}`]: { mounts } });
-      const asked = { cluster, [singular]: `${singular}.bound`, ...input };
+      const typedName = { cluster, [singular]: `${singular}.bound`, ...input };
       const plain = await keyOf('ADMIN');
-      expect(await plain(rotate, asked)).toMatchObject({
+      expect(await plain(rotate, typedName)).toMatchObject({
         state: 'REFUSED',
         failure: { code: 'FORBIDDEN', message: expect.stringContaining('service:privileged') },
       });
       const may = await keyOf('ADMIN', ['service:privileged']);
-      expect(await may(rotate, asked)).toMatchObject({ state: 'SUCCEEDED' });
+      expect(await may(rotate, typedName)).toMatchObject({ state: 'SUCCEEDED' });
       await removeAll(`bound${singular}`);
     });
   });

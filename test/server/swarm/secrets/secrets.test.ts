@@ -21,10 +21,10 @@ const mutationOf = (verb: string, { singular }: Kind): string =>
   `${verb}${singular.charAt(0).toUpperCase()}${singular.slice(1)}`;
 
 /** Every value that was given, as text. */
-const given: string[] = [];
+const secretValues: string[] = [];
 const secretText = (about: string): string => {
   const text = `hush-${about}-${Math.random().toString(36).slice(2)}-${'x'.repeat(20)}`;
-  given.push(text);
+  secretValues.push(text);
   return text;
 };
 
@@ -34,15 +34,15 @@ describe(`secrets and configs (${enginesLabel})`, () => {
   let api: EngineApi;
   let member: Member;
   let cluster: string;
-  const said: unknown[] = [];
+  const responses: unknown[] = [];
 
   const listed = async ({ all }: Kind, text = ''): Promise<any[]> => {
-    const answer = await system.graphql(
+    const response = await system.graphql(
       `query($cluster: ID, $text: String) { ${all}(cluster: $cluster, text: $text) { totalCount edges { node { id name version createdAt updatedAt labels { key value } cluster { id } services { id name files } } } } }`,
       { cluster, text },
     );
-    said.push(answer);
-    return answer[all].edges.map(({ node }: any) => node);
+    responses.push(response);
+    return response[all].edges.map(({ node }: any) => node);
   };
 
   beforeAll(async () => {
@@ -80,7 +80,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
         [{ name: 'a', value: 'x'.repeat(kind.most + 1) }, `value: has ${kind.most + 1} bytes`],
       ] as const) {
         const error = await perform.error(create, { cluster, ...input });
-        said.push(error);
+        responses.push(error);
         expect(error).toMatchObject({ code: 'BAD_USER_INPUT', message: expect.stringContaining(words) });
       }
       expect(await stands()).toEqual(before);
@@ -95,7 +95,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
         labels: [{ key: 'team', value: 'web' }],
         reason: 'for the shop',
       });
-      said.push(done);
+      responses.push(done);
       expect(done).toMatchObject({ state: 'SUCCEEDED', targets: [{ kind: kind.kind, name: 'password' }] });
       expect(new Date(done.observedAt).getTime()).toBeGreaterThan(new Date(done.startedAt).getTime());
       const [theirs] = await api.get(`/${kind.all}`);
@@ -117,7 +117,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
         },
       ]);
       const [intent, outcome] = await readAuditRecords(system.graphql, { operation: done.id });
-      said.push(intent, outcome);
+      responses.push(intent, outcome);
       expect(intent).toMatchObject({ phase: 'INTENT', input: { name: 'password', value: '[redacted]' } });
       expect(outcome).toMatchObject({ phase: 'OUTCOME', outcome: 'SUCCEEDED' });
     });
@@ -146,7 +146,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
           value: secretText('again'),
           dryRun,
         });
-        said.push(refused);
+        responses.push(refused);
         expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'NAME_TAKEN' } });
       }
     });
@@ -156,7 +156,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
       const both = await Promise.all(
         [value, value].map((each) => perform(create, { cluster, name: 'raced', value: each })),
       );
-      said.push(both);
+      responses.push(both);
       expect(both.map(({ state }) => state).sort()).toEqual(['REFUSED', 'SUCCEEDED']);
     });
 
@@ -185,7 +185,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
           'its task runs',
         );
         const path = kind.singular === 'secret' ? '/run/secrets/pw' : '/etc/pw';
-        expect(given).toContain((await docker(member.host, 'exec', container.Id, 'cat', path)).trim());
+        expect(secretValues).toContain((await docker(member.host, 'exec', container.Id, 'cat', path)).trim());
       }
       await callDocker(member.host, 'DELETE', `/services/${service}`);
       const done = await perform(remove, { cluster, [kind.singular]: 'password' });
@@ -205,19 +205,19 @@ describe(`secrets and configs (${enginesLabel})`, () => {
   });
 
   it('no response, record, server file or agent journal contains a value, as text or in base64', async () => {
-    said.push(await readAuditRecords(system.graphql));
-    said.push(
+    responses.push(await readAuditRecords(system.graphql));
+    responses.push(
       await system.graphql(
         '{ operations(first: 100) { edges { node { id action failure { message hint } steps { name detail } warnings { message } auditRecords { input } } } } }',
       ),
     );
-    const forms = given.flatMap((text) => {
+    const forms = secretValues.flatMap((text) => {
       const base64 = Buffer.from(text).toString('base64');
       return [text, base64, base64.slice(0, 30)];
     });
     expect(forms.length).toBeGreaterThan(10);
     const leaks = (text: string): string[] => forms.filter((form) => text.includes(form));
-    expect(leaks(JSON.stringify(said))).toEqual([]);
+    expect(leaks(JSON.stringify(responses))).toEqual([]);
     await ensureRowsFile(system.dir);
     const files = readdirSync(system.dir, { withFileTypes: true, recursive: true })
       .filter((entry) => entry.isFile())

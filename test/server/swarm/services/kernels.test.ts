@@ -31,10 +31,10 @@ describe(`services and missing kernel features (${enginesLabel})`, () => {
   afterAll(() => system?.stop());
 
   it('warns about ingress ports and virtual IPs if IPVS is missing', async () => {
-    const told = lacks ? ['KERNEL_LACKS_IPVS'] : [];
+    const expectedCodes = lacks ? ['KERNEL_LACKS_IPVS'] : [];
     const port = { target: 80, published: 8080 };
-    expect(await codes({ ports: [{ ...port, mode: 'INGRESS' }] })).toEqual(told);
-    expect(await codes({ networks: ['ov'] })).toEqual(told);
+    expect(await codes({ ports: [{ ...port, mode: 'INGRESS' }] })).toEqual(expectedCodes);
+    expect(await codes({ networks: ['ov'] })).toEqual(expectedCodes);
   });
 
   it('does not warn about services that work without IPVS', async () => {

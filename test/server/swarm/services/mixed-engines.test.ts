@@ -75,8 +75,8 @@ describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on $
     'an older leader: writes go through the leader, with a warning',
     { timeout: 240_000 },
     async () => {
-      const made = await perform('createService', service('first'));
-      expect(made).toMatchObject({
+      const created = await perform('createService', service('first'));
+      expect(created).toMatchObject({
         state: 'SUCCEEDED',
         warnings: [{ code: 'MIXED_ENGINES', message: expect.stringMatching(/20\.10\.\d+.*28\.5\.\d+/) }],
       });

@@ -47,8 +47,8 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
   });
   const specOf = async (name: string): Promise<any> => (await api.get(`/services/${name}`)).Spec;
 
-  /** Begins, waits until `wanted` steps wait for convergence, cancels, and waits for the end. */
-  const cancelled = async (mutation: string, input: object, wanted = 1): Promise<any> => {
+  /** Begins, waits until `stepCount` steps wait for convergence, cancels, and waits for the end. */
+  const cancelled = async (mutation: string, input: object, stepCount = 1): Promise<any> => {
     const { id } = await startOperation(system.graphql, mutation, { cluster, ...input });
     await until(async () => {
       const { steps } = await readOperation(system.graphql, id);
@@ -56,7 +56,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
         ({ name, state, detail }: any) =>
           ['converge', 'observe'].includes(name) && state === 'RUNNING' && detail !== null,
       );
-      return waiting.length === wanted;
+      return waiting.length === stepCount;
     }, 'it is waited for');
     expect(await perform('cancelOperation', { id })).toMatchObject({ state: 'SUCCEEDED' });
     return waitForOperation(system.graphql, id);
@@ -125,9 +125,9 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     await perform('createService', service('slow'));
     const input = { cluster, service: 'slow', args: ['x'], updateConfig };
     const { id } = await startOperation(system.graphql, 'updateService', input);
-    const converges = async (wanted: RegExp): Promise<boolean> =>
+    const converges = async (pattern: RegExp): Promise<boolean> =>
       (await readOperation(system.graphql, id)).steps.some(
-        ({ name, detail }: any) => name === 'converge' && wanted.test(detail ?? ''),
+        ({ name, detail }: any) => name === 'converge' && pattern.test(detail ?? ''),
       );
     await until(() => converges(/^1 of 1/), 'its new task runs');
     const filters = encodeURIComponent(JSON.stringify({ service: ['slow'], 'desired-state': ['running'] }));
@@ -153,12 +153,12 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
       return steps.some(({ name, detail }: any) => name === 'converge' && detail?.startsWith('1 of 1'));
     }, 'its new task is being watched');
     const typing = createAdminCli(system).start('service update --update-monitor 1s watched');
-    let told = '';
+    let output = '';
     typing.stderr?.on('data', (text) => {
-      told += text;
+      output += text;
     });
     const end = once(typing, 'close');
-    await until(() => told.includes(`runs first. Cancel that one: skep op cancel ${id}`), 'it says so');
+    await until(() => output.includes(`runs first. Cancel that one: skep op cancel ${id}`), 'it says so');
     await perform('cancelOperation', { id });
     expect(await end).toEqual([0, null]);
   });

@@ -50,8 +50,8 @@ describe(`services with host access, on ${enginesLabel}`, () => {
     ['a bind mount', bind('/srv')],
     ['capabilities', { capabilitiesAdd: ['NET_ADMIN'] }],
     ['the host’s network', { networks: ['host'] }],
-  ])('%s needs a permission that no role holds', async (_, parts) => {
-    const input = { cluster, name: 'reaches', ...base, ...parts };
+  ])('%s needs a permission that no role holds', async (_, overrides) => {
+    const input = { cluster, name: 'reaches', ...base, ...overrides };
     expect(await admin('createService', input)).toMatchObject({
       state: 'REFUSED',
       failure: { code: 'FORBIDDEN', message: expect.stringContaining('service:privileged') },
@@ -69,24 +69,24 @@ describe(`services with host access, on ${enginesLabel}`, () => {
         state: 'REFUSED',
         failure: { code: 'FORBIDDEN', message: expect.stringContaining('service:engine') },
       });
-      const made = await controller('createService', input);
-      expect(made).toMatchObject({ state: 'REFUSED', failure: { code: 'NOT_ALLOWED' } });
-      expect(`${made.failure.message} ${made.failure.hint}`).toContain('services:engine');
+      const created = await controller('createService', input);
+      expect(created).toMatchObject({ state: 'REFUSED', failure: { code: 'NOT_ALLOWED' } });
+      expect(`${created.failure.message} ${created.failure.hint}`).toContain('services:engine');
     },
   );
 
   it('the agent also refuses its own state folder', async () => {
     const { stateDir } = at(system.members, 0).agent;
     for (const source of [stateDir, join(stateDir, '..')]) {
-      const made = await privileged('createService', { cluster, name: 'never', ...base, ...bind(source) });
-      expect(made).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_ALLOWED' } });
+      const created = await privileged('createService', { cluster, name: 'never', ...base, ...bind(source) });
+      expect(created).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_ALLOWED' } });
     }
     expect(await createEngineApi(at(system.members, 0).host).get('/services')).toEqual([]);
   });
 
   it('a permitted caller can create it, and it is flagged; others cannot change its image', async () => {
-    const made = await privileged('createService', { cluster, name: 'reaches', ...base, ...bind('/srv') });
-    expect(made).toMatchObject({ state: 'SUCCEEDED' });
+    const created = await privileged('createService', { cluster, name: 'reaches', ...base, ...bind('/srv') });
+    expect(created).toMatchObject({ state: 'SUCCEEDED' });
     const { service } = await system.graphql(
       'query($cluster: ID!) { service(id: "reaches", cluster: $cluster) { privileged mounts { type source target readOnly } } }',
       { cluster },
@@ -120,13 +120,13 @@ describe(`services with host access, on ${enginesLabel}`, () => {
 
   it('an environment is never written to Skep’s disks, and is returned to callers who may write services', async () => {
     const value = 'correct-horse-battery';
-    const made = await admin('createService', {
+    const created = await admin('createService', {
       cluster,
       name: 'secret',
       ...base,
       env: [{ name: 'PASS', value }],
     });
-    expect(made).toMatchObject({ state: 'SUCCEEDED' });
+    expect(created).toMatchObject({ state: 'SUCCEEDED' });
     const query = 'query($cluster: ID!) { service(id: "secret", cluster: $cluster) { env { name value } } }';
     expect((await system.graphql(query, { cluster })).service.env).toEqual([{ name: 'PASS', value }]);
     expect((await system.as(viewer)(query, { cluster })).service.env).toEqual([

@@ -64,7 +64,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     ...more,
   });
   /** What its steps say while it is waited for; then it is cancelled. */
-  const told = async (input: Record<string, unknown>, text: string): Promise<void> => {
+  const expectWaitReason = async (input: Record<string, unknown>, text: string): Promise<void> => {
     const { id } = await startOperation(system.graphql, 'createService', { ...input, waitSeconds: 0 });
     await until(async () => {
       const query = 'query($id: ID!) { operation(id: $id) { state steps { detail waitReason } } }';
@@ -100,8 +100,8 @@ describe('services that cannot run, on SIMULATED engines', () => {
   });
 
   it('counts what fails now, not what ended before the change', async () => {
-    const given = { command: ['false'], replicas: 2, restartPolicy: { condition: 'NONE' } };
-    const before = await perform('createService', service('grown', given));
+    const input = { command: ['false'], replicas: 2, restartPolicy: { condition: 'NONE' } };
+    const before = await perform('createService', service('grown', input));
     expect(before.failure.message).toContain('non-zero exit (1) (2 tasks)');
     const after = await perform('scaleService', {
       cluster,
@@ -118,8 +118,8 @@ describe('services that cannot run, on SIMULATED engines', () => {
   });
 
   it('tasks that are not started again are not waited for', async () => {
-    const given = { command: ['false'], restartPolicy: { maxAttempts: 2, delaySeconds: 0.1 } };
-    const failed = await perform('createService', service('given-up', given));
+    const input = { command: ['false'], restartPolicy: { maxAttempts: 2, delaySeconds: 0.1 } };
+    const failed = await perform('createService', service('given-up', input));
     expect(failed).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_CONVERGED' } });
     expect(failed.failure.message).toContain('are not restarted: task: non-zero exit (1)');
   });
@@ -147,7 +147,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     expect(await perform('createNetwork', { cluster, name: 'tiny', subnets })).toMatchObject({
       state: 'SUCCEEDED',
     });
-    await told(
+    await expectWaitReason(
       service('addressless', { networks: ['tiny'], replicas: 3 }),
       'waits for an IP address, but the network tiny has no free IP address',
     );

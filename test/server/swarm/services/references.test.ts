@@ -42,12 +42,12 @@ describe(`objects that services reference, on ${enginesLabel}`, () => {
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
     await Promise.all(system.members.map(({ host }) => host.importImage?.()));
-    const made = [
+    const created = [
       await perform('createNetwork', { cluster, name: 'shop' }),
       await perform('createSecret', { cluster, name: 'password', value: 'open-sesame' }),
       await perform('createConfig', { cluster, name: 'motd', value: 'good morning' }),
     ];
-    for (const { state } of made) expect(state).toBe('SUCCEEDED');
+    for (const { state } of created) expect(state).toBe('SUCCEEDED');
   });
   afterAll(() => system?.stop());
 
@@ -100,14 +100,14 @@ describe(`objects that services reference, on ${enginesLabel}`, () => {
     if (!isReal) return;
     const [near, far] = system.members.map(({ host }) => host);
     if (!near || !far) throw new Error('two hosts are needed');
-    const says = async (from: LabHost, service: string, name: string): Promise<boolean> =>
+    const isReachable = async (from: LabHost, service: string, name: string): Promise<boolean> =>
       (await inside(from, service, 'sh', '-c', `nc -w 2 ${name} 8080 < /dev/null || true`)).includes(
         'greets',
       );
     for (const name of ['far', 'tasks.far'])
-      await until(() => says(near, 'near', name), `${name} answers from the other host`);
+      await until(() => isReachable(near, 'near', name), `${name} answers from the other host`);
     for (const name of ['near', 'tasks.near'])
-      await until(() => says(far, 'far', name), `${name} answers from the other host`);
+      await until(() => isReachable(far, 'far', name), `${name} answers from the other host`);
   });
 
   it('only unused objects can be removed', async () => {

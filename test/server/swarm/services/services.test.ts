@@ -44,7 +44,7 @@ describe(`services, on ${enginesLabel}`, () => {
   const restartPolicy = { condition: 'ANY', delaySeconds: 0.1 };
 
   it('are created, and returned as they were created', async () => {
-    const made = await perform('createService', {
+    const created = await perform('createService', {
       cluster,
       name: 'web',
       image: 'bb:1',
@@ -57,14 +57,14 @@ describe(`services, on ${enginesLabel}`, () => {
       updateConfig: { parallelism: 1, failureAction: 'ROLLBACK', monitorSeconds: 1 },
       resources: { memoryReservationBytes: 4_194_304 },
     });
-    expect(made).toMatchObject({
+    expect(created).toMatchObject({
       state: 'SUCCEEDED',
       targets: [{ kind: 'SERVICE', name: 'web', state: 'SUCCEEDED' }],
       progress: { done: 2, total: 2, unit: 'tasks' },
       failure: null,
     });
     expect(await read('web')).toMatchObject({
-      id: made.targets[0].id,
+      id: created.targets[0].id,
       mode: 'REPLICATED',
       replicas: 2,
       image: 'bb:1',
@@ -175,7 +175,7 @@ describe(`services, on ${enginesLabel}`, () => {
     const label = (node: string, change: object) =>
       perform('updateNodeLabels', { cluster, nodes: [node], ...change });
     expect(await label(one, { set: [{ key: 'disk', value: 'ssd' }] })).toMatchObject({ state: 'SUCCEEDED' });
-    const made = await perform('createService', {
+    const created = await perform('createService', {
       cluster,
       name: 'picky',
       image: 'bb:1',
@@ -185,7 +185,7 @@ describe(`services, on ${enginesLabel}`, () => {
       restartPolicy,
       endpointMode: 'DNSRR',
     });
-    expect(made).toMatchObject({ state: 'SUCCEEDED' });
+    expect(created).toMatchObject({ state: 'SUCCEEDED' });
     expect(await running('picky')).toEqual([one, one]);
     expect(await label(two, { set: [{ key: 'disk', value: 'ssd' }] })).toMatchObject({ warnings: [] });
     expect(await label(one, { remove: ['disk'] })).toMatchObject({
@@ -241,20 +241,20 @@ describe(`services, on ${enginesLabel}`, () => {
 
   it('are returned with their tasks without querying an agent', async () => {
     const commands = async (): Promise<number> => {
-      const answer = await fetch(`${system.server.url.replace('/graphql', '')}/metrics`, {
+      const response = await fetch(`${system.server.url.replace('/graphql', '')}/metrics`, {
         headers: { authorization: `Bearer ${system.server.adminKey}` },
       });
-      const lines = (await answer.text()).split('\n');
+      const lines = (await response.text()).split('\n');
       const counts = lines.filter((line) => /^skep_commands_total.*kind="ReadService/.test(line));
       return counts.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
     };
     const before = await commands();
-    const ask = () =>
+    const request = () =>
       system.graphql(
         'query($cluster: ID!) { services(cluster: $cluster) { stale edges { node { id name tasks { serviceId } } } } }',
         { cluster },
       );
-    const pages = await Promise.all(Array.from({ length: 50 }, ask));
+    const pages = await Promise.all(Array.from({ length: 50 }, request));
     const { services } = at(pages, 0);
     expect(services.stale).toBe(false);
     expect(services.edges.length).toBeGreaterThan(3);

@@ -166,10 +166,10 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
       expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'NO_PREVIOUS_SPEC' } });
       expect(refused.failure.message).toContain('secret key-1');
     }
-    const kept = readdirSync(system.dir, { recursive: true, withFileTypes: true })
+    const storedFiles = readdirSync(system.dir, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));
-    expect(kept.filter((file) => readFileSync(file).includes('hush'))).toEqual([]);
+    expect(storedFiles.filter((file) => readFileSync(file).includes('hush'))).toEqual([]);
   });
 
   it('an update reports what replacing a list removes', async () => {

@@ -44,9 +44,9 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
     await runs('dies');
     const [container] = await callDocker<{ Id: string }[]>(worker, 'GET', '/containers/json');
     await callDocker(worker, 'POST', `/containers/${container?.Id}/kill`);
-    const isTold = async () =>
+    const hasExitCode = async () =>
       (await read('dies')).one.tasks.some(({ exitCode }: SeenTask) => exitCode === 137);
-    await until(isTold, 'the exit code is known', 1_000);
+    await until(hasExitCode, 'the exit code is known', 1_000);
     const { id } = await runs('dies');
     const { services } = await system.graphql(
       'query($cluster: ID!, $ids: [ID!]) { services(cluster: $cluster, filter: { ids: $ids }) { edges { node { name } } } }',
