@@ -34,6 +34,7 @@ const slices = [
   'features/stacks',
   'features/adoption',
   'features/versions',
+  'features/child-operations',
   'features/fleet',
   'features/git',
   'features/rebalance',

@@ -9,7 +9,9 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure } from '../../platform/failure.ts';
-import { getRequester } from './child-operation.ts';
+import { getRequester } from '../child-operations/child-operation.ts';
+import { type StepValidationDeps, validateSteps } from '../child-operations/validate-steps.ts';
+import { describeDifferences } from './describe-differences.ts';
 import {
   type ApplyFleetDeps,
   type ApplyPlan,
@@ -19,7 +21,6 @@ import {
   waitForConvergence,
 } from './execute-step.ts';
 import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
-import { type StepValidationDeps, validateSteps } from './validate-steps.ts';
 
 const inputSchema = z.object({ document: z.string().min(1), stacks: stackFilesInputSchema });
 
@@ -113,6 +114,12 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
     validate: async (plan, operation) => {
       const document = await planFleet.parse(plan.document);
       const currentPlan = await planFleet.plan(document, getRequester(operation), stackFilesByPlan.get(plan));
+      if (currentPlan.unchangeable.length > 0)
+        throw new Failure(
+          'FLEET_UNCHANGEABLE',
+          describeDifferences(currentPlan.unchangeable),
+          'change the document, or remove the object and apply the document again',
+        );
       return validateSteps(deps, currentPlan, operation);
     },
     execute: async (run, plan) => {

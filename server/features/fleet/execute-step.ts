@@ -15,11 +15,11 @@ import {
   startChild,
   toChildFailure,
   waitForChild,
-} from './child-operation.ts';
+} from '../child-operations/child-operation.ts';
 import type { Declarations } from './declarations.ts';
+import { describeDifferences } from './describe-differences.ts';
 import type { FleetPlan, FleetPlanner, PlanOptions } from './fleet-plan.ts';
 import type { StackFiles } from './stack-files.ts';
-import { describeDifferences } from './validate-steps.ts';
 
 export type ApplyFleetDeps = Pick<ClusterDeps, 'clusters' | 'clock'> & {
   /** A getter, because the operations are created from their actions, including this one. */

@@ -1,8 +1,8 @@
 // The types of a fleet plan: the differences between a document and the current state, and the steps that
 // resolve them.
 
-import type { Permission } from '../../access/permissions.ts';
 import type { Requester } from '../../audit/actor.ts';
+import type { PlannedStep } from '../child-operations/step.ts';
 import type { FleetDocument } from './document.ts';
 import type { StackFiles } from './stack-files.ts';
 
@@ -44,31 +44,12 @@ export const stepStages = {
   drain: 11,
 } as const;
 
-/** One mutation and the differences that it resolves. */
-export type FleetStep = {
-  /**
-   * Stable across all plans of a document, even before the cluster exists: it is built from names, never from
-   * node ids.
-   */
-  key: string;
-  /** Steps are sorted by stage. */
-  stage: number;
-  mutation: string;
-  permission: Permission;
-  /**
-   * The mutation's input, as a caller would send it. `cluster` is null until the cluster exists, and hosts
-   * stand in for nodes that do not exist yet. Such a step must be planned again before it is executed.
-   */
-  input: Record<string, unknown>;
-  kind: FleetKind;
-  id: string | null;
-  name: string;
-  /** False if `input` references something that does not exist yet. */
-  ready: boolean;
-  /** A stack that is deployed before this one creates one of its external objects. */
-  needsEarlierStack?: boolean;
-  differences: Difference[];
-};
+/**
+ * One mutation and the differences that it resolves. Its key is built from names, never from node ids, so it is
+ * stable across all plans of a document. In its input, `cluster` is null until the cluster exists, and hosts stand in
+ * for nodes that do not exist yet. Such a step must be planned again before it is executed.
+ */
+export type FleetStep = PlannedStep & { kind: FleetKind; id: string | null; differences: Difference[] };
 
 /** An existing object that the document does not mention. It is left unchanged. */
 export type UndeclaredObject = { kind: FleetKind; id: string; name: string };

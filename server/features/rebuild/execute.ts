@@ -4,7 +4,12 @@ import type { Operation, Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { type ConcurrencyLimit, createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
-import { findExistingChild, startChild, toChildFailure, waitForChild } from '../fleet/child-operation.ts';
+import {
+  findExistingChild,
+  startChild,
+  toChildFailure,
+  waitForChild,
+} from '../child-operations/child-operation.ts';
 import { type RebuildContext, readContext } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
 import { parseFileValues, type RebuildOptions } from './input.ts';

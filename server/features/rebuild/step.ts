@@ -1,7 +1,7 @@
 // The types of a rebuild's plan.
 import type { Warning } from '../../operations/operation.ts';
 import type { Failure } from '../../platform/failure.ts';
-import type { ChildStep } from '../fleet/child-operation.ts';
+import type { ChildStep } from '../child-operations/child-operation.ts';
 
 /**
  * The order of execution. Whatever can be created while the old tasks run comes first, so that the downtime is short

@@ -9,7 +9,7 @@ import { formatNames } from '../../platform/format-names.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { areAllLost, listManagers } from '../../swarm/clusters/health/manager-states.ts';
 import { formatRecord } from '../../swarm/services/inventory/record.ts';
-import { getRequester } from '../fleet/child-operation.ts';
+import { getRequester } from '../child-operations/child-operation.ts';
 import { listAnonymousRecords } from '../recovery/losses.ts';
 import type { RebuildContext } from './context.ts';
 import type { RebuildDeps } from './deps.ts';

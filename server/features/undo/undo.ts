@@ -15,9 +15,9 @@ import {
   startChild,
   toChildFailure,
   waitForChild,
-} from '../fleet/child-operation.ts';
-import type { FleetStep } from '../fleet/fleet-plan.ts';
-import { type StepValidationDeps, validateSteps } from '../fleet/validate-steps.ts';
+} from '../child-operations/child-operation.ts';
+import type { PlannedStep } from '../child-operations/step.ts';
+import { type StepValidationDeps, validateSteps } from '../child-operations/validate-steps.ts';
 import { createUndoPlanner, type UndoDeps } from './plan.ts';
 import type { UndoStep, UndoSteps } from './undo-steps.ts';
 
@@ -40,7 +40,7 @@ const createNothingToRestore = (id: string, reasons: readonly string[]): Failure
     `operation ${id} has nothing to restore${reasons.length === 0 ? '' : `: ${reasons.join('; ')}`}`,
   );
 
-const toFleetStep = ({ mutation, input, kind, things }: UndoStep, index: number): FleetStep => ({
+const toPlannedStep = ({ mutation, input, kind, things }: UndoStep, index: number): PlannedStep => ({
   key: String(index),
   // All steps share one stage, so that all are validated against the current state.
   stage: 0,
@@ -48,10 +48,8 @@ const toFleetStep = ({ mutation, input, kind, things }: UndoStep, index: number)
   permission,
   input,
   kind,
-  id: things[0]?.id ?? null,
   name: things.map(({ name }) => name).join(', '),
   ready: true,
-  differences: [],
 });
 
 export const undoOperationMutation = defineMutation(
@@ -74,7 +72,7 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
     if (!child) {
       plan.begun[key] = { mutation: restore.mutation, id: null };
       await run.persist();
-      child = await startChild(operations(), run, toFleetStep(restore, index));
+      child = await startChild(operations(), run, toPlannedStep(restore, index));
     }
     const { id } = child;
     plan.begun[key] = { mutation: restore.mutation, id };
@@ -120,15 +118,9 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
       const { id, clusterId, restores } = plan;
       const undone = await find(id);
       const { since } = undone ? await planUndo(undone, find) : { since: [] };
-      const steps = {
-        clusterId,
-        differences: [],
-        steps: restores.map(toFleetStep),
-        undeclared: [],
-        unchangeable: [],
-      };
+      const steps = restores.map(toPlannedStep);
       // A refusal names its object already, and the user did not ask for the step's mutation.
-      const result = await validateSteps(deps, steps, operation, (_, message) => message);
+      const result = await validateSteps(deps, { clusterId, steps }, operation, (_, message) => message);
       const unchanged = result.warnings.filter(({ code }) => code === 'NOTHING_CHANGED');
       if (unchanged.length === restores.length)
         throw createNothingToRestore(

@@ -11,7 +11,7 @@ import {
   type NodeEffectDeps,
   predictNodeEffect,
 } from '../../swarm/nodes/node-effect.ts';
-import type { FleetPlan, FleetStep } from './fleet-plan.ts';
+import type { PlannedStep, StepPlan } from './step.ts';
 
 export type StepsEffectDeps = NodeEffectDeps & Pick<ClusterDeps, 'clusters'>;
 
@@ -21,8 +21,8 @@ export const isEffectWarning = (warning: Warning): boolean =>
 
 export const predictStepsEffect = async (
   deps: StepsEffectDeps,
-  { clusterId, steps }: Pick<FleetPlan, 'clusterId' | 'steps'>,
-  dryRuns: readonly { step: FleetStep; child: { operation: Operation } }[],
+  { clusterId, steps }: StepPlan,
+  dryRuns: readonly { step: PlannedStep; child: { operation: Operation } }[],
 ): Promise<TaskEffect> => {
   const cluster = deps.clusters.find(clusterId ?? '');
   if (!cluster) return noEffect;

@@ -1,5 +1,5 @@
-// Runs a step of a fleet document as a child operation. The child is started once, and is found by its
-// idempotency key after a restart.
+// Runs a step of a fleet document, undo or rebuild as a child operation. The child is started once, and is found
+// by its idempotency key after a restart.
 import { hash } from 'node:crypto';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -8,13 +8,15 @@ import type { GuardName, Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { FleetStep } from './fleet-plan.ts';
+import type { PlannedStep } from './step.ts';
 
 /** What the parent stores before it requests a child: the mutation, and the child's id once it is known. */
 export type ChildRecord = { mutation: string; id: string | null };
 
 /** `overrides` are the guards that the parent has already checked in its own way. */
-export type ChildStep = Pick<FleetStep, 'key' | 'mutation' | 'input'> & { overrides?: readonly GuardName[] };
+export type ChildStep = Pick<PlannedStep, 'key' | 'mutation' | 'input'> & {
+  overrides?: readonly GuardName[];
+};
 
 const pollIntervalMs = 100;
 /**

@@ -1,5 +1,4 @@
-// Validates a fleet plan: rejects differences that cannot be changed in place, and dry-runs the steps that
-// can be validated now.
+// Validates planned child operations by a dry run of each step that does not depend on an earlier one.
 
 import type { ValidationWithEffect } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
@@ -10,22 +9,8 @@ import { Failure } from '../../platform/failure.ts';
 import { type RefusalDeps, toAccessRefusal } from '../../swarm/clusters/object-rules/access-refusal.ts';
 import { checkAccess } from '../../swarm/clusters/object-rules/host-access.ts';
 import { getRequester } from './child-operation.ts';
-import type { Difference, FleetPlan, FleetStep } from './fleet-plan.ts';
+import type { PlannedStep, StepPlan } from './step.ts';
 import { isEffectWarning, predictStepsEffect, type StepsEffectDeps } from './steps-effect.ts';
-
-const formatValue = (value: unknown): string => (value === null ? 'nothing' : JSON.stringify(value));
-export const describeDifference = ({ kind, name, path, declared, actual }: Difference): string =>
-  `${[kind, name, path].filter((part) => part !== '').join(' ')} is ${formatValue(actual)}, but should be ${formatValue(declared)}`;
-
-const maxDescribed = 10;
-/** Describes the first ten differences and counts the rest. */
-export const describeDifferences = (differences: readonly Difference[]): string => {
-  const remaining = differences.length - maxDescribed;
-  return (
-    differences.slice(0, maxDescribed).map(describeDifference).join('; ') +
-    (remaining > 0 ? `; and ${remaining} more` : '')
-  );
-};
 
 /** Mutations that change membership or roles. Later steps depend on their result. */
 const membershipMutations: ReadonlySet<string> = new Set([
@@ -36,7 +21,7 @@ const membershipMutations: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether no earlier step changes the state that this step is validated against. */
-const canValidateNow = (step: FleetStep, steps: readonly FleetStep[]): boolean =>
+const canValidateNow = (step: PlannedStep, steps: readonly PlannedStep[]): boolean =>
   step.ready &&
   !step.needsEarlierStack &&
   !steps.some(
@@ -51,7 +36,7 @@ const serviceMutations: ReadonlySet<string> = new Set(['createService', 'updateS
  * Host access does not depend on the networks that earlier steps create, so a step that has to wait for them is refused
  * before any change. New managers may allow more than today's, but the caller's permissions stay the same.
  */
-const isPermanentDenial = (code: string, steps: readonly FleetStep[]): boolean =>
+const isPermanentDenial = (code: string, steps: readonly PlannedStep[]): boolean =>
   code === 'FORBIDDEN' ||
   (code === 'NOT_ALLOWED' && !steps.some(({ mutation }) => membershipMutations.has(mutation)));
 
@@ -68,17 +53,11 @@ export type StepValidationDeps = RefusalDeps &
  */
 export const validateSteps = async (
   deps: StepValidationDeps,
-  { clusterId, steps, unchangeable }: FleetPlan,
+  { clusterId, steps }: StepPlan,
   operation: Operation,
-  formatRefusal = ({ mutation, name }: FleetStep, message: string): string =>
+  formatRefusal = ({ mutation, name }: PlannedStep, message: string): string =>
     `${mutation} ${name}: ${message}`,
 ): Promise<Required<Omit<ValidationWithEffect, 'impact'>>> => {
-  if (unchangeable.length > 0)
-    throw new Failure(
-      'FLEET_UNCHANGEABLE',
-      describeDifferences(unchangeable),
-      'change the document, or remove the object and apply the document again',
-    );
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
   let refusal: Failure | null = null;

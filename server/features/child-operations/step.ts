@@ -1,0 +1,23 @@
+// A mutation that an operation plans to run as its child.
+import type { Permission } from '../../operations/permissions.ts';
+
+export type PlannedStep = {
+  /** Identifies the child within its parent. It must be the same after a restart. */
+  key: string;
+  /** A step may depend on the steps of lower stages. */
+  stage: number;
+  mutation: string;
+  permission: Permission;
+  /** The mutation's input, as a caller would send it. */
+  input: Record<string, unknown>;
+  /** The kind and name of the object that the step changes. */
+  kind: string;
+  name: string;
+  /** False if `input` references something that does not exist yet. */
+  ready: boolean;
+  /** A stack that is deployed before this one creates one of its external objects. */
+  needsEarlierStack?: boolean;
+};
+
+/** `clusterId` is null if the cluster does not exist yet. */
+export type StepPlan = { clusterId: string | null; steps: readonly PlannedStep[] };

@@ -1,0 +1,16 @@
+// Describes the differences from a fleet document for a message.
+import type { Difference } from './fleet-plan.ts';
+
+const formatValue = (value: unknown): string => (value === null ? 'nothing' : JSON.stringify(value));
+export const describeDifference = ({ kind, name, path, declared, actual }: Difference): string =>
+  `${[kind, name, path].filter((part) => part !== '').join(' ')} is ${formatValue(actual)}, but should be ${formatValue(declared)}`;
+
+const maxDescribed = 10;
+/** Describes the first ten differences and counts the rest. */
+export const describeDifferences = (differences: readonly Difference[]): string => {
+  const remaining = differences.length - maxDescribed;
+  return (
+    differences.slice(0, maxDescribed).map(describeDifference).join('; ') +
+    (remaining > 0 ? `; and ${remaining} more` : '')
+  );
+};
