@@ -11,7 +11,7 @@ import type { Permission } from './permissions.ts';
 import type { TaskEffect } from './task-effect.ts';
 
 /** The cluster and targets of an action, resolved to ids when the intent is recorded. */
-export type ResolvedAction<Plan> = {
+export type ResolvedAction<Plan, Transient = object> = {
   clusterId: string | null;
   /**
    * The stack of each object that the action reads or changes, or null for an object of no stack. The actor needs the
@@ -24,6 +24,11 @@ export type ResolvedAction<Plan> = {
    * a restarted server does not send them.
    */
   plan: Plan;
+  /**
+   * Data that must not be stored, such as files and credentials. `validate` and `execute` receive this same object,
+   * and `validate` may add to it. After a restart, they receive an empty one.
+   */
+  transient?: Transient;
   targets: readonly { kind: string; id: string | null; name: string }[];
   /** The locks to hold during validation and execution, for example `role:<cluster id>`. Defaults to none. */
   locks?: readonly string[];
@@ -140,12 +145,23 @@ export type Run = {
  * An action either states that it stops, starts and replaces no tasks, or its validation predicts that effect.
  * `validate` throws a Failure to refuse the operation.
  */
-type Validation<Plan> =
+type Validation<Plan, Transient> =
   | {
       affectsTasks: false;
-      validate?(plan: Plan, operation: Operation): Promise<ValidationResult | undefined>;
+      validate?(
+        plan: Plan,
+        operation: Operation,
+        transient: Partial<Transient>,
+      ): Promise<ValidationResult | undefined>;
     }
-  | { affectsTasks?: never; validate(plan: Plan, operation: Operation): Promise<ValidationWithEffect> };
+  | {
+      affectsTasks?: never;
+      validate(
+        plan: Plan,
+        operation: Operation,
+        transient: Partial<Transient>,
+      ): Promise<ValidationWithEffect>;
+    };
 
 /**
  * A change that callers can request. `resolve` turns references into ids; if it throws a Failure, the
@@ -153,7 +169,10 @@ type Validation<Plan> =
  * the change and observes the result, and it must be safe to run again from the top after a restart. Its
  * return value goes to the caller once and is never stored, so it can be a secret.
  */
-export type Action<Input, Plan, Secret = void> = Validation<Plan> & {
+export type Action<Input, Plan, Secret = void, Transient extends object = object> = Validation<
+  Plan,
+  Transient
+> & {
   /** These three come from the action's `Mutation`. */
   name: string;
   permission: Permission;
@@ -165,14 +184,14 @@ export type Action<Input, Plan, Secret = void> = Validation<Plan> & {
   secrets?: readonly string[];
   /** Returns the targets as the input names them. They are recorded if `resolve` fails. Defaults to none. */
   namedTargets?(input: NoInfer<Input>): { kind: string; name: string }[];
-  resolve(input: Input, requester: Requester): Promise<ResolvedAction<Plan>>;
+  resolve(input: Input, requester: Requester): Promise<ResolvedAction<Plan, Transient>>;
   /**
    * Returns whether the resources that the plan needs can be read now. Agents take a moment to reconnect
    * after a restart, so a recovered operation waits up to two minutes for this to be true. If it is omitted,
    * the operation resumes immediately.
    */
   isReachable?(plan: Plan): Promise<boolean>;
-  execute(run: Run, plan: Plan): Promise<Secret>;
+  execute(run: Run, plan: Plan, transient: Partial<Transient>): Promise<Secret>;
   /**
    * Set this if `execute` changes things only through commands. Commands wait for the intent themselves, so
    * the operation can start while the intent is being written, and both are committed together. By default,
@@ -200,9 +219,9 @@ export type Action<Input, Plan, Secret = void> = Validation<Plan> & {
 };
 
 /** Defines an action, inferring its types from the input schema and the result of `resolve`. */
-export const defineAction = <Input, Plan, Secret = void>(
-  action: Action<Input, Plan, Secret>,
-): Action<Input, Plan, Secret> => action;
+export const defineAction = <Input, Plan, Secret = void, Transient extends object = object>(
+  action: Action<Input, Plan, Secret, Transient>,
+): Action<Input, Plan, Secret, Transient> => action;
 
 /**
  * An action of any type, for lists. This works because `Action` declares its functions as methods, whose

@@ -22,13 +22,14 @@ import type { OperationStore } from './store.ts';
 import { permissionLost, validateOperation } from './validation.ts';
 import { waitFor } from './wait.ts';
 
-/** `waitMs` is how long the operation may wait for its locks. The other fields are documented in `Run`. */
-type RunOptions = {
+/** `waitMs` is how long the operation may wait for its locks. `Run` and `ResolvedAction` document the rest. */
+export type RunOptions = {
   recorded: Promise<void>;
   waitMs: number;
   recovered: boolean;
   resumed: boolean;
   secrets: Run['secrets'];
+  transient: object;
 };
 
 export type OperationRunner = ReturnType<typeof createOperationRunner>;
@@ -104,10 +105,14 @@ export const createOperationRunner = ({
     };
   };
 
-  const findRefusal = (action: AnyAction, operation: Operation): Promise<Failure | null> =>
+  const findRefusal = (
+    action: AnyAction,
+    operation: Operation,
+    transient: object,
+  ): Promise<Failure | null> =>
     findForbiddenPlace(principals, operation.actor, action.permission, operation)
       ? Promise.resolve(permissionLost())
-      : validateOperation(trace, action, operation);
+      : validateOperation(trace, action, operation, transient);
 
   /**
    * Cancels the earlier operations that this action interrupts.
@@ -116,7 +121,7 @@ export const createOperationRunner = ({
   const startInterrupting = (
     action: AnyAction,
     active: ActiveOperation,
-    { recovered }: RunOptions,
+    { recovered, transient }: RunOptions,
   ): (() => Promise<void>) => {
     const { operation, queueAbort } = active;
     const { interrupts } = action;
@@ -133,7 +138,7 @@ export const createOperationRunner = ({
       },
       cancelBlocker: (other) => void cancelActiveOperation(other, `replaced by operation ${operation.id}`),
       canValidate: async () => !recovered || ((await action.isReachable?.(operation.plan)) ?? true),
-      validate: () => findRefusal(action, operation),
+      validate: () => findRefusal(action, operation, transient),
       refuse: (refusal) => queueAbort.abort(refusal),
       clock,
       log,
@@ -159,7 +164,7 @@ export const createOperationRunner = ({
     }
     let { recorded } = active;
     if (operation.state === 'QUEUED') {
-      const refusal = await findRefusal(action, operation);
+      const refusal = await findRefusal(action, operation, options.transient);
       // The operation may have been cancelled during validation, which waits for a manager's engine.
       queueAbort.signal.throwIfAborted();
       if (refusal) return { secret: null, outcome: { state: 'REFUSED', failure: toFailureInfo(refusal) } };
@@ -192,7 +197,7 @@ export const createOperationRunner = ({
       log,
     });
     await failpoint('operation.judged');
-    const secret = await action.execute(run, operation.plan);
+    const secret = await action.execute(run, operation.plan, options.transient);
     await failpoint('operation.observed');
     return { secret: secret ?? null, outcome: computeOutcome(operation, cancel.signal.aborted) };
   };
@@ -302,6 +307,7 @@ export const createOperationRunner = ({
         recovered: true,
         resumed: operation.state !== 'QUEUED',
         secrets: {},
+        transient: {},
       });
     },
     cancel: async (id: string): Promise<Operation> => {

@@ -12,7 +12,7 @@ import { uuidv7 } from '../platform/ids.ts';
 import { findCommonStack, toIndexedStack } from '../platform/indexed-stack.ts';
 import { createKeyedMutex } from '../platform/keyed-mutex.ts';
 import { noopTrace, type Trace } from '../platform/trace.ts';
-import type { AnyAction } from './action.ts';
+import type { AnyAction, ResolvedAction } from './action.ts';
 import { failIfDatabaseStalls } from './database-stall.ts';
 import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
 import { markUnresolved } from './mark-unresolved.ts';
@@ -20,7 +20,7 @@ import { needsPermission, notFoundOrHidden, refuseAt } from './needs-permission.
 import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
 import type { Operation } from './operation.ts';
 import { findClusterRefusal, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
-import { createOperationRunner, type OperationRunner } from './operation-runner.ts';
+import { createOperationRunner, type OperationRunner, type RunOptions } from './operation-runner.ts';
 import { type FindTargetName, toRefusedTargets } from './refused-targets.ts';
 import { createOperationStore } from './store.ts';
 import { validateOperation } from './validation.ts';
@@ -174,14 +174,14 @@ export const createOperations = ({
 
   /**
    * Resolves the action's targets into the operation.
-   * @returns false if it was refused; `operation.failure` then has the reason.
+   * @returns null if it was refused; `operation.failure` then has the reason.
    */
   const resolve = async (
     action: AnyAction,
     actionInput: unknown,
     caller: Requester,
     operation: Operation,
-  ): Promise<boolean> => {
+  ): Promise<ResolvedAction<unknown> | null> => {
     const { actor } = caller;
     const { permission } = action;
     const requester = {
@@ -211,7 +211,7 @@ export const createOperations = ({
       operation.locks = [...(resolved.locks ?? [])];
       operation.targets = resolved.targets.map((target) => ({ ...target, state: 'PENDING', failure: null }));
       await checkLimits?.(action, actionInput, operation);
-      return true;
+      return resolved;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       if (error.code === 'BAD_USER_INPUT') throw error;
@@ -228,7 +228,7 @@ export const createOperations = ({
             : error,
         ),
       );
-      return false;
+      return null;
     }
   };
 
@@ -254,11 +254,11 @@ export const createOperations = ({
   const recordAndStart = async (
     action: AnyAction | null,
     operation: Operation,
-    { waitMs, secrets }: { waitMs: number; secrets: ReturnType<typeof extractSecrets>['secrets'] },
+    request: Pick<RunOptions, 'waitMs' | 'secrets' | 'transient'>,
   ): Promise<Submitted> => {
     const recorded = recordIntent(operation);
     try {
-      const options = { recorded, waitMs, recovered: false, resumed: false, secrets };
+      const options = { ...request, recorded, recovered: false, resumed: false };
       const secret = action && runner.start(action, operation, options);
       await recorded;
       return { operation, secret };
@@ -291,8 +291,10 @@ export const createOperations = ({
       if (existing) return { operation: existing, secret: null };
       const resolved = await resolve(action, actionInput, requester, operation);
       if (resolved && action.isReachable) await waitForAgents(operation);
-      if (!common.dryRun) return recordAndStart(resolved ? action : null, operation, { waitMs, secrets });
-      const refusal = resolved ? await validateOperation(trace, action, operation) : null;
+      const transient = resolved?.transient ?? {};
+      if (!common.dryRun)
+        return recordAndStart(resolved ? action : null, operation, { waitMs, secrets, transient });
+      const refusal = resolved ? await validateOperation(trace, action, operation, transient) : null;
       if (refusal) Object.assign(operation, toRefusedFields(refusal));
       else if (resolved) Object.assign(operation, { state: 'SUCCEEDED', endedAt: clock.now() });
       return { operation, secret: null };

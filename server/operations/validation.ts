@@ -30,6 +30,7 @@ export const validateOperation = (
   trace: Trace,
   action: AnyAction,
   operation: Operation,
+  transient: object,
 ): Promise<Failure | null> =>
   trace('judge', {}, async (span) => {
     try {
@@ -38,7 +39,8 @@ export const validateOperation = (
         warnings = [],
         impact,
         effect = noEffect,
-      }: Partial<ValidationWithEffect> = (await action.validate?.(operation.plan, operation)) ?? {};
+      }: Partial<ValidationWithEffect> = (await action.validate?.(operation.plan, operation, transient)) ??
+      {};
       Object.assign(operation, {
         guards: [...guards],
         warnings: withEffectWarnings(warnings, effect),

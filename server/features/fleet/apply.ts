@@ -17,7 +17,7 @@ import {
   type ApplyPlan,
   createSharedPlanner,
   executeStep,
-  stackFilesByPlan,
+  type StepDeps,
   waitForConvergence,
 } from './execute-step.ts';
 import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
@@ -45,7 +45,7 @@ const isPendingOrSuccessful = (state: Target['state']): boolean =>
 const parallelStepKinds: ReadonlySet<string> = new Set(['labels', 'network']);
 const maxParallelSteps = 16;
 
-const executeSteps = async (deps: ApplyFleetDeps, run: Run, plan: ApplyPlan): Promise<void> => {
+const executeSteps = async (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<void> => {
   const { targets } = run.operation;
   const shouldContinue = (): boolean =>
     !run.cancel.aborted && targets.every(({ state }) => isPendingOrSuccessful(state));
@@ -99,21 +99,21 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
         );
       if (!planFleet.canResolveCluster(parsed, requester))
         throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, hints.listClusters.api);
-      const files = parseStackFiles(stacks);
-      const { clusterId, steps } = await planFleet.plan(parsed, requester, files);
+      const stackFiles = parseStackFiles(stacks);
+      const { clusterId, steps } = await planFleet.plan(parsed, requester, stackFiles);
       const plan: ApplyPlan = { document, clusterId, keys: steps.map(({ key }) => key), begun: {} };
-      stackFilesByPlan.set(plan, files);
       return {
         clusterId,
         plan,
+        transient: { stackFiles },
         targets: steps.map(({ kind, id, mutation, name }) => ({ kind, id, name: `${mutation} ${name}` })),
         locks: [fleetLockKey(deps.clusters.find(clusterId ?? '')?.name ?? parsed.cluster)],
       };
     },
     isReachable: async ({ clusterId }) => clusterId === null || deps.change.isReachable(clusterId),
-    validate: async (plan, operation) => {
+    validate: async (plan, operation, { stackFiles }) => {
       const document = await planFleet.parse(plan.document);
-      const currentPlan = await planFleet.plan(document, getRequester(operation), stackFilesByPlan.get(plan));
+      const currentPlan = await planFleet.plan(document, getRequester(operation), stackFiles);
       if (currentPlan.unchangeable.length > 0)
         throw new Failure(
           'FLEET_UNCHANGEABLE',
@@ -122,10 +122,11 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
         );
       return validateSteps(deps, currentPlan, operation);
     },
-    execute: async (run, plan) => {
-      await executeSteps(deps, run, plan);
+    execute: async (run, plan, { stackFiles }) => {
+      const stepDeps = { ...deps, stackFiles };
+      await executeSteps(stepDeps, run, plan);
       if (run.operation.targets.some(({ state }) => state !== 'SUCCEEDED')) return;
-      const clusterId = await waitForConvergence(deps, run, plan);
+      const clusterId = await waitForConvergence(stepDeps, run, plan);
       await run.step('declare', null, () =>
         deps.declarations.declare({
           clusterId,

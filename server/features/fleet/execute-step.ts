@@ -40,10 +40,10 @@ export type ApplyPlan = {
   begun: Record<string, ChildRecord>;
 };
 
-/** Stack files are held only in memory, while the operation is active in this process. */
-export const stackFilesByPlan = new WeakMap<ApplyPlan, StackFiles>();
-
-type StepDeps = Pick<ApplyFleetDeps, 'operations' | 'planFleet' | 'clock'>;
+export type StepDeps = Pick<ApplyFleetDeps, 'operations' | 'planFleet' | 'clock'> & {
+  /** Undefined after a restart, because stack files are not stored. */
+  stackFiles: StackFiles | undefined;
+};
 
 /** How long a manager may be unresponsive, for example during a leader election after a role change. */
 const readTimeoutMs = 30_000;
@@ -56,7 +56,7 @@ const pollIntervalMs = 500;
  * @throws Failure if the state cannot be read and retrying does not help.
  */
 export const planFromCurrentState = async (
-  { planFleet }: StepDeps,
+  { planFleet, stackFiles }: StepDeps,
   run: Run,
   applyPlan: ApplyPlan,
   options: PlanOptions = {},
@@ -66,13 +66,11 @@ export const planFromCurrentState = async (
   const plan = await waitFor(
     run,
     () =>
-      planFleet
-        .plan(parsed, getRequester(run.operation), stackFilesByPlan.get(applyPlan), options)
-        .catch((error: unknown) => {
-          if (!(error instanceof Failure) || !toFailureInfo(error).retryable) throw error;
-          lastError = error;
-          return null;
-        }),
+      planFleet.plan(parsed, getRequester(run.operation), stackFiles, options).catch((error: unknown) => {
+        if (!(error instanceof Failure) || !toFailureInfo(error).retryable) throw error;
+        lastError = error;
+        return null;
+      }),
     { timeoutMs: readTimeoutMs, intervalMs: pollIntervalMs },
   );
   if (!plan) throw lastError;
@@ -107,7 +105,7 @@ const startStep = async (
   const recorded = plan.begun[key];
   const existingChild = recorded ? await findExistingChild(operations, run.operation, key, recorded) : null;
   if (recorded && existingChild) return { begun: recorded, id: existingChild.id };
-  if (key.startsWith('stack:') && !stackFilesByPlan.has(plan))
+  if (key.startsWith('stack:') && deps.stackFiles === undefined)
     throw new Failure(
       'INTERRUPTED',
       'the server restarted before it deployed this stack, and does not store stack files',

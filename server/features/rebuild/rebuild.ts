@@ -7,7 +7,7 @@ import { Failure } from '../../platform/failure.ts';
 import { checkConfirmed, findCluster, requireCluster } from '../../swarm/clusters/find.ts';
 import type { RebuildDeps } from './deps.ts';
 import { executeRebuild, type StoredPlan } from './execute.ts';
-import { type FileValues, parseFileValues, rebuildInputSchema } from './input.ts';
+import { parseFileValues, rebuildInputSchema } from './input.ts';
 import { planRebuild } from './plan.ts';
 import { checkLost, validateRebuild } from './validate.ts';
 
@@ -23,8 +23,6 @@ const toTarget = (kind: string, name: string, id: string | null = null): Target 
 
 export const rebuildClusterAction = (deps: RebuildDeps) => {
   const { clusters, hosts, principals, scopeOf } = deps;
-  /** The values of secrets and configs are held only in memory. */
-  const valuesByPlan = new WeakMap<StoredPlan, FileValues>();
   return defineAction({
     ...rebuildClusterMutation,
     secrets: ['secrets', 'configs'],
@@ -46,10 +44,10 @@ export const rebuildClusterAction = (deps: RebuildDeps) => {
           principals.getOwnerHint(),
         );
       const plan: StoredPlan = { options, steps: [] };
-      valuesByPlan.set(plan, parseFileValues({ secrets, configs }));
       return {
         clusterId: into.id,
         plan,
+        transient: { values: parseFileValues({ secrets, configs }) },
         targets: [{ kind: 'CLUSTER', id: from.id, name: from.name }],
         locks: [`rebuild:${from.id}`, `rebuild:${into.id}`],
       };
@@ -68,11 +66,11 @@ export const rebuildClusterAction = (deps: RebuildDeps) => {
             status === 'CONNECTED' ||
             [name, report?.hostname].some((item) => options.poweredOff.includes(item ?? '')),
         ),
-    validate: async (plan, operation) => {
+    validate: async (plan, operation, { values }) => {
       const from = requireCluster(clusters, plan.options.cluster);
       checkConfirmed(from, plan.options.confirm);
       checkLost(deps, from);
-      const planned = await planRebuild(deps, plan.options, valuesByPlan.get(plan) ?? parseFileValues({}));
+      const planned = await planRebuild(deps, plan.options, values ?? parseFileValues({}));
       const result = await validateRebuild(deps, planned, operation);
       plan.steps = planned.steps.map(({ stage, key, mutation }) => ({ stage, key, mutation }));
       operation.targets = [

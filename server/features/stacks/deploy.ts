@@ -87,11 +87,14 @@ const listIntendedTargets = (stack: Stack, observedServices: readonly Service[],
   ];
 };
 
-/** What a deployment holds only in memory, for the lifetime of its operation. */
 type DeployInput = Pick<Input, 'credentials' | 'rerunJobs' | 'baseVersion'> & {
   source: LoadedSource;
   /** Set if the source depends on a state that the operations before it may change. */
   reloadSource: (() => Promise<LoadedSource>) | null;
+};
+
+type DeployTransient = {
+  input: DeployInput;
   validated?: { planned: DeploymentPlan; content: VersionContent };
 };
 
@@ -102,8 +105,7 @@ export const deployStackMutation = defineMutation('deployStack', 'service:write'
 
 export const deployStackAction = (
   deps: { db: Database; parseStack: ParseStack } & LocalDataDeps & QueueDeps & StacksDeps,
-): Action<Input, DeployPlan> => {
-  const inputsByPlan = new WeakMap<DeployPlan, DeployInput>();
+): Action<Input, DeployPlan, void, DeployTransient> => {
   const runInOrder = createKeyedMutex();
   const load = async (clusterId: string, input: Input) => {
     const loadSource = () => loadStack(deps, clusterId, input.stack, input);
@@ -157,12 +159,12 @@ export const deployStackAction = (
         kept: [],
         done: [],
       };
-      inputsByPlan.set(plan, { ...loaded, credentials, rerunJobs, baseVersion });
       const targets = listIntendedTargets(loaded.source.stack, observedServices, prune);
       return {
         clusterId,
         stacks: [stack],
         plan,
+        transient: { input: { ...loaded, credentials, rerunJobs, baseVersion } },
         targets,
         locks: [stackLockKey(clusterId, stack), ...getServiceLockKeys(targets)],
       };
@@ -171,8 +173,8 @@ export const deployStackAction = (
     getQueueTimeoutMs: ({ queue, deadlineSeconds }) => (queue ? deadlineSeconds * 1_000 : undefined),
     createLostInputFailure,
     isReachable: ({ clusterId }) => canQueryManager(deps, clusterId),
-    validate: async (plan, operation) => {
-      const input = inputsByPlan.get(plan);
+    validate: async (plan, operation, transient) => {
+      const { input } = transient;
       if (!input) throw createLostInputFailure();
       if (input.reloadSource) input.source = await input.reloadSource();
       if (plan.queue) plan.turnAt = deps.clock.now().toISOString();
@@ -188,7 +190,7 @@ export const deployStackAction = (
       operation.targets = toTargets(steps);
       const refusal = findPlanRefusal(deps, operation.actor, plan.clusterId, planned);
       if (refusal) throw refusal;
-      input.validated = {
+      transient.validated = {
         planned,
         content: await toDeploymentContent(planned, input.source, rights.mayWrite.CONFIG),
       };
@@ -203,8 +205,7 @@ export const deployStackAction = (
         warnings: [...toStackFileWarnings(planned.stack), ...warnOfMixedEngines(cluster)],
       };
     },
-    execute: async (run, plan) => {
-      const validated = inputsByPlan.get(plan)?.validated;
+    execute: async (run, plan, { validated }) => {
       await run.acquireLocks(getServiceLockKeys(run.operation.targets), serviceLockTimeoutMs);
       const limited = withConcurrencyLimits(deps);
       if (validated) {

@@ -46,14 +46,10 @@ export const followStackMutation = defineMutation('followStack', 'service:write'
 
 export const followStackAction = (
   deps: FollowDeps,
-): Action<z.output<typeof followInputSchema>, FollowPlan> => {
-  const inputsByPlan = new WeakMap<FollowPlan, SensitiveInput>();
-
+): Action<z.output<typeof followInputSchema>, FollowPlan, void, { sensitive: SensitiveInput }> => {
   /** The locks are released before the syncs, which can take minutes. */
-  const store = async (run: Run, plan: FollowPlan): Promise<void> => {
+  const store = async (run: Run, plan: FollowPlan, sensitive: SensitiveInput): Promise<void> => {
     const { clusterId, repositoryId, stacks } = plan;
-    const sensitive = inputsByPlan.get(plan);
-    if (!sensitive) throw createLostInputFailure();
     const locks = stacks.map(({ stack }) => getSourceLock(clusterId, stack));
     const release = await run.acquireLocks(
       [getRepositoryLock(repositoryId), getApprovalsLock(clusterId), ...locks],
@@ -91,16 +87,15 @@ export const followStackAction = (
         deploy,
         stacks: stacks.map((stack) => ({ ...stack, newId: createSourceId() })),
       };
-      inputsByPlan.set(plan, { variables: JSON.parse(variables), localFiles: JSON.parse(localFiles) });
       return {
         clusterId,
         stacks: stacks.map(({ stack }) => stack),
         plan,
+        transient: { sensitive: { variables: JSON.parse(variables), localFiles: JSON.parse(localFiles) } },
         targets: stacks.map(({ stack }) => ({ kind: 'STACK', id: stack, name: stack })),
       };
     },
-    validate: async (plan, { actor }) => {
-      const sensitive = inputsByPlan.get(plan);
+    validate: async (plan, { actor }, { sensitive }) => {
       if (!sensitive) throw createLostInputFailure();
       authorizeFollow(deps, actor, plan);
       await planApprovals(deps, actor, plan);
@@ -110,7 +105,7 @@ export const followStackAction = (
       plan.commitId = reader.commit.id;
       return { warnings: await checkFollowedFiles(deps, plan, reader, sensitive) };
     },
-    execute: async (run, plan) => {
+    execute: async (run, plan, { sensitive }) => {
       plan.isStored ||= plan.stacks.some(
         ({ stack }) =>
           run.resumed &&
@@ -118,7 +113,8 @@ export const followStackAction = (
             run.operation.startedAt.getTime(),
       );
       if (!plan.isStored && !run.cancel.aborted) {
-        await store(run, plan);
+        if (!sensitive) throw createLostInputFailure();
+        await store(run, plan, sensitive);
         plan.isStored = true;
         await run.persist();
       }

@@ -20,8 +20,8 @@ const listSources = ({ gitSources }: Deps, { clusterId, stacks }: Operation): Gi
 export const withPause = (deps: Deps, action: AnyAction, reason: string): AnyAction =>
   ({
     ...action,
-    validate: async (plan, operation) => {
-      const validation = await action.validate?.(plan, operation);
+    validate: async (plan, operation, transient) => {
+      const validation = await action.validate?.(plan, operation, transient);
       const warnings = listSources(deps, operation)
         .filter(({ pause }) => pause === null)
         .map(({ stack }) => ({
@@ -31,7 +31,7 @@ export const withPause = (deps: Deps, action: AnyAction, reason: string): AnyAct
         }));
       return { ...validation, warnings: [...(validation?.warnings ?? []), ...warnings] };
     },
-    execute: async (run, plan) => {
+    execute: async (run, plan, transient) => {
       for (const { id } of listSources(deps, run.operation)) {
         await run.recorded;
         await pauseSource(
@@ -42,7 +42,7 @@ export const withPause = (deps: Deps, action: AnyAction, reason: string): AnyAct
         );
         await deps.gitSources.updateStatus(id, () => ({ isOverridden: true }));
       }
-      return action.execute(run, plan);
+      return action.execute(run, plan, transient);
     },
   }) as AnyAction;
 
@@ -69,10 +69,10 @@ export const withSyncChecks = (deps: Deps, deployAction: AnyAction): AnyAction =
     listSources(deps, operation).filter(({ id }) => id !== operation.actor.id);
   return {
     ...deployAction,
-    validate: async (plan, operation) => {
+    validate: async (plan, operation, transient) => {
       const source = deps.gitSources.get(operation.actor.id);
       if (source?.pause) throw createPausedFailure(source.stack);
-      const validation = (await deployAction.validate?.(plan, operation)) as ValidationWithEffect;
+      const validation = (await deployAction.validate?.(plan, operation, transient)) as ValidationWithEffect;
       if (source) assertDataIsSafe(source, operation, validation);
       const warnings = listOverridden(operation)
         .filter(({ pause, isManual }) => pause === null && !isManual)
@@ -83,12 +83,12 @@ export const withSyncChecks = (deps: Deps, deployAction: AnyAction): AnyAction =
         }));
       return { ...validation, warnings: [...(validation.warnings ?? []), ...warnings] };
     },
-    execute: async (run, plan) => {
+    execute: async (run, plan, transient) => {
       for (const { id } of listOverridden(run.operation)) {
         await run.recorded;
         await deps.gitSources.updateStatus(id, () => ({ isOverridden: true }));
       }
-      return deployAction.execute(run, plan);
+      return deployAction.execute(run, plan, transient);
     },
   } as AnyAction;
 };

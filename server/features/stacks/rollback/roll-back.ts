@@ -62,6 +62,8 @@ type Validated = {
   baseline: Baseline | null;
 };
 
+type RollbackTransient = { credentials: string | null; validated?: Validated };
+
 /**
  * A rollback to a chosen version can be repeated, so that a script can be retried. The default target is meant to
  * differ from what runs.
@@ -93,128 +95,122 @@ export const rollbackStackMutation = defineMutation('rollbackStack', 'service:wr
 
 export const rollbackStackAction = (
   unlimitedDeps: RollbackDeps & QueueDeps & LocalDataDeps,
-): Action<Input, RollbackPlan> => {
-  /** Credentials and specs are held only in memory, for the lifetime of the operation. */
-  const credentialsByPlan = new WeakMap<RollbackPlan, string | null>();
-  const validatedByPlan = new WeakMap<RollbackPlan, Validated>();
-  return {
-    ...rollbackStackMutation,
-    secrets: ['credentials'],
-    namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
-    resolve: async ({ cluster: ref, stack, to, credentials, deadlineSeconds }, requester) => {
-      const deps = unlimitedDeps;
-      const { id: clusterId } = findWritableCluster(deps, ref, requester);
-      assertNotDeploying(listStackQueue(deps, clusterId, stack), stack);
-      const targets = (await deps.services.all(clusterId))
-        .filter((service) => getStackName(service) === stack)
-        .map(({ id, name }) => ({ kind: 'SERVICE', id, name }));
-      const plan = {
-        clusterId,
-        stack,
-        to,
-        done: [],
-        deadlineSeconds,
-        ...getHostAccessGrants(deps, requester, { cluster: clusterId, stack }),
-      };
-      credentialsByPlan.set(plan, credentials);
+): Action<Input, RollbackPlan, void, RollbackTransient> => ({
+  ...rollbackStackMutation,
+  secrets: ['credentials'],
+  namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
+  resolve: async ({ cluster: ref, stack, to, credentials, deadlineSeconds }, requester) => {
+    const deps = unlimitedDeps;
+    const { id: clusterId } = findWritableCluster(deps, ref, requester);
+    assertNotDeploying(listStackQueue(deps, clusterId, stack), stack);
+    const targets = (await deps.services.all(clusterId))
+      .filter((service) => getStackName(service) === stack)
+      .map(({ id, name }) => ({ kind: 'SERVICE', id, name }));
+    const plan = {
+      clusterId,
+      stack,
+      to,
+      done: [],
+      deadlineSeconds,
+      ...getHostAccessGrants(deps, requester, { cluster: clusterId, stack }),
+    };
+    return {
+      clusterId,
+      stacks: [stack],
+      plan,
+      transient: { credentials },
+      targets: targets.length > 0 ? targets : [{ kind: 'STACK', id: null, name: stack }],
+      locks: [stackLockKey(clusterId, stack), ...getServiceLockKeys(targets)],
+    };
+  },
+  interrupts: isStuck(unlimitedDeps),
+  isReachable: ({ clusterId }) => canQueryManager(unlimitedDeps, clusterId),
+  validate: async (plan, operation, transient) => {
+    const deps = withConcurrencyLimits(unlimitedDeps);
+    const { clusterId, stack } = plan;
+    const cluster = getWritableCluster(deps, clusterId);
+    const [state, history] = await Promise.all([
+      readClusterState(deps, clusterId, stack),
+      readStackHistory(deps.versions, clusterId, stack),
+    ]);
+    const drift = await findDrift(history, state.objects);
+    const isDriftFailing = await hasFailingDrift(deps, history, state.objects, drift);
+    const live =
+      drift.services.size > 0
+        ? { content: await toCurrentContent(stack, state.objects, null), isFailing: isDriftFailing }
+        : null;
+    const { target, guards, warnings } = await chooseTarget(deps, plan, state, history, live);
+    const credentials = transient.credentials ?? null;
+    const planned = await planTarget(deps, operation, plan, { state, history, target, credentials });
+    const { steps, current } = planned;
+    const refusal = findPlanRefusal(deps, operation.actor, clusterId, planned);
+    if (refusal) throw refusal;
+    // A rollback that did not finish may only have to wait for its tasks.
+    const written = findLastWritten(history);
+    const isRetry = written?.cause === 'ROLLBACK' && !isGoodVersion(written);
+    if (!isRetry && !steps.some((step) => isServiceStep(step) && isWriting(step))) {
+      assertRepeatable(plan, target, planned);
+      const unchanged = { ...planned, steps: steps.filter((step) => !isWriting(step)) };
+      transient.validated = { planned: unchanged, target, history, baseline: null };
+      operation.targets = toTargets(unchanged.steps);
+      operation.report = createReport(operation, unchanged.steps, target.number);
+      const message = `${stack} already has the services of ${describeTarget(target)}, so nothing changes`;
       return {
-        clusterId,
-        stacks: [stack],
-        plan,
-        targets: targets.length > 0 ? targets : [{ kind: 'STACK', id: null, name: stack }],
-        locks: [stackLockKey(clusterId, stack), ...getServiceLockKeys(targets)],
+        warnings: [{ code: 'NOTHING_CHANGED', message, target: null }, ...listPlanWarnings(planned)],
+        effect: noEffect,
       };
-    },
-    interrupts: isStuck(unlimitedDeps),
-    isReachable: ({ clusterId }) => canQueryManager(unlimitedDeps, clusterId),
-    validate: async (plan, operation) => {
-      const deps = withConcurrencyLimits(unlimitedDeps);
-      const { clusterId, stack } = plan;
-      const cluster = getWritableCluster(deps, clusterId);
-      const [state, history] = await Promise.all([
-        readClusterState(deps, clusterId, stack),
-        readStackHistory(deps.versions, clusterId, stack),
-      ]);
-      const drift = await findDrift(history, state.objects);
-      const isDriftFailing = await hasFailingDrift(deps, history, state.objects, drift);
-      const live =
-        drift.services.size > 0
-          ? { content: await toCurrentContent(stack, state.objects, null), isFailing: isDriftFailing }
-          : null;
-      const { target, guards, warnings } = await chooseTarget(deps, plan, state, history, live);
-      const credentials = credentialsByPlan.get(plan) ?? null;
-      const planned = await planTarget(deps, operation, plan, { state, history, target, credentials });
-      const { steps, current } = planned;
-      const refusal = findPlanRefusal(deps, operation.actor, clusterId, planned);
-      if (refusal) throw refusal;
-      // A rollback that did not finish may only have to wait for its tasks.
-      const written = findLastWritten(history);
-      const isRetry = written?.cause === 'ROLLBACK' && !isGoodVersion(written);
-      if (!isRetry && !steps.some((step) => isServiceStep(step) && isWriting(step))) {
-        assertRepeatable(plan, target, planned);
-        const unchanged = { ...planned, steps: steps.filter((step) => !isWriting(step)) };
-        validatedByPlan.set(plan, { planned: unchanged, target, history, baseline: null });
-        operation.targets = toTargets(unchanged.steps);
-        operation.report = createReport(operation, unchanged.steps, target.number);
-        const message = `${stack} already has the services of ${describeTarget(target)}, so nothing changes`;
-        return {
-          warnings: [{ code: 'NOTHING_CHANGED', message, target: null }, ...listPlanWarnings(planned)],
-          effect: noEffect,
-        };
-      }
-      if (target.number !== null)
-        markOverwrites(steps, current, await findDriftFromFile(history, current, drift));
-      const skipped = target.number === null ? [] : await warnOfSkippedReleases(history, planned, drift);
-      const baseline = await planBaseline(deps, history, current, drift, {
-        isOverwritten: true,
-        verify: false,
+    }
+    if (target.number !== null)
+      markOverwrites(steps, current, await findDriftFromFile(history, current, drift));
+    const skipped = target.number === null ? [] : await warnOfSkippedReleases(history, planned, drift);
+    const baseline = await planBaseline(deps, history, current, drift, {
+      isOverwritten: true,
+      verify: false,
+    });
+    if (baseline.observed && isDriftFailing) baseline.observed.outcome = 'FAILED';
+    const savedNumber = deps.versions.isEnabled
+      ? (history.versions[0]?.number ?? 0) + (baseline.observed ? 1 : 0)
+      : 0;
+    plan.fromVersion = current.services.length > 0 && savedNumber > 0 ? savedNumber : null;
+    transient.validated = { planned, target, history, baseline };
+    const revertOnlyHint =
+      written && isGoodVersion(written) && written.number > (target.number ?? 0)
+        ? `; to revert only that, roll back to version ${written.number}`
+        : '';
+    operation.targets = toTargets(steps);
+    operation.report = createReport(operation, steps, target.number);
+    return {
+      effect: await predictStackEffect(
+        deps,
+        cluster,
+        planned,
+        await warnOfLeftData(deps, clusterId, planned),
+      ),
+      guards: [
+        ...guards,
+        ...steps
+          .filter(({ overwrites }) => overwrites.length > 0)
+          .map((step) => ({
+            guard: 'CHANGED_SINCE' as const,
+            message: `${describeOverwrites(step)}, and the rollback would revert that${revertOnlyHint}`,
+          })),
+      ],
+      warnings: [...warnings, ...skipped, ...listPlanWarnings(planned), ...warnOfMixedEngines(cluster)],
+    };
+  },
+  execute: async (run, plan, { validated }) => {
+    const deps = withConcurrencyLimits(unlimitedDeps);
+    const { targets, startedAt } = run.operation;
+    await run.acquireLocks(getServiceLockKeys(targets), serviceLockTimeoutMs);
+    const deadline = computeDeadline(run.clock, startedAt, plan.deadlineSeconds);
+    const options = { deps, run, plan, targets, deadline };
+    if (!validated) updateReport(run, { version: await resumeRollback(deps, run, plan) });
+    else if (validated.baseline) {
+      await saveBaseline(deps, run, validated.history, validated.baseline);
+      updateReport(run, {
+        version: await executeRollback(options, validated.planned, validated.target, 0),
       });
-      if (baseline.observed && isDriftFailing) baseline.observed.outcome = 'FAILED';
-      const savedNumber = deps.versions.isEnabled
-        ? (history.versions[0]?.number ?? 0) + (baseline.observed ? 1 : 0)
-        : 0;
-      plan.fromVersion = current.services.length > 0 && savedNumber > 0 ? savedNumber : null;
-      validatedByPlan.set(plan, { planned, target, history, baseline });
-      const revertOnlyHint =
-        written && isGoodVersion(written) && written.number > (target.number ?? 0)
-          ? `; to revert only that, roll back to version ${written.number}`
-          : '';
-      operation.targets = toTargets(steps);
-      operation.report = createReport(operation, steps, target.number);
-      return {
-        effect: await predictStackEffect(
-          deps,
-          cluster,
-          planned,
-          await warnOfLeftData(deps, clusterId, planned),
-        ),
-        guards: [
-          ...guards,
-          ...steps
-            .filter(({ overwrites }) => overwrites.length > 0)
-            .map((step) => ({
-              guard: 'CHANGED_SINCE' as const,
-              message: `${describeOverwrites(step)}, and the rollback would revert that${revertOnlyHint}`,
-            })),
-        ],
-        warnings: [...warnings, ...skipped, ...listPlanWarnings(planned), ...warnOfMixedEngines(cluster)],
-      };
-    },
-    execute: async (run, plan) => {
-      const deps = withConcurrencyLimits(unlimitedDeps);
-      const { targets, startedAt } = run.operation;
-      await run.acquireLocks(getServiceLockKeys(targets), serviceLockTimeoutMs);
-      const validated = validatedByPlan.get(plan);
-      const deadline = computeDeadline(run.clock, startedAt, plan.deadlineSeconds);
-      const options = { deps, run, plan, targets, deadline };
-      if (!validated) updateReport(run, { version: await resumeRollback(deps, run, plan) });
-      else if (validated.baseline) {
-        await saveBaseline(deps, run, validated.history, validated.baseline);
-        updateReport(run, {
-          version: await executeRollback(options, validated.planned, validated.target, 0),
-        });
-      } else await executeSteps({ ...options, done: [], restoreAttempt: 0 }, validated.planned);
-      run.observed(deps.clock.now());
-    },
-  };
-};
+    } else await executeSteps({ ...options, done: [], restoreAttempt: 0 }, validated.planned);
+    run.observed(deps.clock.now());
+  },
+});

@@ -15,8 +15,8 @@ export const withRollbackWarning = <Input, Plan>(deps: ServicesDeps, action: Act
   defineAction({
     ...action,
     affectsTasks: false,
-    validate: async (plan, operation) => {
-      const validation = await action.validate?.(plan, operation);
+    validate: async (plan, operation, transient) => {
+      const validation = await action.validate?.(plan, operation, transient);
       const { clusterId, targets } = operation;
       const id = targets[0]?.id ?? null;
       if (clusterId === null || id === null) return validation;
