@@ -14,6 +14,7 @@ import {
 } from '../protocol/allow.ts';
 import type { HostAddress } from '../protocol/report.ts';
 import { withAgentPath } from '../shared/agent-address.ts';
+import { getErrorMessage } from '../shared/error-message.ts';
 import type { Enrolment } from './link/connection-loop.ts';
 import type { ServerAddress } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
@@ -146,7 +147,7 @@ function readFlags(args: readonly string[]): Record<string, string> {
       ),
     );
   } catch (error) {
-    throw new ConfigError(error instanceof Error ? error.message : String(error));
+    throw new ConfigError(getErrorMessage(error));
   }
 }
 
@@ -168,7 +169,7 @@ function readCa(file: string): string[] {
   try {
     pem = readFileSync(file, 'utf8');
   } catch (error) {
-    throw new ConfigError(`SKEP_AGENT_CA_FILE: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ConfigError(`SKEP_AGENT_CA_FILE: ${getErrorMessage(error)}`);
   }
   // Node ignores anything else without an error.
   if (!/-----BEGIN (?:TRUSTED )?CERTIFICATE-----/.test(pem))
@@ -224,9 +225,7 @@ function readSecretFile(file: string): string {
   try {
     return file === '-' ? promptLine('Enrolment secret: ') : readFileSync(file, 'utf8');
   } catch (error) {
-    throw new ConfigError(
-      `SKEP_AGENT_ENROLMENT_FILE: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw new ConfigError(`SKEP_AGENT_ENROLMENT_FILE: ${getErrorMessage(error)}`);
   }
 }
 

@@ -3,6 +3,7 @@
 import { en } from 'zod/locales';
 import * as z from 'zod/mini';
 import packageJson from '../package.json' with { type: 'json' };
+import { getErrorMessage } from '../shared/error-message.ts';
 import type { Agent } from './agent.ts';
 import { type AgentConfig, ConfigError, readConfig } from './config.ts';
 import { getHelpOrVersion } from './help.ts';
@@ -51,7 +52,7 @@ async function main(): Promise<void> {
     const { runAgent } = await import('./run.ts');
     agent = await runAgent({ config, version, dialled });
   } catch (error) {
-    process.stderr.write(`skep-agent: ${error instanceof Error ? error.message : String(error)}\n`);
+    process.stderr.write(`skep-agent: ${getErrorMessage(error)}\n`);
     process.exit(error instanceof ConfigError ? 2 : 1);
   }
   let isStopping = false;

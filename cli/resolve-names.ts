@@ -1,4 +1,6 @@
 // Resolves the names that users type to the objects and ids that the API expects.
+
+import { isSameMachine } from '../shared/similar-names.ts';
 import { CliError, notFoundError, usageError } from './cli-error.ts';
 import {
   type ChannelFieldsFragment,
@@ -20,12 +22,6 @@ import type { Session } from './session.ts';
 type NamedCluster = { id: string; name: string; state: string };
 
 const formatNames = (names: readonly string[]): string => names.slice(0, 10).join(', ') || 'none';
-
-/** Compares names ignoring case. A name also matches the same name with a domain. */
-const isSameName = (left: string, right: string): boolean => {
-  const [a, b] = [left.toLowerCase(), right.toLowerCase()];
-  return a === b || a.startsWith(`${b}.`) || b.startsWith(`${a}.`);
-};
 
 /** Rejects comma-separated names: as in the Docker CLI, names are separated by spaces. */
 const checkName = (name: string): void => {
@@ -49,7 +45,7 @@ const pickByName = <Item extends { id: string }>(
     ({ id }) => id === name,
     (item) => getNames(item).includes(name),
     ({ id }) => name.length >= 4 && id.startsWith(name),
-    (item) => getNames(item).some((candidate) => candidate !== null && isSameName(candidate, name)),
+    (item) => getNames(item).some((candidate) => candidate !== null && isSameMachine(candidate, name)),
   ];
   const found =
     matchers.map((matches) => items.filter(matches)).find((candidates) => candidates.length > 0) ?? [];
@@ -144,7 +140,7 @@ export const resolveProblem = async (session: Session, name: string): Promise<{ 
   });
   // All ids of one kind start alike, so a prefix must not select one.
   const candidates = problems.filter(
-    ({ id, severity, subject }) => severity !== 'NOTE' && (id === name || isSameName(subject.name, name)),
+    ({ id, severity, subject }) => severity !== 'NOTE' && (id === name || isSameMachine(subject.name, name)),
   );
   return pickByName(
     candidates,

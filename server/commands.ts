@@ -4,6 +4,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
+import { getErrorMessage } from '../shared/error-message.ts';
 import { sendLocalRequest } from './api/local-requests.ts';
 import { BackupError } from './features/backup/backup-error.ts';
 import { createBackup } from './features/backup/create-backup.ts';
@@ -347,9 +348,7 @@ export const runCommand = async (args: readonly string[], migrations: string): P
     // Commander has already printed the usage error or the help.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : exitCodes.usage;
     const suffix = error instanceof BackupError ? '.' : '';
-    printToStderr(
-      `skep-server ${args[0]}: ${error instanceof Error ? error.message : String(error)}${suffix}`,
-    );
+    printToStderr(`skep-server ${args[0]}: ${getErrorMessage(error)}${suffix}`);
     return error instanceof BackupError && error.kind === 'bad' ? exitCodes.invalidBackup : exitCodes.failed;
   }
 };

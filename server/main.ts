@@ -1,6 +1,7 @@
 // The entry point of `skep-server`: starts the server and handles signals, or runs a subcommand.
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { getErrorMessage } from '../shared/error-message.ts';
 import { findAddressWarnings } from './api/address-warnings.ts';
 import type { App } from './app.ts';
 import { findSettingTypos, readConfig } from './config/config.ts';
@@ -104,7 +105,7 @@ const start = async (): Promise<void> => {
 
 const [name, ...args] = process.argv.slice(2);
 const exitWithError = (error: unknown): void => {
-  process.stderr.write(`skep-server: ${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`skep-server: ${getErrorMessage(error)}\n`);
   process.exit(2);
 };
 if (name === undefined || (name === 'start' && args.length === 0)) start().catch(exitWithError);

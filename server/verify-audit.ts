@@ -5,6 +5,7 @@ import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs
 import { basename, dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { SignedHead } from '../protocol/messages.ts';
+import { getErrorMessage } from '../shared/error-message.ts';
 import { type AuditCheckResult, createAuditChecker, type ExportLine } from './audit/offline/check.ts';
 import { InvalidExportError, readDatabase, readExport } from './audit/offline/read-lines.ts';
 
@@ -127,6 +128,6 @@ const verify = async (args: readonly string[]): Promise<number> => {
 /** Prints the findings. @param args the arguments after the program name. @returns the exit code. */
 export const verifyAudit = (args: readonly string[]): Promise<number> =>
   verify(args).catch((error: unknown) => {
-    console.error(`verify-audit: ${error instanceof Error ? error.message : String(error)}`);
+    console.error(`verify-audit: ${getErrorMessage(error)}`);
     return error instanceof TypeError ? 64 : 2;
   });

@@ -8,6 +8,7 @@ import {
   redactArguments,
 } from '../../protocol/commands.ts';
 import type { Clock } from '../../shared/clock.ts';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import type { EngineTrace } from '../engine/engine-trace.ts';
 import { failpoint } from '../failpoints.ts';
 import type { CommandEnvelope, Session } from '../link/connection-loop.ts';
@@ -263,8 +264,4 @@ function summarizeCompletion(completion: Completion): object {
   return completion.outcome === 'DONE'
     ? { outcome: completion.outcome }
     : { outcome: completion.outcome, ...completion.failure };
-}
-
-function getErrorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -3,6 +3,7 @@
 import { type CommandBody, redactCommandError } from '../../protocol/commands.ts';
 import type { FailureCode } from '../../protocol/messages.ts';
 import type { RemoveResult } from '../../protocol/results/common.ts';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import { redactText } from '../../shared/redact.ts';
 import type { Completion } from './completion.ts';
 
@@ -48,7 +49,7 @@ export function toFailedCompletion(error: unknown, command?: CommandBody): Compl
   const failure =
     error instanceof CommandFailure
       ? error
-      : new CommandFailure('UNKNOWN', 'ENGINE_ERROR', error instanceof Error ? error.message : String(error));
+      : new CommandFailure('UNKNOWN', 'ENGINE_ERROR', getErrorMessage(error));
   const redacted = command ? redactCommandError(failure.message, command) : redactText(failure.message);
   const message = redacted.slice(0, maxMessageLength);
   return { outcome: failure.outcome, failure: { code: failure.code, message } };

@@ -2,6 +2,7 @@
 import { IncomingMessage } from 'node:http';
 import { Duplex } from 'node:stream';
 import type * as z from 'zod/mini';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import { parseJson } from '../../shared/json.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import { failpoint } from '../failpoints.ts';
@@ -187,10 +188,6 @@ function lowerApiVersion(left: string, right: string): string {
   const [leftMajor = 0, leftMinor = 0] = left.split('.').map(Number);
   const [rightMajor = 0, rightMinor = 0] = right.split('.').map(Number);
   return leftMajor < rightMajor || (leftMajor === rightMajor && leftMinor < rightMinor) ? left : right;
-}
-
-function getErrorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function isConnectionReset(error: unknown): boolean {

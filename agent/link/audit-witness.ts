@@ -1,5 +1,6 @@
 // Stores the audit log heads that the server sends, and reports the stored heads back to it.
 import type { HeadNotice, ParsedRequest, SignedHead } from '../../protocol/messages.ts';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import type { Log } from '../log.ts';
 import type { AuditHeadStore } from './audit-heads.ts';
 import type { Session } from './connection-loop.ts';
@@ -50,10 +51,7 @@ export function createWitness({ heads, log }: { heads: AuditHeadStore; log: Log 
       try {
         if (head !== null) sendStatement(storeHead(head));
       } catch (error) {
-        log.error(
-          { error: error instanceof Error ? error.message : String(error) },
-          'a head of the history could not be kept',
-        );
+        log.error({ error: getErrorMessage(error) }, 'a head of the history could not be kept');
       }
       if (ask !== null) sendStatement({ ask, heads: heads.all(), refused: null });
     },

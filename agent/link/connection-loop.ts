@@ -9,6 +9,7 @@ import {
 } from '../../protocol/messages.ts';
 import { maxReconnectDelayMs } from '../../protocol/timing.ts';
 import type { Clock } from '../../shared/clock.ts';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import type { RecalledCommand } from '../commands/journal.ts';
 import { failpoint } from '../failpoints.ts';
 import type { Log } from '../log.ts';
@@ -197,7 +198,7 @@ export async function maintainConnection({
       serverIndex = (serverIndex + 1) % servers.length;
       failures += 1;
       const waitMs = computeRetryDelay(error, failures, servers.length);
-      const message = error instanceof Error ? error.message : String(error);
+      const message = getErrorMessage(error);
       recordStatus(server.url, { state: 'failed', error: message });
       const logFields = { error: message, server: server.url, waitMs };
       if (isRefusal(error)) log.error(logFields, 'the server refuses this agent, or is not the trusted one');

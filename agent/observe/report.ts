@@ -2,6 +2,7 @@
 
 import type { HostReport } from '../../protocol/report.ts';
 import type { Clock } from '../../shared/clock.ts';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import { failpoint } from '../failpoints.ts';
 import type { Session } from '../link/connection-loop.ts';
 import type { Log } from '../log.ts';
@@ -45,7 +46,7 @@ export function createReporter({ observe, clock, log }: { observe: ObserveHost; 
       );
     } catch (error) {
       isBroken ||= wasBroken && session !== undefined;
-      log.warn({ error: error instanceof Error ? error.message : String(error) }, 'the report was not taken');
+      log.warn({ error: getErrorMessage(error) }, 'the report was not taken');
     }
   };
 

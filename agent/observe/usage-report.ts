@@ -1,5 +1,6 @@
 // Reports this host's resource usage at the interval that the server requests.
 import type { Clock } from '../../shared/clock.ts';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import type { Session } from '../link/connection-loop.ts';
 import type { Log } from '../log.ts';
 import type { ReadUsage } from './usage.ts';
@@ -26,10 +27,7 @@ export function createUsageReporter({ read, clock, log }: { read: ReadUsage; clo
         if (nextInMs >= minIntervalMs) waitMs = nextInMs;
       } catch (error) {
         if (signal.aborted) return;
-        log.debug(
-          { error: error instanceof Error ? error.message : String(error) },
-          'the usage was not taken',
-        );
+        log.debug({ error: getErrorMessage(error) }, 'the usage was not taken');
       }
       await clock.delay(waitMs, signal);
     }

@@ -1,4 +1,6 @@
 // Offers approvals for the running stacks of a cluster that was just adopted.
+
+import { getErrorMessage } from '../../shared/error-message.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { CliError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
@@ -33,7 +35,7 @@ const fetchProposal = async (
     return createProposal(stackRequirements ?? []);
   } catch (error) {
     if (!options.approve) return [];
-    const message = `The stacks were not approved: ${error instanceof Error ? error.message : error}`;
+    const message = `The stacks were not approved: ${getErrorMessage(error)}`;
     throw new CliError('failed', 'PARTIAL', message, 'Run the command again');
   }
 };

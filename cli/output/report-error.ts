@@ -1,5 +1,6 @@
 // Prints errors with a hint on what to do next.
 import { CommanderError } from 'commander';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import { CliError } from '../cli-error.ts';
 import { formatHint, toCliWording } from '../cli-wording.ts';
 import { type ExitStatus, exitStatusFromError } from '../exit-codes.ts';
@@ -109,6 +110,6 @@ export const reportError = (error: unknown): ExitStatus => {
     return exitStatusFromError(code);
   }
   if (name === 'AbortError') return 'interrupted';
-  printError(`Error: INTERNAL: ${error instanceof Error ? error.message : String(error)}`);
+  printError(`Error: INTERNAL: ${getErrorMessage(error)}`);
   return 'failed';
 };

@@ -1,5 +1,6 @@
 // Lists tasks like `docker service ps`.
 
+import { groupBy } from '../../shared/group-by.ts';
 import {
   type ServiceRowFragment,
   ServicesDocument,
@@ -75,12 +76,6 @@ export const printTasks = async <Task extends TaskFieldsFragment>(
 };
 
 type TaskWithCause = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
-
-const groupBy = <T>(items: readonly T[], getKey: (item: T) => string): Map<string, T[]> => {
-  const groups = new Map<string, T[]>();
-  for (const item of items) groups.set(getKey(item), [...(groups.get(getKey(item)) ?? []), item]);
-  return groups;
-};
 
 /** Explains why tasks are not running and what to do, once for all slots or nodes with the same cause. */
 export const formatTaskCauses = (tasks: readonly TaskWithCause[]): string[] => {

@@ -1,5 +1,6 @@
 // Validates the OpenID Connect settings as a group, and reads their files at startup.
 import { readFileSync } from 'node:fs';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import { type GroupRule, readGroupRules } from './oidc-groups.ts';
 import type { OidcClient } from './oidc-provider.ts';
 
@@ -55,7 +56,7 @@ const loadGroupRules = (file: string): readonly GroupRule[] => {
   try {
     return readGroupRules(file);
   } catch (error) {
-    throw new Error(`SKEP_OIDC_GROUPS: ${file}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new Error(`SKEP_OIDC_GROUPS: ${file}: ${getErrorMessage(error)}`);
   }
 };
 

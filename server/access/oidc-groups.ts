@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { parse, YAMLParseError } from 'yaml';
 import * as z from 'zod';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import { parseGrant, roleNames } from '../../shared/grants.ts';
 import { grantSchema, normalizeGrants, permissionsSchema } from './grant-input.ts';
 import type { Grants } from './grants.ts';
@@ -19,7 +20,7 @@ const withIssue =
     try {
       return convert(input);
     } catch (error) {
-      context.addIssue({ code: 'custom', message: error instanceof Error ? error.message : String(error) });
+      context.addIssue({ code: 'custom', message: getErrorMessage(error) });
       return z.NEVER;
     }
   };

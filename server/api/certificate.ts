@@ -4,6 +4,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
+import { getErrorMessage } from '../../shared/error-message.ts';
 import type { CertificateSource } from '../config/config.ts';
 
 /** Both values are PEM-encoded. `key` is never logged. */
@@ -136,7 +137,7 @@ const readSettingFile = (setting: string, path: string): string => {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    throw new Error(`${setting}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new Error(`${setting}: ${getErrorMessage(error)}`);
   }
 };
 
@@ -162,7 +163,7 @@ export const openCertificate = async (
     createSecureContext(certificate);
   } catch (error) {
     throw new Error(
-      `SKEP_TLS_CERT, SKEP_TLS_KEY: not a PEM certificate and its PEM key: ${error instanceof Error ? error.message : String(error)}`,
+      `SKEP_TLS_CERT, SKEP_TLS_KEY: not a PEM certificate and its PEM key: ${getErrorMessage(error)}`,
     );
   }
   return certificate;

@@ -1,9 +1,9 @@
 // Resolves the names in a filter for audit records or operations to ids.
 import { redactText } from '../../shared/redact.ts';
+import { suggestName } from '../../shared/similar-names.ts';
 import type { Database } from '../platform/database/database.ts';
 import { Failure } from '../platform/failure.ts';
 import { looksLikeId } from '../platform/ids.ts';
-import { suggestName } from '../platform/similar-names.ts';
 import type { AuditBackfill } from './backfill.ts';
 import { actorKind, findByName, type NamedObject } from './names.ts';
 import { readRecords } from './read-records.ts';

@@ -1,6 +1,6 @@
 // Describes problems with the server's settings for the operator.
 import type * as z from 'zod';
-import { suggestName } from '../platform/similar-names.ts';
+import { suggestName } from '../../shared/similar-names.ts';
 
 /** The description never includes the value, which can be secret. */
 export const describeSettingIssue = (issue: z.core.$ZodIssue): string => {

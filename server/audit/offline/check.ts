@@ -2,6 +2,7 @@
 // agents' heads.
 
 import type { SignedHead } from '../../../protocol/messages.ts';
+import { groupBy } from '../../../shared/group-by.ts';
 import { type ChainedContent, hashRecord } from '../chain.ts';
 import type { AuditSeal } from '../seal.ts';
 import {
@@ -74,7 +75,7 @@ export const createAuditChecker = ({
   const addFault = (seq: number, message: string): void => {
     if (faults.length < maxFaults) faults.push({ seq, message });
   };
-  const bySeq = groupBySeq(savedHeads);
+  const bySeq = groupBy(savedHeads, ({ head }) => head.seq);
   const mismatched: { head: SignedHead; from: string }[] = [];
   const branchPoints = new Map<string, number>();
   const seals: AuditSeal[] = [];
@@ -232,10 +233,3 @@ export const createAuditChecker = ({
     },
   };
 };
-
-// Node 20 has no Map.groupBy.
-function groupBySeq<T extends { head: SignedHead }>(all: readonly T[]): Map<number, T[]> {
-  const groups = new Map<number, T[]>();
-  for (const saved of all) groups.set(saved.head.seq, [...(groups.get(saved.head.seq) ?? []), saved]);
-  return groups;
-}

@@ -3,13 +3,13 @@
 import { engineControlGrant } from '../../../protocol/allow.ts';
 import { fullAccessNotice } from '../../../shared/allow-presets.ts';
 import { wholeCluster } from '../../../shared/grants.ts';
+import { groupBy } from '../../../shared/group-by.ts';
 import { classifyService, listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import type { Actor } from '../../audit/actor.ts';
-import { formatSortedNames } from '../../hosts/format-names.ts';
 import type { Host } from '../../hosts/host.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { Failure } from '../../platform/failure.ts';
-import { groupBy } from '../../platform/group-by.ts';
+import { formatSortedNames } from '../../platform/format-names.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';

@@ -15,6 +15,9 @@ export class BackupError extends Error {
   }
 }
 
+export const cannotProceed = (message: string, cause?: unknown): BackupError =>
+  new BackupError('cannot', message, cause === undefined ? {} : { cause });
+
 const getErrorCode = (error: unknown): string =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
 
@@ -25,17 +28,19 @@ const getErrorCode = (error: unknown): string =>
  */
 export const toBackupError = (error: unknown, folder: string): unknown => {
   if (error instanceof BackupError) return error;
-  const cannotProceed = (message: string) => new BackupError('cannot', message, { cause: error });
   const code = getErrorCode(error);
   const path = error instanceof Error && 'path' in error ? String(error.path) : folder;
   if (code === 'ENOSPC' || code === 'EDQUOT' || toSqliteFault(error)?.code === 'DISK_FULL')
-    return cannotProceed(`no space left in ${folder}; free some or use another folder. Nothing was saved`);
+    return cannotProceed(
+      `no space left in ${folder}; free some or use another folder. Nothing was saved`,
+      error,
+    );
   if (code === 'EACCES' || code === 'EPERM')
-    return cannotProceed(`no permission to read or write ${path}; run this as the server’s user`);
-  if (code === 'EROFS') return cannotProceed(`${path} is on a read-only file system`);
-  if (code === 'ENOTDIR') return cannotProceed(`${path} is not a folder`);
-  if (code === 'EISDIR') return cannotProceed('the backup is a folder; name the file in it');
-  if (code === 'ENOENT') return cannotProceed(`${path} does not exist`);
+    return cannotProceed(`no permission to read or write ${path}; run this as the server’s user`, error);
+  if (code === 'EROFS') return cannotProceed(`${path} is on a read-only file system`, error);
+  if (code === 'ENOTDIR') return cannotProceed(`${path} is not a folder`, error);
+  if (code === 'EISDIR') return cannotProceed('the backup is a folder; name the file in it', error);
+  if (code === 'ENOENT') return cannotProceed(`${path} does not exist`, error);
   const fault = toSqliteFault(error);
-  return fault ? cannotProceed(fault.message) : error;
+  return fault ? cannotProceed(fault.message, error) : error;
 };

@@ -1,9 +1,6 @@
 // Copies a key or certificate out of a data folder, accepting only regular files.
 import { closeSync, constants, fstatSync, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { BackupError } from './backup-error.ts';
-
-const cannotProceed = (message: string, cause?: unknown): BackupError =>
-  new BackupError('cannot', message, { cause });
+import { cannotProceed } from './backup-error.ts';
 
 /**
  * Root may back up a folder that another user owns. With a symbolic link, that user could have root copy a

@@ -19,7 +19,7 @@ import { backUpDatabase } from '../../platform/database/back-up.ts';
 import { openSqlite } from '../../platform/database/open-sqlite.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { decryptFile, packBackup, verifyArchive } from './archive.ts';
-import { BackupError, toBackupError } from './backup-error.ts';
+import { cannotProceed, toBackupError } from './backup-error.ts';
 import { copyKeyFile } from './copy-key-file.ts';
 import {
   databaseFileName,
@@ -43,8 +43,6 @@ export type BackupResult = {
   /** Entries of the data folder that no rule covers. They are not in the backup. */
   skippedFiles: readonly string[];
 };
-
-const cannotProceed = (message: string): BackupError => new BackupError('cannot', message);
 
 /**
  * A rotation changes the database, then the TLS files, then the server's key. A backup copies them in the opposite

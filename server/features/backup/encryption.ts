@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import type { ReadableStream as NodeReadableStream } from 'node:stream/web';
 import type { Identity } from 'age-encryption';
-import { BackupError } from './backup-error.ts';
+import { BackupError, cannotProceed } from './backup-error.ts';
 
 export const encryptedSuffix = '.age';
 /** The first bytes of an encrypted file. */
@@ -30,7 +30,7 @@ const createDecrypt = async (identities: readonly (string | Identity)[]): Promis
     } catch (cause) {
       if (isSystemError(cause)) throw cause;
       throw cause instanceof Error && /no identity matched/.test(cause.message)
-        ? new BackupError('cannot', 'the backup was encrypted to another key than that of --identity')
+        ? cannotProceed('the backup was encrypted to another key than that of --identity')
         : new BackupError('bad', 'it is damaged, incomplete, or not a Skep backup', { cause });
     }
   }
@@ -49,9 +49,7 @@ export const createEncryption = async (
   try {
     for (const recipient of recipients) encrypter.addRecipient(recipient);
   } catch (cause) {
-    throw new BackupError('cannot', 'a recipient is mistyped; copy the public key from age-keygen', {
-      cause,
-    });
+    throw cannotProceed('a recipient is mistyped; copy the public key from age-keygen', cause);
   }
   let fileKey: Uint8Array | null = null;
   encrypter.addRecipient({
@@ -72,7 +70,7 @@ export const createEncryption = async (
  */
 export const readIdentityFile = async (file: string): Promise<Cipher> => {
   const identities = (await readFile(file, 'utf8')).toUpperCase().match(/AGE-SECRET-KEY-[\w-]+/g) ?? [];
-  const invalid = new BackupError('cannot', `${file} has no valid private key; use the file of age-keygen`);
+  const invalid = cannotProceed(`${file} has no valid private key; use the file of age-keygen`);
   if (identities.length === 0) throw invalid;
   // The library's error would quote the key.
   return createDecrypt(identities).catch(() => Promise.reject(invalid));

@@ -8,7 +8,7 @@ import { applyMigrations } from '../../platform/database/apply-migrations.ts';
 import { readGenerationFile, writeGenerationFile } from '../../platform/database/generation.ts';
 import { lockFile } from '../../platform/database/lock-file.ts';
 import type { Session } from '../../platform/database/postgres/connect.ts';
-import { BackupError } from './backup-error.ts';
+import { BackupError, cannotProceed } from './backup-error.ts';
 import { copyKeyFile } from './copy-key-file.ts';
 import {
   databaseFileName,
@@ -33,8 +33,6 @@ export type MoveOptions = {
   /** Moves the data although its audit log fails the check. */
   force: boolean;
 };
-
-const cannotProceed = (message: string): BackupError => new BackupError('cannot', message);
 
 const verifyForMove = async (folder: string, { migrations, force }: MoveOptions): Promise<BackupContents> => {
   const contents = await verifyDataFolder(folder, migrations);

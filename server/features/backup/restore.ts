@@ -21,7 +21,7 @@ import { markAsRestored } from '../../platform/database/generation.ts';
 import { lockFile } from '../../platform/database/lock-file.ts';
 import { openSqlite } from '../../platform/database/open-sqlite.ts';
 import { failpoint } from '../../platform/failpoints.ts';
-import { BackupError, toBackupError } from './backup-error.ts';
+import { cannotProceed, toBackupError } from './backup-error.ts';
 import {
   databaseFileName,
   isHalfRestored,
@@ -33,8 +33,6 @@ import {
 } from './data-folder.ts';
 import type { Manifest } from './manifest.ts';
 import { type ReadOptions, unpackAndVerify } from './verify.ts';
-
-const cannotProceed = (message: string): BackupError => new BackupError('cannot', message);
 
 /** Entries that a restore does not count as content and never moves. */
 const isIgnored = (name: string): boolean =>

@@ -1,6 +1,7 @@
 // Makes a backup at an interval, retries a failed one, and deletes old ones.
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { getErrorMessage } from '../../../shared/error-message.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { toBackupError } from './backup-error.ts';
 import { runBackupProcess } from './backup-process.ts';
@@ -76,7 +77,7 @@ export const createBackupSchedule = ({
       } catch (cause) {
         if (stopping.signal.aborted) return;
         const error = toBackupError(cause, folder);
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = getErrorMessage(error);
         log.error({ reason }, 'a backup failed');
         await history.recordFailure(reason).catch(logUnrecorded);
         await clock.delay(Math.min(retryMs, intervalMs), stopping.signal);

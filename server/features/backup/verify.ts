@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { unpackBackup } from './archive.ts';
-import { BackupError, toBackupError } from './backup-error.ts';
+import { BackupError, cannotProceed, toBackupError } from './backup-error.ts';
 import type { Manifest } from './manifest.ts';
 import { withScratchFolder } from './scratch.ts';
 import { verifyDataFolder } from './verify-data-folder.ts';
@@ -40,7 +40,7 @@ export const unpackAndVerify = async (
 
 /** @throws BackupError */
 export const verifyBackup = (file: string, options: ReadOptions): Promise<Manifest> => {
-  if (!existsSync(file)) throw new BackupError('cannot', `the file ${file} does not exist`);
+  if (!existsSync(file)) throw cannotProceed(`the file ${file} does not exist`);
   return withScratchFolder(null, async (folder) => {
     try {
       return await unpackAndVerify(file, folder, options);

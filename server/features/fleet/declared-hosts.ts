@@ -1,9 +1,9 @@
 // Resolves a document's node entries to hosts. An entry that names a host takes precedence over entries that
 // match it.
 import { hints } from '../../../shared/hints.ts';
+import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isSameMachine, suggestName } from '../../platform/similar-names.ts';
 import type { FleetDocument, NodeEntry } from './document.ts';
 
 export type DeclaredHost = { host: Host; entry: NodeEntry };

@@ -1,5 +1,7 @@
 // Records which published ports of a node connect before its maintenance, and waits until they do so again. A node is
 // Ready some seconds before its part of the routing mesh works.
+
+import { groupBy } from '../../../shared/group-by.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import {
   canSendProbes,
@@ -11,7 +13,6 @@ import {
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { groupBy } from '../../platform/group-by.ts';
 import { listPublishedPorts, listServedPorts } from '../../swarm/services/published-ports.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { MaintenanceDeps } from './deps.ts';

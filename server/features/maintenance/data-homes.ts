@@ -1,8 +1,9 @@
 // Records where the services have their local data, and fails a node's maintenance if one of them has left it.
+
+import { groupBy } from '../../../shared/group-by.ts';
 import type { Run } from '../../operations/action.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { groupBy } from '../../platform/group-by.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
 import { wayBackHint } from '../../swarm/drain/pins.ts';
 import { findLocalData, formatLocalData } from '../../swarm/nodes/impact/local-data.ts';

@@ -1,9 +1,9 @@
 // Detects nodes that the managers see as ready, but whose engines do not gossip with each other. Gossip tells
 // each engine where the tasks of overlay networks are.
 import { sh } from '../../../shared/shell-quote.ts';
-import { formatSortedNames } from '../../hosts/format-names.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { nextStep, stepView } from '../../operations/next-step.ts';
+import { formatSortedNames } from '../../platform/format-names.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { Finding } from './problem.ts';
 

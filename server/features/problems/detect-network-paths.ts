@@ -1,6 +1,6 @@
 // Reports the faults that preflights found on the data path, until a later one clears them.
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
-import { formatDirections } from '../../hosts/format-names.ts';
+import { formatDirections } from '../../hosts/format-directions.ts';
 import type { DataPathFault } from '../../hosts/preflight/data-path-faults.ts';
 import { mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
 import type { Hosts } from '../../hosts/registry.ts';

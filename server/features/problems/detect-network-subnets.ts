@@ -1,5 +1,6 @@
 // Detects overlay networks whose subnets are full or nearly full.
-import { formatSortedNames } from '../../hosts/format-names.ts';
+
+import { formatSortedNames } from '../../platform/format-names.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { lacksAddress } from '../../swarm/nodes/task-cause.ts';
 import { type AddressUsage, formatSubnets, isNearlyFull } from '../../swarm/services/address-usage.ts';

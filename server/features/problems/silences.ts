@@ -1,7 +1,7 @@
 // Stores silences. While one lasts, the problems that it matches stay listed but start no notification.
 import type { Silence as Row } from '../../../prisma/generated/client.ts';
+import { groupBy } from '../../../shared/group-by.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { groupBy } from '../../platform/group-by.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { isAtLeast, type Problem, type Severity } from './problem.ts';
 

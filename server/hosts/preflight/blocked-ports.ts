@@ -1,4 +1,6 @@
 // Turns blocked ports into as few findings as possible that explain what to open, where and for whom.
+
+import { groupBy } from '../../../shared/group-by.ts';
 import { gossipPort } from './pairs.ts';
 import type { ProbedLink, ProbeEnd } from './probe-ports.ts';
 import { aboutHost, blockingFinding, type Finding, warningFinding } from './readiness.ts';
@@ -13,11 +15,9 @@ const describePortUse = ({ port, isData }: ProbedLink): string =>
       : 'managers listen on it';
 const maxNamedSources = 8;
 
-const groupBy = <T>(items: readonly T[], getKey: (item: T) => string): T[][] => {
-  const groups = new Map<string, T[]>();
-  for (const item of items) groups.set(getKey(item), [...(groups.get(getKey(item)) ?? []), item]);
-  return [...groups.values()];
-};
+const listGroups = <T>(items: readonly T[], getKey: (item: T) => string): T[][] => [
+  ...groupBy(items, getKey).values(),
+];
 
 /** The sender has no route, which a firewall on the other hosts would not cause. */
 const hasNoRoute = ({ sendFailure }: ProbedLink): boolean => sendFailure === 'NO_ROUTE';
@@ -78,7 +78,7 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
   const isBetweenMembers = ({ from, to }: ProbedLink): boolean =>
     [from, to].every((index) => ends[index]?.isMember);
   const isMoved = ({ to }: ProbedLink): boolean => ends[to]?.movedTo != null;
-  const movedFindings = groupBy(blocked.filter(isMoved), ({ to }) => String(to)).flatMap(
+  const movedFindings = listGroups(blocked.filter(isMoved), ({ to }) => String(to)).flatMap(
     ([first]): Finding[] => {
       const end = first && ends[first.to];
       if (!end) return [];
@@ -94,7 +94,7 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
       ];
     },
   );
-  const groups = groupBy(
+  const groups = listGroups(
     blocked.filter((link) => !isMoved(link)),
     ({ to, port, protocol, result, detail, isData }) =>
       `${to} ${port} ${protocol} ${result} ${detail} ${isData}`,
@@ -134,7 +134,7 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
  * every member holds 7946, and the data path has its own findings.
  */
 export const checkUntestedPorts = (ends: readonly ProbeEnd[], links: readonly ProbedLink[]): Finding[] =>
-  groupBy(
+  listGroups(
     links.filter(({ result, protocol }) => result === 'UNTESTABLE' && protocol === 'tcp'),
     ({ to, detail }) => `${to} ${detail}`,
   ).flatMap((group) => {
@@ -166,7 +166,7 @@ export const checkTakenPorts = (ends: readonly ProbeEnd[], links: readonly Probe
     // The kernel may hold the data path port for unrelated networks.
     return isTaken && !isData && end !== undefined;
   });
-  return groupBy(taken, ({ to, port, protocol }) => `${to} ${port} ${protocol}`).flatMap(([first]) => {
+  return listGroups(taken, ({ to, port, protocol }) => `${to} ${port} ${protocol}`).flatMap(([first]) => {
     const end = first && ends[first.to];
     if (!first || !end) return [];
     const port = `${first.port}/${first.protocol}`;

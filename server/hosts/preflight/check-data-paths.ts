@@ -2,10 +2,10 @@
 
 import { isIP } from 'node:net';
 import { maxBurst } from '../../../protocol/commands.ts';
+import { groupBy } from '../../../shared/group-by.ts';
 import type { Run } from '../../operations/action.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { Failure } from '../../platform/failure.ts';
-import { groupBy } from '../../platform/group-by.ts';
 import type { HostDeps } from '../deps.ts';
 import type { Host } from '../host.ts';
 import { type DataPathFault, type DataPathFaults, toDirectionKey } from './data-path-faults.ts';

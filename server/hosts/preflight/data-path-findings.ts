@@ -1,8 +1,9 @@
 // Turns the results of data path tests into the links and findings of a preflight.
 
-import { groupBy } from '../../platform/group-by.ts';
+import { groupBy } from '../../../shared/group-by.ts';
+import { formatSortedNames } from '../../platform/format-names.ts';
 import { buildAllowHint, describeUnmetNeeds } from '../agents/allow-hint.ts';
-import { formatDirections, formatSortedNames } from '../format-names.ts';
+import { formatDirections } from '../format-directions.ts';
 import {
   type CheckedDataPath,
   canTestDataPath,

@@ -3,6 +3,7 @@
 import { closeSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createFolder } from '../../../shared/create-folder.ts';
+import { getErrorMessage } from '../../../shared/error-message.ts';
 import { failpoint } from '../failpoints.ts';
 import { backUpDatabase, checkIntegrity } from './back-up.ts';
 import { DatabaseError } from './database-error.ts';
@@ -115,7 +116,7 @@ const applyMigration = (db: Sqlite, migration: Migration) => {
 const migrationFailed = ({ name }: Migration, cause: unknown, backup: string | null) =>
   new DatabaseError(
     'MIGRATION_FAILED',
-    `The migration ${name} failed and was undone: ${cause instanceof Error ? cause.message : cause}. ` +
+    `The migration ${name} failed and was undone: ${getErrorMessage(cause)}. ` +
       'The database is as it was' +
       (backup ? `; a copy from before the first one is ${backup}.` : '.'),
     { cause },

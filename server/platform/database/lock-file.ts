@@ -1,6 +1,7 @@
 // Allows one process per database file, using a lock that the kernel releases however the process dies.
 import { closeSync, constants, existsSync, openSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { getErrorMessage } from '../../../shared/error-message.ts';
 import { DatabaseError } from './database-error.ts';
 import { getSqliteCode, openSqlite } from './open-sqlite.ts';
 
@@ -49,7 +50,7 @@ const inUseError = (file: string, path: string, cause: unknown) =>
 const unusableError = (path: string, cause: unknown) =>
   new DatabaseError(
     'DATABASE_UNUSABLE',
-    `Cannot lock ${path}: ${cause instanceof Error ? cause.message : cause}. Check that its folder exists and is writable.`,
+    `Cannot lock ${path}: ${getErrorMessage(cause)}. Check that its folder exists and is writable.`,
     { cause },
   );
 

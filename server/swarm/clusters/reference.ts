@@ -1,8 +1,8 @@
 // Resolves the way a caller names a cluster: by id, by name, or not at all if there is only one.
 import { hints } from '../../../shared/hints.ts';
 import { redactText } from '../../../shared/redact.ts';
+import { suggestName } from '../../../shared/similar-names.ts';
 import { Failure } from '../../platform/failure.ts';
-import { suggestName } from '../../platform/similar-names.ts';
 import type { Cluster } from './cluster.ts';
 
 const maxListed = 10;

@@ -1,10 +1,10 @@
 // Records how complete a node's services are before it is drained, and finds those that are less complete now.
 
+import { groupBy } from '../../../shared/group-by.ts';
 import type { Run } from '../../operations/action.ts';
 import { fromOperationRow } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
-import { groupBy } from '../../platform/group-by.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { Workload, WorkloadReader } from '../nodes/workload.ts';
 import { getServiceKind, isKnownServer, restartsAfterSuccess } from '../services/kinds/service-kind.ts';

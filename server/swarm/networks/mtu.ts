@@ -1,11 +1,11 @@
 // Compares the size of the packets that overlay networks send between hosts with the MTUs of the hosts.
 import { isObject, type Json } from '../../../shared/json.ts';
-import { formatSortedNames } from '../../hosts/format-names.ts';
 import { getHostClusterId } from '../../hosts/host.ts';
 import { defaultOverlayMtu, mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { formatSortedNames } from '../../platform/format-names.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 
 const getMtu = (options: unknown): number =>

@@ -1,10 +1,10 @@
 // Resolves a NodeRef, the way a caller names a node. It follows Docker's order (full id, exact hostname,
 // unique id prefix), and also accepts Skep's host name and other forms of the machine's name.
 import { hints } from '../../../shared/hints.ts';
+import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isSameMachine, suggestName } from '../../platform/similar-names.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { findCluster, listClustersInScope } from '../clusters/find.ts';

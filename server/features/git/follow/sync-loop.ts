@@ -1,7 +1,8 @@
 // Decides when each source deploys. It calls neither an engine nor a registry while no source has work.
+
+import { groupBy } from '../../../../shared/group-by.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
-import { groupBy } from '../../../platform/group-by.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { createLatchedWakeSignal } from '../../../platform/wake-signal.ts';
 import { getStalledSinceMs } from '../../../swarm/services/rollout/stuck.ts';

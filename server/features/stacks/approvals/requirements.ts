@@ -1,6 +1,7 @@
 // Compares what a stack needs from outside with its approvals.
+
+import { groupBy } from '../../../../shared/group-by.ts';
 import type { Actor } from '../../../audit/actor.ts';
-import { groupBy } from '../../../platform/group-by.ts';
 import {
   type Approval,
   coversResource,

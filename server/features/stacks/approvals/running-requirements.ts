@@ -1,6 +1,7 @@
 // Lists what the running stacks of a cluster need.
+
+import { groupBy } from '../../../../shared/group-by.ts';
 import type { Actor } from '../../../audit/actor.ts';
-import { groupBy } from '../../../platform/group-by.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import { queryManager } from '../../../swarm/clusters/managers/query-manager.ts';
 import type { StacksDeps } from '../plan/checks.ts';

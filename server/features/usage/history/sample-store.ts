@@ -1,6 +1,7 @@
 // Stores usage samples. They are summarized by minute in memory, and later merged into a block of each resolution.
+
+import { groupBy } from '../../../../shared/group-by.ts';
 import type { Database, Transaction } from '../../../platform/database/database.ts';
-import { groupBy } from '../../../platform/group-by.ts';
 import type { Measurements } from '../series.ts';
 import { deleteInBatches, formatPlaceholders, writeInBatches } from './batches.ts';
 import {

@@ -1,6 +1,7 @@
 // Elects the active server: the one whose session holds an advisory lock. It writes only through that
 // session, so a server that has lost the lock cannot write.
 import { setTimeout as delay } from 'node:timers/promises';
+import { getErrorMessage } from '../../../../shared/error-message.ts';
 import { DatabaseError } from '../database-error.ts';
 import type { StoreProblem } from '../store.ts';
 import { connectToPrimary, disconnect, type Session } from './connect.ts';
@@ -95,7 +96,7 @@ export const acquireLease = async (
         activeUrl: null,
         publicKey: null,
         problem: 'no PostgreSQL takes writes; see the log of this server',
-        reason: error instanceof Error ? error.message : String(error),
+        reason: getErrorMessage(error),
       });
       await delay(pollIntervalMs);
     }

@@ -1,4 +1,6 @@
 // Applies the PostgreSQL migrations. The audit triggers are not part of them: triggers.ts creates those.
+
+import { getErrorMessage } from '../../../../shared/error-message.ts';
 import type { MigrationReport } from '../apply-migrations.ts';
 import { DatabaseError } from '../database-error.ts';
 import { type Migration, readMigrations } from '../migration-folder.ts';
@@ -97,7 +99,7 @@ export const migratePostgres = async (session: Session, folder: string): Promise
     await query('ROLLBACK').catch(() => undefined);
     throw new DatabaseError(
       'MIGRATION_FAILED',
-      `The migration ${name} failed and was undone: ${cause instanceof Error ? cause.message : cause}.`,
+      `The migration ${name} failed and was undone: ${getErrorMessage(cause)}.`,
       { cause },
     );
   }

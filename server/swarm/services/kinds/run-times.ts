@@ -1,7 +1,7 @@
 // Determines how long tasks ran. Docker records no start time, and an engine that restarts sets the timestamps of
 // its ended tasks to that moment (observed on 26.1), so last week's migration seems to have run for a week.
 // All functions are pure.
-import { groupBy } from '../../../platform/group-by.ts';
+import { groupBy } from '../../../../shared/group-by.ts';
 import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../nodes/tasks.ts';
 
 /** The time that a machine may need to reboot. */

@@ -1,13 +1,9 @@
-// Formats lists of hosts or services, and the directions between hosts, for messages.
-import { formatNames } from '../platform/format-names.ts';
-import { groupBy } from '../platform/group-by.ts';
+// Formats the directions between hosts for messages.
 
-const maxNames = 8;
+import { groupBy } from '../../shared/group-by.ts';
+import { formatSortedNames } from '../platform/format-names.ts';
+
 const maxGroups = 4;
-
-/** Returns `a, b and 3 more`. The names are sorted, so that the text is stable. */
-export const formatSortedNames = (names: Iterable<string>): string =>
-  formatNames([...new Set(names)].sort(), maxNames);
 
 /** Returns `from a, b to c, and from c to a, b`. */
 export const formatDirections = (directions: readonly { from: string; to: string }[]): string => {
