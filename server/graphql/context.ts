@@ -1,6 +1,7 @@
 // The context that every resolver receives: the caller and the server's dependencies.
 
 import type { IncomingMessage } from 'node:http';
+import type { OperationTypeNode } from 'graphql';
 import type { Access } from '../access/open.ts';
 import type { Principal } from '../access/principals.ts';
 import type { Requester } from '../audit/actor.ts';
@@ -15,11 +16,21 @@ import type { AgentInstall } from '../hosts/agents/install.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';
 import type { Operations } from '../operations/operations.ts';
-import type { StoredEvent } from '../platform/events/event.ts';
+import type { StoredEvent, Topic } from '../platform/events/event.ts';
 import type { RequestTrace } from '../platform/trace.ts';
 import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import type { Swarm } from '../swarm/open.ts';
-import type { RequestCounts } from './request-counts.ts';
+
+/** The counters for /metrics that are updated while requests are handled. */
+type RequestCounts = {
+  /** Counts a request from a caller with a valid key. */
+  request(kind: OperationTypeNode): void;
+  /** Counts an error that was sent to a caller, by error code. */
+  error(code: string): void;
+  subscribed(topic: Topic): void;
+  unsubscribed(topic: Topic): void;
+  sentEvent(topic: Topic): void;
+};
 
 /** The server dependencies that resolvers use. */
 export type Deps = Access &

@@ -1,6 +1,7 @@
 // Stores operations and emits their events. Every change to an operation goes through this store.
 
 import { openStates } from '../../shared/operation-states.ts';
+import { redact, redactFields } from '../../shared/redact.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import type { AuditEntry } from '../audit/record.ts';
 import type { Transaction } from '../platform/database/database.ts';
@@ -15,7 +16,17 @@ import {
   toOperationRow,
   toOperationScalars,
 } from './operation.ts';
-import { redactOperation } from './redact-operation.ts';
+
+/**
+ * The sensitive values of a plan exist only in the memory of the process that accepted it.
+ * Resuming and undoing send parts of `plan` and `changes` to an engine, so only their sensitive fields are
+ * masked and all other text stays exact.
+ */
+const redactOperation = ({ plan, changes, ...rest }: Operation): Operation => ({
+  ...redact(rest),
+  plan: redactFields(plan),
+  changes: redactFields(changes),
+});
 
 export type OperationStore = ReturnType<typeof createOperationStore>;
 

@@ -8,8 +8,21 @@ import type { Clusters } from '../clusters/registry.ts';
 import { buildClusterModel, isSchedulable } from '../nodes/impact/cluster-model.ts';
 import { findStrandedServices } from '../nodes/impact/stranded.ts';
 import type { WorkloadReader } from '../nodes/workload.ts';
-import { warnAboutStoredData } from '../services/inventory/stays-warning.ts';
+import { formatRecord } from '../services/inventory/record.ts';
 import type { DataTracker } from '../services/inventory/tracker.ts';
+
+const warnAboutStoredData = async (
+  dataTracker: DataTracker,
+  clusterId: string,
+  nodes: readonly NodeObservation[],
+): Promise<Warning[]> => {
+  await dataTracker.refresh(clusterId, nodes, ({ isExempt }) => !isExempt);
+  return nodes.flatMap(({ id, hostname }) => {
+    const data = dataTracker.listStoredData(id).map(formatRecord);
+    const message = `data stays on ${hostname}: ${formatNames(data)}. Copy what you need before you erase the machine`;
+    return data.length === 0 ? [] : [{ code: 'DATA_STAYS', message, target: id }];
+  });
+};
 
 type RemovalDeps = { clusters: Clusters; workload: WorkloadReader; dataTracker: DataTracker };
 

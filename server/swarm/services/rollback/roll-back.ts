@@ -1,7 +1,9 @@
 // rollbackService: like `docker service rollback`, reverts to the previous spec. Housekeeping writes do not
 // count, and `to` selects a stored version. https://docs.docker.com/reference/cli/docker/service/rollback/
 
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
@@ -16,6 +18,7 @@ import { imageInputFields } from '../../registries/credentials.ts';
 import { toServiceSubject } from '../../versions/service-state.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from '../deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from '../input.ts';
+import { getSpecKind } from '../kinds/service-kind.ts';
 import { warnOfRollbackChanges } from '../plan/differences.ts';
 import type { LocalDataDeps } from '../plan/local-data-warnings.ts';
 import { warnIfAllAtOnce } from '../plan/replacement.ts';
@@ -30,6 +33,7 @@ import {
 import type { ServiceRead } from '../read.ts';
 import { changeServiceWithVersion } from '../record-version.ts';
 import { converge } from '../rollout/converge.ts';
+import { isJob } from '../rollout/rollout-status.ts';
 import { isStuck } from '../rollout/stuck.ts';
 import { parseSettableFields } from '../swarm-service.ts';
 import { authorizeRollback } from './authorize-rollback.ts';
@@ -43,7 +47,20 @@ import {
   type RollbackSource,
   readRollbackTarget,
 } from './rollback-target.ts';
-import { warnOfRun } from './run-warning.ts';
+
+const pickTaskFields = ({ TaskTemplate, Mode }: ServiceSpec): unknown => [TaskTemplate, Mode];
+
+/** Warns when the rollback starts a service that ends by itself. */
+const warnOfRun = (name: string, current: ServiceRead | null, target: ServiceSpec): Warning[] => {
+  const { kind } = getSpecKind(target, current?.tasks);
+  const keepsTasks =
+    current &&
+    !isJob(current.service) &&
+    isDeepStrictEqual(pickTaskFields(current.stored.spec), pickTaskFields(target));
+  if (kind === 'server' || keepsTasks || target.Mode?.Replicated?.Replicas === 0) return [];
+  const message = `${name} ${kind === 'once' ? 'is meant to run once' : 'is periodic'}, and restoring it runs it now`;
+  return [{ code: 'RUNS_AGAIN', message, target: current?.service.id ?? null }];
+};
 
 const inputSchema = z.object({
   cluster: z.string(),
