@@ -4,16 +4,19 @@ import { createRequire } from 'node:module';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
 import type { System } from './system.ts';
 
+/** The headless shell is Playwright's default too. It starts with a fifth of the CPU time of the full browser. */
 const executablePath =
   process.env.SKEP_CHROMIUM ??
-  ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find((path) => existsSync(path));
+  ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium', '/usr/bin/chromium-browser'].find((path) =>
+    existsSync(path),
+  );
 
 /**
  * Why the console tests are skipped, or null if a browser is installed. In CI a missing browser is an error.
  */
 export const browserSkipReason: string | null = executablePath
   ? null
-  : 'no Chromium: apt-get install chromium, or name one by SKEP_CHROMIUM';
+  : 'no Chromium: apt-get install chromium-headless-shell, or name one by SKEP_CHROMIUM';
 if (browserSkipReason !== null && process.env.CI === 'true')
   throw new Error(`CI needs a browser: ${browserSkipReason}`);
 
@@ -49,7 +52,12 @@ export const openBrowserSession = async (
   browser: Browser,
   options: Parameters<Browser['newContext']>[0] = {},
 ): Promise<BrowserSession> => {
-  const context = await browser.newContext({ viewport: { width: 1400, height: 900 }, ...options });
+  const context = await browser.newContext({
+    viewport: { width: 1400, height: 900 },
+    // Without a GPU, one spinner takes a large part of a core from the operation that the test waits for.
+    reducedMotion: 'reduce',
+    ...options,
+  });
   await context.addInitScript(recordOperationState);
   const page = await context.newPage();
   // This only ends what hangs. It is below the test timeout, so that the error names the locator.
