@@ -61,6 +61,18 @@ export const createManualShell = (
   return { paste, save: (name, text) => writeFileSync(join(folder, name), replaceHostnames(text)) };
 };
 
+/** Replaces the reader's paths and addresses with those of the test, and back again in the output. */
+export const withReplacements = (shell: ManualShell, replacements: Record<string, string>): ManualShell => ({
+  ...shell,
+  paste: async (command) => {
+    const pairs = Object.entries(replacements);
+    const { code, output } = await shell.paste(
+      pairs.reduce((text, [shown, actual]) => text.replaceAll(shown, actual), command),
+    );
+    return { code, output: pairs.reduce((text, [shown, actual]) => text.replaceAll(actual, shown), output) };
+  },
+});
+
 /** Starts the simulated hosts `web-1`, `web-2` and `web-3`, without a swarm, until the current test ends. */
 export const startManualSystem = async (
   options: Partial<Parameters<typeof startSystem>[0]> = {},

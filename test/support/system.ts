@@ -59,7 +59,7 @@ const isInProcessServer = (server: ServerProcess): server is InProcessServer => 
  * @param agentEnv the same for each agent.
  * @param agentEntry the agent's program; by default the one built from this checkout.
  * @param syncClocks if false, server and agents run in real time although simulated engines are faster.
- * @param prefix the hostname prefix of simulated engines; by default one that is unique to this process.
+ * @param prefix the prefix of the hostnames; by default one that is unique to this process.
  * @param subnet the first three octets of the hosts' addresses.
  * @param resolveAgentUrl returns the URL that an agent connects to instead of the server's, such as a fault
  * proxy.
@@ -100,7 +100,8 @@ export const startSystem = async ({
     engines,
     count: hosts,
     ...(subnet === undefined ? {} : { subnet }),
-    prefix: prefix ?? createProcessPrefix(`s${letter}`),
+    prefix: createProcessPrefix(`s${letter}`),
+    ...(prefix === undefined ? {} : { hostnamePrefix: prefix }),
   });
   const clockEnv = syncClocks ? machines.clockEnv : {};
   // One test key does in a minute what users do in a day. test/server/api tests the rate limits.

@@ -12,7 +12,7 @@ import { readShellBlocks } from '../../support/doc-commands.ts';
 import { createManualShell } from '../../support/manual-shell.ts';
 import { runServerCommand } from '../../support/server-command.ts';
 import { createCliRunner } from '../../support/skep.ts';
-import { readSnippets, snippet } from '../../support/snippets.ts';
+import { snippet } from '../../support/snippets.ts';
 
 describe('access as documented, on no engines', () => {
   let dir: string;
@@ -69,9 +69,9 @@ describe('access as documented, on no engines', () => {
 
   it('docs/sign-in.md: accounts and keys, as typed', async () => {
     const skep = createCliRunner(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey });
-    const lines = readSnippets('docs/sign-in.md')
-      .filter(({ language }) => language === 'bash')
-      .flatMap(({ text }) => text.trim().split('\n'));
+    const lines = readShellBlocks('docs/sign-in.md', '## Accounts')
+      .filter((text) => text.startsWith('skep '))
+      .flatMap((text) => text.trim().split('\n'));
     expect(lines.length).toBeGreaterThan(5);
     for (const line of lines) {
       const { code, err } = await skep(line.replace(/^skep /, ''), { input: 'a long password\n' });

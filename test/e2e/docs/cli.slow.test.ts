@@ -4,21 +4,14 @@ import { expect, it, onTestFinished } from 'vitest';
 import { startReceiver } from '../../server/features/webhooks/receiver.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import type { ManualShell } from '../../support/manual-shell.ts';
-import { prepare, startManualSwarm, startManualSystem } from '../../support/manual-shell.ts';
+import {
+  prepare,
+  startManualSwarm,
+  startManualSystem,
+  withReplacements,
+} from '../../support/manual-shell.ts';
 import { until } from '../../support/until.ts';
 import { listProblems } from '../../support/wait-for-problem.ts';
-
-/** Replaces the reader's paths and addresses with those of the test, and back again in the output. */
-const withReplacements = (shell: ManualShell, replacements: Record<string, string>): ManualShell => ({
-  ...shell,
-  paste: async (command) => {
-    const pairs = Object.entries(replacements);
-    const { code, output } = await shell.paste(
-      pairs.reduce((text, [shown, actual]) => text.replaceAll(shown, actual), command),
-    );
-    return { code, output: pairs.reduce((text, [shown, actual]) => text.replaceAll(actual, shown), output) };
-  },
-});
 
 it('docs/cli.md', async () => {
   const { system, shell } = await startManualSwarm();

@@ -1,6 +1,7 @@
 // Runs the commands of the manual for upgrade, rollback, backup, restore and moving, in order.
+
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +9,9 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createRequester } from '../../../lab/client.ts';
 import { reservePort } from '../../../lab/processes.ts';
 import { readAudit } from '../../support/audit-log.ts';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
+import type { ManualShell } from '../../support/manual-shell.ts';
 import {
   createLaterRelease,
   getReleaseClockEnv,
@@ -43,6 +46,7 @@ const run = (text: string): Promise<{ code: number | null; output: string }> => 
     .replaceAll(/(?<=[\s"'(])\/backup/g, join(dir, 'backup'));
   const machine = `
     set -e
+    exec 2>&1
     skep-server() { '${process.execPath}' '${program}' "$@"; }
     docker() {
       case "$1" in
@@ -81,7 +85,7 @@ const run = (text: string): Promise<{ code: number | null; output: string }> => 
         output += part;
       });
     shell.once('error', reject);
-    shell.once('exit', (code) => resolve({ code, output }));
+    shell.once('close', (code) => resolve({ code, output }));
   });
 };
 const runAll = async (...texts: string[]): Promise<string> => {
@@ -93,6 +97,14 @@ const runAll = async (...texts: string[]): Promise<string> => {
   }
   return all;
 };
+const manualShell: ManualShell = {
+  save: (name, text) => writeFileSync(join(dir, name), text),
+  paste: async (command) => {
+    const { code, output } = await run(command);
+    return { code, output: output.replaceAll(data(), '/var/lib/skep').replaceAll(dir, '') };
+  },
+};
+const varying = [/\d{8}T\d{6}Z/, /\d+\.\d+\.\d+/];
 const about = readReleaseInfo(newestRelease);
 const graphql = createRequester(() => `http://127.0.0.1:${port}/graphql`, about.adminKey);
 const restores = async (): Promise<number> => (await readAudit(graphql, { action: 'restored' })).length;
@@ -106,7 +118,8 @@ it('upgrade and rollback', async () => {
   const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   const old = program;
   program = createLaterRelease(dir, 'CREATE TABLE later (id TEXT);');
-  expect(await runAll(...readShellBlocks('docs/upgrade.md', '# Upgrade'))).toContain(version);
+  await checkConsoleExamples('docs/upgrade.md', manualShell, { varying });
+  expect(await runAll('skep-server version')).toContain(version);
   expect(await restores()).toBe(0);
   await isWhole();
   await graphql('mutation { createEnrolment(input: { name: "lost" }) { secret } }');
@@ -165,7 +178,7 @@ it('backup, restore and moving', async () => {
     output: expect.stringContaining('is a folder; name the file in it'),
   });
 
-  await runAll(...readShellBlocks('docs/backup.md', '## Restore'));
+  await checkConsoleExamples('docs/restore.md', manualShell, { varying });
   expect(await restores()).toBe(1);
   await isWhole();
   expect(readdirSync(data())).toEqual(

@@ -1,8 +1,14 @@
-// Runs the pages about the kinds, logs, volumes and images of services on simulated engines, and compares their output.
-import { it } from 'vitest';
+// Runs the pages about details of services and their hosts on simulated engines, and compares their output.
+
+import { rmSync } from 'node:fs';
+import { stripVTControlCharacters } from 'node:util';
+import { expect, it, onTestFinished } from 'vitest';
+import { createHostRoot, gib } from '../../server/features/usage/host-root.ts';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
+import { createCliRunner } from '../../support/skep.ts';
+import { answerIfAsked, runInTerminal } from '../../support/terminal.ts';
 import { until } from '../../support/until.ts';
 
 it('docs/service-kinds.md, docs/logs.md, docs/volumes.md and docs/images.md', async () => {
@@ -34,4 +40,48 @@ it('docs/service-kinds.md, docs/logs.md, docs/volumes.md and docs/images.md', as
 
   shell.save('password.txt', 'right');
   await checkConsoleExamples('docs/images.md', shell);
+});
+
+it('docs/host-access.md and docs/confirmations.md', async () => {
+  const { system, shell } = await startManualSwarm();
+  await prepare(shell, 'skep key create pipeline --grant operator --output pipeline.key');
+  await checkConsoleExamples('docs/host-access.md', shell);
+
+  await prepare(
+    shell,
+    'skep service create --name shop_db --mount source=shop_data,target=/var/lib/postgresql/data postgres:17.1-alpine',
+  );
+  // `skep` asks only on a terminal, and only if it uses a context.
+  const skep = createCliRunner(system.dir, {});
+  const { url, adminKey } = system.server;
+  expect(await skep(`context create main --server ${url}`, { input: adminKey })).toMatchObject({ code: 0 });
+  const paste = async (command: string) => {
+    const terminal = runInTerminal(skep, command.replaceAll(/^skep | #.*/g, ''));
+    const { code, output } = await answerIfAsked(terminal, 'n\r');
+    return { code, output: stripVTControlCharacters(output).replaceAll('\r', '') };
+  };
+  await checkConsoleExamples('docs/confirmations.md', { ...shell, paste }, { varying: [/web-\d/] });
+});
+
+it('docs/monitoring.md', async () => {
+  const roots = [createHostRoot(), createHostRoot(), createHostRoot()];
+  onTestFinished(() => {
+    for (const { path } of roots) rmSync(path, { recursive: true });
+  });
+  const { system, shell } = await startManualSwarm({
+    agentEnv: ({ index }) => ({ SKEP_AGENT_HOST_ROOT: at(roots, index - 1).path }),
+  });
+  const { disk } = at(system.machines.world?.engines() ?? [], 0);
+  disk.images.set('sha256:untagged', { tags: [], digests: [], bytes: 1.5 * gib });
+  disk.volumes.set('old-data', { bytes: gib / 4 });
+  disk.cacheBytes = gib / 2;
+  // Rates are known only while the counters of the hosts advance.
+  const activity = setInterval(() => {
+    for (const [index, root] of roots.entries())
+      root.advance(1, { busyPercent: 60 - 20 * index, receivedBytes: 2 ** (20 - index) });
+  }, 50);
+  onTestFinished(() => clearInterval(activity));
+  await until(async () => !/ -( |$)/m.test(await prepare(shell, 'skep node top')), 'all hosts report usage');
+  const nodeUsage = /(?<=^web-\d .*)[\d.]+(?:%| (?:[KMGT]i)?B)/;
+  await checkConsoleExamples('docs/monitoring.md', shell, { varying: [nodeUsage] });
 });

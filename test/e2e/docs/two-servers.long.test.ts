@@ -1,5 +1,7 @@
 // Runs the commands of docs/two-servers.md on two machines. It starts from one self-signed
 // server on SQLite, with hosts added by the install command, and then kills the active server.
+// The first server also runs the examples of other pages that need an installed server.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,8 +14,10 @@ import type { LabHost } from '../../../lab/host.ts';
 import { startMachines } from '../../../lab/machines.ts';
 import { startPostgres } from '../../../lab/postgres.ts';
 import { createAgentEnv, reservePort } from '../../../lab/processes.ts';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
 import { listNodes } from '../../support/docker.ts';
+import { withReplacements } from '../../support/manual-shell.ts';
 import { skepFile } from '../../support/skep.ts';
 import { until } from '../../support/until.ts';
 
@@ -66,6 +70,20 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
     expect(code, `${text}\n${output}`).toBe(0);
     return output;
   };
+  const manualShell = withReplacements(
+    {
+      save: (name, text) => writeFileSync(join(dir, name), text),
+      paste: async (command) => ({
+        code: 0,
+        output: await type(`cd ${dir}; ${command} 2>&1 <<< 'a long password'`),
+      }),
+    },
+    {
+      'skep.example.org:4000': `${addresses.first}:${port}`,
+      'skep2.example.org:4000': `${addresses.second}:${port}`,
+      '/var/lib/skep': join(dir, 'first/data'),
+    },
+  );
   for (const [name, address] of Object.entries(addresses)) {
     mkdirSync(join(dir, name, 'data'), { recursive: true });
     writeFileSync(join(dir, name, 'listen'), `SKEP_HOST=${address}\nSKEP_PORT=${port}\n`);
@@ -131,11 +149,15 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
   const [key] = /skep_key_\w{8}_[\w-]{43}/.exec(log) ?? [];
   const [connect] = /skep context create .*/.exec(log) ?? [];
   expect(await type(`echo ${key} | ${connect}`)).toBe('main\n');
+  await checkConsoleExamples('docs/install.md', manualShell);
+  await checkConsoleExamples('docs/operating.md', manualShell);
+  const password = /(?<=sessions have ended\.\n).+/;
+  await checkConsoleExamples('docs/sign-in.md', manualShell, { varying: [password] });
   await pasteLine(older, await type('skep host add'));
   await untilConnected(1);
   await type(`skep swarm init --advertise-addr ${older.address}`);
 
-  const [setUp = '', addAddresses = ''] = readShellBlocks('docs/two-servers.md', '# Two servers');
+  const [setUp = '', , addAddresses = ''] = readShellBlocks('docs/two-servers.md', '# Two servers');
   expect(setUp.trim().split('\n').length).toBeLessThanOrEqual(6);
   const moved = await type(
     localise(setUp)
@@ -152,6 +174,7 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
     'the second server waits',
   );
   expect(waiting).toBe(`standby: the active server is https://${addresses.first}:${port}\n503`);
+  await checkConsoleExamples('docs/two-servers.md', manualShell);
   expect(await get(addresses.second, '/healthz')).toBe('ok\n200');
   expect(await get(addresses.second, '/nodes')).toBe('307');
   const line = await type(localise(addAddresses));

@@ -158,7 +158,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
         await until(() => type('skep node ls'), 'the server answers', 60_000);
         await audit();
       };
-      const [upgrade = ''] = readShellBlocks('docs/upgrade.md', '# Upgrade');
+      const upgrade = readShellBlocks('docs/upgrade.md', '# Upgrade').join('');
       await type(upgrade);
       await waitForServer();
       const [backup = '', verify = ''] = readShellBlocks('docs/backup.md', '## Back up now');
@@ -166,7 +166,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       // The agent returns some seconds after the server.
       await isConnected();
       await type("skep node update --label-add lost=yes self --reason 'after the backup'");
-      const [restore = ''] = readShellBlocks('docs/backup.md', '## Restore');
+      const [restore = ''] = readShellBlocks('docs/restore.md', '# Restore');
       await type(restore);
       await waitForServer();
       expect(await audit()).not.toContain('after the backup');

@@ -1,5 +1,6 @@
 // Rate limits: wrong keys by address and by key, mutations and revealed secrets by caller. The right key is
 // always accepted.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { createRateLimiter, toSourceKey } from '../../../server/access/rate-limits.ts';
 import { runConcurrently } from '../../support/labels.ts';
+import { readSnippets } from '../../support/snippets.ts';
 import { until } from '../../support/until.ts';
 import { graphqlTransports } from './both-transports.ts';
 import { openSocket, send } from './raw.ts';
@@ -153,6 +155,11 @@ describe('mutations and secrets', () => {
       expect(data ?? null).toBeNull();
     }
     const response = await send(server, { body: JSON.stringify({ query: make }) });
+    const documented = readSnippets('docs/api.md').find(({ language }) => language === 'json');
+    const [{ extensions }] = JSON.parse(documented?.text ?? '').errors;
+    expect(JSON.parse(response.text).errors).toMatchObject([
+      { extensions: { ...extensions, retryAfter: expect.any(Number) } },
+    ]);
     expect(response.status).toBe(429);
     expect(Number(response.headers.get('retry-after'))).toBeGreaterThanOrEqual(1);
     expect(await count()).toBe(before + 7);

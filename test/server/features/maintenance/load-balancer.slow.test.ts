@@ -1,5 +1,6 @@
 // Tests the settle time, the check of published ports and the return hook. The simulated hosts have loopback
 // addresses, at which the test opens the published ports, so the agents make real connections.
+
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -11,6 +12,7 @@ import { engines } from '../../../support/engines.ts';
 import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createAdminCli } from '../../../support/skep.ts';
+import { readSnippets } from '../../../support/snippets.ts';
 import type { System } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { type HookServer, startHookServer } from './hook-server.ts';
@@ -104,6 +106,11 @@ describe.skipIf(engines.kind === 'real')('maintenance behind a load balancer', (
       `maintenance roll ${lab.ids[1]} ${lab.ids[2]} --hook lb --return-hook lb --settle 4s`,
     );
     expect(code, out + err).toBe(0);
+    const documented = readSnippets('docs/maintenance.md').find(({ text }) => text.startsWith('POST '));
+    const documentedBody = JSON.parse(documented?.text.split('\n\n')[1] ?? '', (_, value) =>
+      value === '…' || value === 'web-3' ? expect.any(String) : value,
+    );
+    expect(at(hook.calls, 0).body).toEqual(documentedBody);
     const id = at(hook.calls, 0).body.operation;
     const steps: Step[] = (await lab.finish(id)).steps;
     const order = ['drain', 'settle', 'go-ahead', 'activate', 'check ports', 'return hook', 'settle'];
