@@ -15,7 +15,7 @@ const readFileOrEmpty = (path: string): string => {
  * precision. Threads that have exited are not counted, but Node's threads live as long as their process.
  * @throws Error if the process does not exist.
  */
-export const readCpuMs = (pid: number): number =>
+const readCpuMs = (pid: number): number =>
   readdirSync(`/proc/${pid}/task`)
     .map((task) => Number(readFileOrEmpty(`/proc/${pid}/task/${task}/schedstat`).split(' ', 1)[0]))
     .reduce((sum, ns) => sum + ns / 1e6, 0);

@@ -33,7 +33,7 @@ const statusByErrorCode: Record<string, ExitStatus> = {
 export const exitStatusFromError = (code: string): ExitStatus => statusByErrorCode[code] ?? 'failed';
 
 /** @param state an operation state. States that this version does not know count as open. */
-export const exitStatusFromState = (state: string): ExitStatus => {
+const exitStatusFromState = (state: string): ExitStatus => {
   switch (state) {
     case 'SUCCEEDED':
       return 'succeeded';

@@ -7,7 +7,7 @@ import { getPlaintextWarning, type Settings } from './settings.ts';
 import { withLargestFiles } from './too-large.ts';
 import { createTransport, type Transport } from './transport.ts';
 
-export type OutputFormat = 'table' | 'json';
+type OutputFormat = 'table' | 'json';
 
 export type Session = {
   settings: Settings;

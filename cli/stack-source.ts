@@ -14,7 +14,7 @@ import { getWorkingFolder, isAnyMounted, isSameFile, type ServiceBind } from './
 import type { Session } from './session.ts';
 import { readDocument } from './values.ts';
 
-export type StackSource = Required<Pick<DeployStackInput, 'files' | 'attachments' | 'variables' | 'folder'>>;
+type StackSource = Required<Pick<DeployStackInput, 'files' | 'attachments' | 'variables' | 'folder'>>;
 /** The source to send to the server, and the images and relative bind mounts of its services. */
 export type LocalStack = { source: StackSource; images: string[]; binds: ServiceBind[] };
 

@@ -50,22 +50,6 @@ export const parsePositiveCount = (text: string): number => {
   return count;
 };
 
-/** Parses a decimal number such as `0.5`, for CPUs and ratios. */
-export const parseNumber = (text: string): number => {
-  if (!/^\d+(\.\d+)?$|^\.\d+$/.test(text)) throw usageError(`'${text}' is not a number.`, 'Examples: 2, 0.5');
-  return Number(text);
-};
-
-/**
- * Parses `64m`, `1.5g` or a bare number of bytes.
- * @returns bytes
- */
-export const parseBytes = (text: string): number => {
-  const [, amount, unit = 'b'] = /^(\d+(?:\.\d+)?)([bkmg])?b?$/i.exec(text) ?? [];
-  if (amount === undefined) throw usageError(`'${text}' is not a memory size.`, 'Examples: 64m, 1g');
-  return Math.round(Number(amount) * 1_024 ** 'bkmg'.indexOf(unit.toLowerCase()));
-};
-
 /** Parses `key` or `key=value`. */
 export const parseLabel = (text: string): { key: string; value: string } => {
   const separatorIndex = text.indexOf('=');

@@ -18,7 +18,7 @@ export type SubscriptionResult = {
 };
 
 /** Receives the events of a subscription until `end` or `fail` is called. */
-export type SubscriptionListener = {
+type SubscriptionListener = {
   next(result: SubscriptionResult): void;
   end(): void;
   fail(error: unknown): void;

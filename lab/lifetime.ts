@@ -1,7 +1,7 @@
 // Tracks the resources that a program has started, and disposes of them in reverse order on request.
 
 /** Thrown when a resource is started while the lifetime is ending. */
-export class LifetimeEndedError extends Error {}
+class LifetimeEndedError extends Error {}
 
 /** The resources that must not outlive the program. */
 export type Lifetime = {

@@ -34,7 +34,7 @@ export const helloSchema = z.object({
 });
 export type Hello = z.infer<typeof helloSchema>;
 
-export const welcomeSchema = z.object({
+const welcomeSchema = z.object({
   server: stringSchema,
   /** An Ed25519 key as SPKI DER in base64url, like all public keys in this protocol. */
   publicKey: stringSchema,
@@ -144,7 +144,7 @@ export type FailureCode = (typeof failureCodes)[number];
  * agent refused and did not call the engine. UNKNOWN: the engine was called but its response is unknown, so
  * the change may have happened or may still happen.
  */
-export const commandOutcomes = ['DONE', 'FAILED', 'REFUSED', 'UNKNOWN'] as const;
+const commandOutcomes = ['DONE', 'FAILED', 'REFUSED', 'UNKNOWN'] as const;
 export type CommandOutcome = (typeof commandOutcomes)[number];
 
 const engineTimesSchema = z.object({
@@ -297,7 +297,7 @@ export type Notice = ParsedRequest<'notice'>;
  * A command on the wire. Its body is validated separately, so that an agent can refuse a command that is too
  * new by name.
  */
-export const commandEnvelopeSchema = z.object({
+const commandEnvelopeSchema = z.object({
   id: stringSchema,
   /** The agent must not start the command later than this after receiving it. */
   expiresInMs: z.number(),
@@ -310,7 +310,7 @@ export const commandEnvelopeSchema = z.object({
  * `head` is a head for the agent to store. `ask` is a request id, under which the agent must send all its
  * stored heads.
  */
-export const headNoticeSchema = z.object({
+const headNoticeSchema = z.object({
   head: nullByDefault(signedHeadSchema),
   ask: nullByDefault(stringSchema),
 });

@@ -86,7 +86,7 @@ export type ResourceAmounts = Struct<{
 
 export type RestartPolicy = Struct<{ Condition: string; Delay: number; MaxAttempts: number; Window: number }>;
 
-export type Placement = Struct<{
+type Placement = Struct<{
   Constraints: readonly string[];
   Preferences: readonly Struct<{ Spread: Struct<{ SpreadDescriptor: string }> }>[];
   MaxReplicas: number;

@@ -12,8 +12,6 @@ export type TemporaryChange = TemporaryConstraint | TemporaryReplica;
 
 const labelPattern = /^skep\.temporary\.(?:(exclusion|pin)\.([a-z0-9]+)|replica\.(\d{1,9}))$/;
 
-export const isTemporaryLabel = (key: string): boolean => labelPattern.test(key);
-
 /** The label's value is the id of the operation that made the change. */
 export const toTemporaryLabel = (change: TemporaryChange): string =>
   `skep.temporary.${change.kind.toLowerCase()}.${change.kind === 'REPLICA' ? change.replicas : change.nodeId}`;
@@ -75,7 +73,7 @@ export const addTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): 
 };
 
 /** A replica count that a user has changed meanwhile stays. */
-export const removeTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): ServiceSpec => {
+const removeTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): ServiceSpec => {
   const { [toTemporaryLabel(change)]: _, ...Labels } = spec.Labels ?? {};
   const unlabelled = { ...spec, Labels };
   if (!isInEffect(spec, change)) return unlabelled;

@@ -14,7 +14,7 @@ import {
 } from './schema.ts';
 import { labelsSchema, nullSchema, optionsSchema, serviceSchema } from './service-schema.ts';
 
-export type External = { external: boolean; name?: string | undefined };
+type External = { external: boolean; name?: string | undefined };
 const externalSchema: Schema<External> = either(
   transform(boolean, (value) => ({ external: value })),
   transform(object({ name: string }), ({ name }) => ({ external: true, name })),

@@ -54,7 +54,7 @@ export type Budget<Unit extends string = 'values' | 'characters' | 'ports'> = {
   exceeded(): LimitError | null;
 };
 
-export const createBudget = <Unit extends string>(
+const createBudget = <Unit extends string>(
   limits: Readonly<Record<Unit, number>>,
   describe: (unit: Unit, limit: number) => string,
 ): Budget<Unit> => {

@@ -22,7 +22,7 @@ import { compareUtf8, type Diagnostic, type SourceLocation, StackFileError } fro
 import type { SourceFile } from './yaml.ts';
 
 /** `key` is the object's key in the file, and `name` is its name in Docker. */
-export type StackObject = { key: string; name: string; place: SourceLocation };
+type StackObject = { key: string; name: string; place: SourceLocation };
 /** `spec` is a ServiceSpec, a network creation request, or a SecretSpec or ConfigSpec without its data. */
 export type DesiredObject = StackObject & { spec: Json };
 /**

@@ -7,9 +7,6 @@ import type { Session } from './connection-loop.ts';
 
 type Statement = ParsedRequest<'witness'>;
 
-/** The agent's role as a witness of the server's audit log. */
-export type Witness = ReturnType<typeof createWitness>;
-
 /** This many heads are enough for the server to detect that its audit log differs. */
 const headsSentOnAttach = 20;
 

@@ -5,7 +5,7 @@ import { scrubSecrets } from '../../shared/secrets.ts';
 import type { Log } from '../log.ts';
 
 /** `connected`: the server has accepted the agent. `no-engine`: the same, but Docker does not answer the agent. */
-export type ConnectionStatus =
+type ConnectionStatus =
   | { readonly state: 'connected' | 'no-engine' }
   | { readonly state: 'failed'; readonly error: string };
 

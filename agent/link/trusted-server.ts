@@ -12,7 +12,7 @@ import { verifySignature } from '../../shared/signature.ts';
 export class UntrustedServerError extends Error {}
 
 /** Another server has taken over from this one, so its commands are stale. */
-export class FormerServerError extends Error {}
+class FormerServerError extends Error {}
 
 /**
  * Verifies the term of a verified server, and returns it for the agent to store. A server without terms is
@@ -36,7 +36,7 @@ export function verifyTerm(
 }
 
 /** Returns the pin that an enrolment contains: the SHA-256 of the server's SPKI DER key, in base64url. */
-export function computeServerPin(publicKey: string): string {
+function computeServerPin(publicKey: string): string {
   return createHash('sha256').update(Buffer.from(publicKey, 'base64url')).digest('base64url');
 }
 

@@ -14,9 +14,9 @@ const batchSize = 64 * 1024;
 const batchMs = 10;
 
 /** A batch of lines. `pieces` is the number of line fragments that the engine has sent so far. */
-export type LogBatch = { lines: LogLine[]; pieces: number };
+type LogBatch = { lines: LogLine[]; pieces: number };
 /** `hasGap` is true if lines between the position and this batch are lost. */
-export type ResumedBatch = { lines: LogLine[]; hasGap: boolean };
+type ResumedBatch = { lines: LogLine[]; hasGap: boolean };
 
 export interface LogSource {
   /**

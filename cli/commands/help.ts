@@ -26,7 +26,7 @@ const environmentVariables: readonly (readonly [string, string])[] = [
 ];
 
 /** The help texts, keyed by the topic name that `skep help` accepts. */
-export const helpTopics: Record<string, () => string> = {
+const helpTopics: Record<string, () => string> = {
   'exit-codes': () =>
     formatTable(
       ['CODE', 'NAME', 'MEANING'],

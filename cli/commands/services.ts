@@ -61,7 +61,7 @@ const runStateWords = {
 };
 
 /** The columns of `docker service ls` and `docker stack services`. */
-export const serviceColumns: Column<ServiceRowFragment>[] = [
+const serviceColumns: Column<ServiceRowFragment>[] = [
   ['ID', ({ id }) => id.slice(0, 12)],
   ['NAME', ({ name }) => name],
   ['MODE', ({ mode }) => mode.toLowerCase().replaceAll('_', ' ')],

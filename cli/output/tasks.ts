@@ -15,7 +15,7 @@ import { type Column, capitalize, formatTimeAgo, printList } from './print.ts';
 import { toSingleLine } from './printable.ts';
 
 /** @param clusters the clusters in which service names are resolved */
-export const createTaskColumns = async (
+const createTaskColumns = async (
   session: Session,
   clusters: readonly string[],
   { trunc = true, resolve = true }: ListOptions = {},

@@ -4,7 +4,7 @@
  * Follows Go's encoding/csv: a field in double quotes may contain commas.
  * @throws Error
  */
-export const splitCsvFields = (text: string): string[] => {
+const splitCsvFields = (text: string): string[] => {
   const fields = [...text.matchAll(/(?:^|,)(?:"((?:[^"]|"")*)"(?=,|$)|([^",]*)(?=,|$))/g)];
   if (fields.map(([match]) => match).join('') !== text) throw new Error(`${text} has a quote out of place`);
   return fields.map(([, quoted, unquoted = '']) => quoted?.replaceAll('""', '"') ?? unquoted);

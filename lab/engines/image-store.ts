@@ -2,7 +2,7 @@
 // a new installation of Engine 29).
 import type { StorageDriver } from './machine-limits.ts';
 
-export type ImageStore = 'classic' | 'containerd';
+type ImageStore = 'classic' | 'containerd';
 
 /** Older engines of the lab have no `--feature` flag. */
 const minContainerdMajor = 28;
@@ -12,7 +12,7 @@ const snapshotters = { overlay2: 'overlayfs', vfs: 'native' } as const;
  * Returns the store that SKEP_IMAGE_STORE selects, or `classic` by default.
  * @throws Error for an unknown value.
  */
-export function getSelectedImageStore(): ImageStore {
+function getSelectedImageStore(): ImageStore {
   const store = process.env.SKEP_IMAGE_STORE || 'classic';
   if (store === 'classic' || store === 'containerd') return store;
   throw new Error(`SKEP_IMAGE_STORE must be classic or containerd, not ${store}`);

@@ -34,7 +34,7 @@ export interface LabOptions {
   keep?: boolean;
 }
 
-export interface AddHostOptions {
+interface AddHostOptions {
   /** The last octet of the address, from 1 to 253. Default: the next free index. */
   index?: number;
   /** Default 20.10. */

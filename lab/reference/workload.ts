@@ -5,7 +5,7 @@ import { callEngine } from '../engines/engine-http.ts';
 import type { LabHost } from '../engines/host.ts';
 import { waitFor } from './wait-for.ts';
 
-export type TaskContainer = {
+type TaskContainer = {
   id: string;
   service: string;
   host: LabHost;
@@ -14,7 +14,7 @@ export type TaskContainer = {
 };
 
 /** The writer's rows are numbered from 1 to `acknowledged`. `lost` has those that the database lacks. */
-export type RowReport = { acknowledged: number; lost: number[] };
+type RowReport = { acknowledged: number; lost: number[] };
 
 export type Workload = {
   /** Lists the running containers of all services, or of one. Engines that are down are skipped. */

@@ -196,7 +196,7 @@ export type Membership = {
 };
 
 /** A join that the engine is still retrying. */
-export type PendingJoin = { readonly remote: string; stop: () => void };
+type PendingJoin = { readonly remote: string; stop: () => void };
 
 /** One machine with its engine. */
 export type Engine = {

@@ -15,7 +15,7 @@ const LIST_FILTERS = ['id', 'name', 'role', 'membership', 'label', 'node.label']
  * Resolves a reference in Docker's order: full id, exact hostname, unique id prefix.
  * @throws ApiError 404 if nothing matches, or 400 if several nodes do.
  */
-export const findNode = (cluster: Cluster, ref: string): SwarmNode => {
+const findNode = (cluster: Cluster, ref: string): SwarmNode => {
   const exact = cluster.nodes.get(ref);
   if (exact) return exact;
   const nodes = [...cluster.nodes.values()];

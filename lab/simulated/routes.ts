@@ -51,7 +51,7 @@ import { toSwarmJson } from './swarm-spec.ts';
 import { updateSwarm } from './swarm-update.ts';
 
 /** A parsed request, as passed to a route's handler. */
-export type RouteContext = {
+type RouteContext = {
   readonly world: World;
   readonly engine: Engine;
   /** The decoded path segment that matched `*`. */
@@ -75,7 +75,7 @@ export type Route = {
 };
 
 /** All JSON routes. The HTTP server handles `/_ping`, `/events` and container logs itself. */
-export const ROUTES: readonly Route[] = [
+const ROUTES: readonly Route[] = [
   { pattern: 'GET /info', handle: ({ world, engine }) => getInfoJson(world, engine) },
   { pattern: 'GET /version', handle: ({ engine }) => getVersionJson(engine) },
   {

@@ -7,7 +7,7 @@ import type { Cluster } from './model.ts';
 const HOUR_NS = 3_600e9;
 
 /** Returns swarmkit's defaults (manager.go, api/defaults), as GET /swarm shows them after an init. */
-export const createDefaultSwarmSpec = (): JsonObject => ({
+const createDefaultSwarmSpec = (): JsonObject => ({
   Name: 'default',
   Labels: {},
   Orchestration: { TaskHistoryRetentionLimit: 5 },

@@ -54,7 +54,7 @@ export type SimulatedEngine = LabHost & {
 };
 
 /** The actual state of a swarm, regardless of what any engine reports. */
-export type ActualCluster = {
+type ActualCluster = {
   readonly id: string;
   /** The node id of the leader, or undefined before the first one is chosen. */
   readonly leader: string | undefined;
@@ -70,7 +70,7 @@ export type ActualCluster = {
   }[];
 };
 
-export type EngineOptions = {
+type EngineOptions = {
   readonly hostname: string;
   /** IPv4 address, unique in this world. */
   readonly address: string;

@@ -4,7 +4,7 @@ import { isPermission, type Permission, permissions } from '../operations/permis
 export type { Permission };
 
 /** Only the role owner includes these. Others need them granted by name. */
-export const separatePermissions: readonly Permission[] = [
+const separatePermissions: readonly Permission[] = [
   'secret:reveal',
   'config:reveal',
   'service:privileged',

@@ -1,7 +1,5 @@
 // Counts the bytes that owners hold of a limited total.
 
-export type BytePool = ReturnType<typeof createBytePool>;
-
 export const createBytePool = ({ maxBytes, maxOwnerBytes }: { maxBytes: number; maxOwnerBytes: number }) => {
   const bytesByOwner = new Map<string, number>();
   let totalBytes = 0;

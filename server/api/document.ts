@@ -16,7 +16,7 @@ import { LRUCache } from 'lru-cache';
 import { checkDocumentLimits, documentLimits } from './document-limits.ts';
 
 /** The document may only be executed if `errors` is empty. */
-export type ValidatedDocument = { document: DocumentNode; errors: readonly GraphQLError[] };
+type ValidatedDocument = { document: DocumentNode; errors: readonly GraphQLError[] };
 
 /** @throws GraphQLError when the text cannot be parsed or is too large */
 export type ReadDocument = (text: string) => ValidatedDocument;

@@ -15,7 +15,7 @@ const toHttpExtension = ({ code, retryAfterSeconds }: Failure): HttpExtension | 
   return null;
 };
 
-export const toGraphqlError = (failure: Failure): GraphQLError => {
+const toGraphqlError = (failure: Failure): GraphQLError => {
   const { code, message, hint, retryable } = toFailureInfo(failure);
   const http = toHttpExtension(failure);
   const { retryAfterSeconds, details } = failure;

@@ -8,7 +8,7 @@ import type { PreparedRead } from '../platform/database/prepared-sql.ts';
  * was modified. BRANCHED: a restore ended the head's generation before this record. UNKNOWN: the record is no
  * longer retained.
  */
-export type HeadStatus = 'FITS' | 'CONTRADICTS' | 'BRANCHED' | 'UNKNOWN';
+type HeadStatus = 'FITS' | 'CONTRADICTS' | 'BRANCHED' | 'UNKNOWN';
 export type ComparedHead = { head: SignedHead; verdict: HeadStatus; hash: string | null };
 
 const generationStartsSql =

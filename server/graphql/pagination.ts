@@ -41,7 +41,7 @@ const decodeCursor = (cursor: string): unknown => {
   }
 };
 
-export const createPage = <T>(
+const createPage = <T>(
   items: readonly T[],
   getCursor: (item: T) => string,
   hasMore: { next: boolean; previous: boolean },

@@ -15,7 +15,7 @@ import { type Enrolments, enrolmentMinutes, newEnrolmentId } from './enrolments.
 import { getHostClusterId, getUnreachableFailure, type Host } from './host.ts';
 import type { Hosts } from './registry.ts';
 
-export const hostNameSchema = z.string().trim().min(1).max(100);
+const hostNameSchema = z.string().trim().min(1).max(100);
 
 /** Returns the clusters that a requester may see. Null means all of them, plus hosts without a cluster. */
 export type GetClusterScope = (requester: Requester) => readonly string[] | null;

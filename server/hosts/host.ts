@@ -15,7 +15,7 @@ export const assertReportSize = (report: HostReport): void => {
  * ENROLLED: the agent has never attached. QUARANTINED: its key may be compromised, so the agent is rejected.
  */
 export const hostStatuses = ['ENROLLED', 'CONNECTED', 'DISCONNECTED', 'QUARANTINED', 'REVOKED'] as const;
-export type HostStatus = (typeof hostStatuses)[number];
+type HostStatus = (typeof hostStatuses)[number];
 
 export const quarantineReasons = ['ENGINE_CHANGED', 'KEY_USED_TWICE'] as const;
 

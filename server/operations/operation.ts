@@ -8,7 +8,7 @@ import type { FailureInfo } from '../platform/failure.ts';
 import type { ServiceImpact } from './service-impact.ts';
 
 export const targetStates = ['PENDING', 'RUNNING', 'SUCCEEDED', 'FAILED', 'SKIPPED', 'UNKNOWN'] as const;
-export type TargetState = (typeof targetStates)[number];
+type TargetState = (typeof targetStates)[number];
 
 /** An object that the operation changes, with its id and name at the time of the intent. */
 export type Target = {

@@ -50,7 +50,7 @@ export const failpointNames = [
 ] as const;
 
 /** The failpoints of the subcommands, which run in their own process. */
-export const commandFailpointNames = [
+const commandFailpointNames = [
   'backup.keysCopied',
   'backup.staged',
   'backup.packed',

@@ -3,7 +3,7 @@
 /** Attributes hold ids, kinds, codes and counts, never caller input. */
 export type Attributes = Readonly<Record<string, string | number | boolean>>;
 
-export type Span = {
+type Span = {
   set(attributes: Attributes): void;
   /**
    * Marks the span as failed.

@@ -7,7 +7,7 @@
 export type AccessLevel = 'privileged' | 'engine' | 'invalid';
 
 /** A part of a host that can be approved for a stack. Only a path can be read-only. */
-export type HostResource = {
+type HostResource = {
   readonly kind: 'HOST_PATH' | 'CAPABILITY' | 'HOST_NETWORK';
   readonly name: string;
   readonly readOnly: boolean;

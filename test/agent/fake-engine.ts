@@ -25,12 +25,12 @@ export const inactiveInfo = {
 };
 
 /** A status and JSON body, or a function that handles the response itself. */
-export type FakeResponse =
+type FakeResponse =
   | { status?: number; body?: unknown }
   | ((request: EngineRequest, response: ServerResponse) => void);
 
 /** A request as the engine received it, without the version prefix in its path. */
-export interface EngineRequest {
+interface EngineRequest {
   readonly method: string;
   readonly path: string;
   readonly query: URLSearchParams;

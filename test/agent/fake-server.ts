@@ -11,7 +11,7 @@ import {
 } from '../../protocol/messages.ts';
 
 /** A request that the fake server received. */
-export interface ReceivedRequest {
+interface ReceivedRequest {
   readonly field: string;
   readonly input: Record<string, unknown>;
 }

@@ -1,7 +1,7 @@
 // Skep's promises, the tests for each, and the deliberate break in the code that each test must detect.
 
 /** An edit that violates a promise. `find` occurs exactly once in the file. */
-export type Break = { file: string; find: string; replace: string };
+type Break = { file: string; find: string; replace: string };
 
 export type PromiseTest = {
   /** The vitest file. */

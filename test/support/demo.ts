@@ -8,7 +8,7 @@ import { identifyProcess, type ProcessIdentity } from '../../lab/engines/process
 import { until } from './until.ts';
 
 /** The content of data/demo.json. */
-export type DemoJson = {
+type DemoJson = {
   url: string;
   console: string;
   adminKey: string;

@@ -5,7 +5,7 @@ import { type ClientOptions, WebSocket } from 'ws';
 import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 
 /** A command as received from the server. */
-export type CommandMessage = { id: string; expiresInMs: number; trace?: boolean; body: { kind: string } };
+type CommandMessage = { id: string; expiresInMs: number; trace?: boolean; body: { kind: string } };
 
 /** The identity that an agent stores on disk. Copying it simulates a cloned agent. */
 export type AgentKey = { host: string | null; privateKey: KeyObject; publicKey: string };

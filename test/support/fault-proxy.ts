@@ -5,7 +5,7 @@ import { type RawData, WebSocket, WebSocketServer } from 'ws';
 import type { Random } from './random.ts';
 
 /** `up` is from the agent to the server. */
-export type Direction = 'up' | 'down';
+type Direction = 'up' | 'down';
 /**
  * A message is sent twice, sent after the next one, followed by an older message from any earlier connection,
  * or truncated to invalid JSON. Changes that leave valid JSON are not simulated, because TLS prevents them.

@@ -8,8 +8,6 @@ import { createRandom } from './random.ts';
 import type { System } from './system.ts';
 import { readAllEvents, readAllQueries } from './viewer-responses.ts';
 
-export type Markers = ReturnType<typeof createMarkers>;
-
 /** The seed is SKEP_TEST_SEED, or a fixed one. */
 export const createMarkers = () => {
   const random = createRandom(Number(process.env.SKEP_TEST_SEED ?? 30));

@@ -1,6 +1,6 @@
 // Scrapes and parses /metrics as Prometheus does.
 
-export type Sample = { name: string; labels: Record<string, string>; value: number };
+type Sample = { name: string; labels: Record<string, string>; value: number };
 export type ScrapeResult = {
   status: number;
   contentType: string | null;

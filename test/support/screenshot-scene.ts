@@ -87,11 +87,7 @@ const formatStackFile = (stack: string, services: readonly SceneService[]): stri
     `volumes: { ${services.flatMap(({ volume }) => (volume ? `${volume}: {}` : [])).join(', ')} }`,
   ].join('\n');
 
-export const createDeployInput = (
-  cluster: string,
-  stack: string,
-  services: readonly SceneService[],
-): object => ({
+const createDeployInput = (cluster: string, stack: string, services: readonly SceneService[]): object => ({
   cluster,
   stack,
   resolveImage: 'NEVER',

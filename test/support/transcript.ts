@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import type { GraphQLRequester } from '../../lab/client.ts';
 import type { Perform, PerformResult } from './perform.ts';
 
-export type TranscriptEntry = {
+type TranscriptEntry = {
   action: string;
   reason: string;
   targets: (string | null)[];

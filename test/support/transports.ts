@@ -5,7 +5,7 @@ import { subscribeSse } from './sse.ts';
 import type { System } from './system.ts';
 import { type Subscriber, subscribe } from './ws-subscriber.ts';
 
-export type Listen = (
+type Listen = (
   system: Pick<System, 'server'>,
   query: string,
   variables?: Record<string, unknown>,

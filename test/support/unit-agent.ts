@@ -15,7 +15,7 @@ import { until } from './until.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Returns the local folder that a real host mounts at /var/lib/docker. */
-export const getDataFolder = (host: RealHost): string => join(dirname(dirname(host.logPath)), 'data');
+const getDataFolder = (host: RealHost): string => join(dirname(dirname(host.logPath)), 'data');
 
 /** The unit's user can neither enter the test's folder nor reach its network, so the server's socket is relayed. */
 const relayServerSocket = async (serverUrl: string, path: string): Promise<Server> => {

@@ -30,7 +30,7 @@ const mediaTypes: ReadonlyMap<string, string> = new Map([
 ]);
 /** Longer documents are not cached by the parser, so they are parsed on every request. */
 const maxQueryLength = 8_192;
-export const cacheLimits = { entries: 1_000, bytes: 33_554_432 } as const;
+const cacheLimits = { entries: 1_000, bytes: 33_554_432 } as const;
 
 type PreparedQuery = CompiledQuery & { operation: GraphQLOperationRequest };
 /** `version` identifies the state that the response was computed from. */

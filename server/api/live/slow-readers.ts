@@ -16,7 +16,7 @@ export type SlowReaderLimits = {
   seconds: number;
 };
 
-export const slowReaderLimits: SlowReaderLimits = { maxBytes: 1_000_000, seconds: 30 };
+const slowReaderLimits: SlowReaderLimits = { maxBytes: 1_000_000, seconds: 30 };
 
 export type SlowReaders = ReturnType<typeof createSlowReaders>;
 

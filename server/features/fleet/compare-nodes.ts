@@ -17,7 +17,7 @@ export type NodeComparison = DeclaredHost & {
  * Finds a host's node by NodeID only. A locked engine reports no NodeID but has not left the swarm, so the
  * stored membership is used.
  */
-export const findNodeForHost = (host: Host, nodes: readonly NodeObservation[]): NodeObservation | null => {
+const findNodeForHost = (host: Host, nodes: readonly NodeObservation[]): NodeObservation | null => {
   const swarm = host.report?.swarm;
   if (swarm?.localState === 'INACTIVE') return null;
   const nodeId = swarm?.nodeId ?? host.membership?.nodeId;

@@ -2,7 +2,7 @@
 import type { Difference } from './fleet-plan.ts';
 
 const formatValue = (value: unknown): string => (value === null ? 'nothing' : JSON.stringify(value));
-export const describeDifference = ({ kind, name, path, declared, actual }: Difference): string =>
+const describeDifference = ({ kind, name, path, declared, actual }: Difference): string =>
   `${[kind, name, path].filter((part) => part !== '').join(' ')} is ${formatValue(actual)}, but should be ${formatValue(declared)}`;
 
 const maxDescribed = 10;

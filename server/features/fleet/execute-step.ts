@@ -55,7 +55,7 @@ const pollIntervalMs = 500;
  * Plans against the current state.
  * @throws Failure if the state cannot be read and retrying does not help.
  */
-export const planFromCurrentState = async (
+const planFromCurrentState = async (
   { planFleet, stackFiles }: StepDeps,
   run: Run,
   applyPlan: ApplyPlan,

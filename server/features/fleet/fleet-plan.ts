@@ -6,7 +6,7 @@ import type { PlannedStep } from '../child-operations/step.ts';
 import type { FleetDocument } from './document.ts';
 import type { StackFiles } from './stack-files.ts';
 
-export const fleetKinds = ['CLUSTER', 'HOST', 'NODE', 'NETWORK', 'SERVICE', 'STACK'] as const;
+const fleetKinds = ['CLUSTER', 'HOST', 'NODE', 'NETWORK', 'SERVICE', 'STACK'] as const;
 export type FleetKind = (typeof fleetKinds)[number];
 
 /** One value that differs from the document. */

@@ -15,7 +15,7 @@ export type DocumentPath = readonly (string | number)[];
 /** Limits alias expansion. More aliases than a handwritten document needs indicate a YAML bomb. */
 const maxAliases = 100;
 
-export const formatPath = (path: DocumentPath): string =>
+const formatPath = (path: DocumentPath): string =>
   path.reduce<string>(
     (text, segment) =>
       typeof segment === 'number' ? `${text}[${segment}]` : text === '' ? segment : `${text}.${segment}`,

@@ -45,7 +45,7 @@ const findUndeclaredObjects = (
  * A pure function: the same document and state give the same plan.
  * @throws Failure NOT_FOUND, BAD_USER_INPUT
  */
-export const compareFleet = (document: FleetDocument, state: FleetState): FleetPlan => {
+const compareFleet = (document: FleetDocument, state: FleetState): FleetPlan => {
   const { cluster, networks, services, stacks } = state;
   const nodeComparisons = compareNodes(resolveDeclaredHosts(document, state.hosts), state);
   const founder = cluster ? null : findFounder(nodeComparisons);

@@ -14,7 +14,7 @@ import type { DataHome } from '../../swarm/services/inventory/homes.ts';
 
 /** What a drained node waits for. */
 export const proceedKinds = ['GO_AHEAD', 'HOOK', 'RESTART', 'NONE'] as const;
-export type ProceedOn = (typeof proceedKinds)[number];
+type ProceedOn = (typeof proceedKinds)[number];
 
 export const maintenancePhases = ['DRAIN', 'GO_AHEAD', 'BACK', 'ACTIVATE', 'WORKLOAD', 'TRAFFIC'] as const;
 export type MaintenancePhase = (typeof maintenancePhases)[number];

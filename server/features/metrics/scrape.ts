@@ -11,7 +11,7 @@ import {
 } from 'prom-client';
 import type { HistogramFamily, MetricSource, Sample } from './family.ts';
 
-export type ScrapeFormat = 'text' | 'openmetrics';
+type ScrapeFormat = 'text' | 'openmetrics';
 
 /**
  * @param scope the clusters to include. Null includes all of them, and the metrics that belong to no cluster.

@@ -19,7 +19,7 @@ type Mail = { id: string; url: string; channel: ChannelSettings; body: EmailBody
 const acceptedStatus = 250;
 
 /** Mail is encrypted, unless it stays on this machine and needs no password. */
-export const isUnencryptedSmtp = (url: URL, { username }: ChannelSettings['credentials']): boolean =>
+const isUnencryptedSmtp = (url: URL, { username }: ChannelSettings['credentials']): boolean =>
   url.protocol === 'smtp:' && isLoopbackUrl(url) && username === null;
 
 /** nodemailer lists them in its result, or in its error if no recipient was accepted. */

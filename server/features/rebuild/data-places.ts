@@ -21,7 +21,7 @@ export type DataPlace = {
 };
 
 /** UNKNOWN means that the host's agent cannot tell. NOT_LOCAL is network storage, a socket or a device. */
-export type SourceState = 'LOCAL' | 'NOT_LOCAL' | 'MISSING' | 'UNKNOWN';
+type SourceState = 'LOCAL' | 'NOT_LOCAL' | 'MISSING' | 'UNKNOWN';
 export type GetSourceState = (service: LostService, place: DataPlace, node: FutureNode) => SourceState;
 
 type SlotUse = { slot: number | null; machine: Machine };

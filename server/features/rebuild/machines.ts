@@ -48,7 +48,7 @@ export const listMachines = (
     });
 };
 
-export const isLost = ({ state }: Machine): boolean => state === 'SILENT' || state === 'ELSEWHERE';
+const isLost = ({ state }: Machine): boolean => state === 'SILENT' || state === 'ELSEWHERE';
 
 export const listFutureNodes = (
   hosts: Hosts,

@@ -19,7 +19,7 @@ export type AppliedChange = Pick<StackStep, 'kind' | 'name'> & {
 };
 
 /** The fields that the stored plans of deployments and rollbacks share. */
-export type StackOperationPlan = HostAccessGrants & {
+type StackOperationPlan = HostAccessGrants & {
   clusterId: string;
   stack: string;
   deadlineSeconds: number;

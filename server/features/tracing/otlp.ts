@@ -18,7 +18,7 @@ import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@ope
 import type { Log } from '../../platform/log.ts';
 import type { TraceHeaders } from '../../platform/trace.ts';
 
-export type SpanKindName = 'INTERNAL' | 'SERVER' | 'CLIENT';
+type SpanKindName = 'INTERNAL' | 'SERVER' | 'CLIENT';
 export type SpanStartOptions = { attributes: Attributes; start: number; kind: SpanKindName };
 
 /** A span that has started and can have children. */

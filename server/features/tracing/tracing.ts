@@ -17,7 +17,7 @@ export type Tracing = {
   stop(): Promise<void>;
 };
 
-export const noTracing: Tracing = {
+const noTracing: Tracing = {
   isOn: false,
   trace: noopTrace,
   requests: { during: (_, work) => work(), setOperation: () => undefined },

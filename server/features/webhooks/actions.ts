@@ -35,7 +35,7 @@ export type WebhookDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & 
 /** A webhook's secret, which the mutation's payload returns only once. */
 export type WebhookSecretResult = { id: string; secret: string };
 
-export const getUrlHost = (url: string): string => new URL(url).host;
+const getUrlHost = (url: string): string => new URL(url).host;
 
 /**
  * @param orSignedChannel also finds a notification channel that signs its messages.

@@ -6,7 +6,7 @@ export const channelTypes = ['SLACK', 'DISCORD', 'NTFY', 'EMAIL', 'JSON'] as con
 export type ChannelType = (typeof channelTypes)[number];
 
 export type Credentials = { username: string | null; password: string | null; token: string | null };
-export const noCredentials: Credentials = { username: null, password: null, token: null };
+const noCredentials: Credentials = { username: null, password: null, token: null };
 
 export type ChannelSettings = {
   type: ChannelType;

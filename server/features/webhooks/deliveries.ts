@@ -12,7 +12,7 @@ import type { Webhooks } from './registry.ts';
 import { isSubscribedTo } from './webhook.ts';
 
 /** How long finished deliveries are retained, and how many per webhook. */
-export const deliveryRetention = { days: 30, perWebhook: 1_000 } as const;
+const deliveryRetention = { days: 30, perWebhook: 1_000 } as const;
 /**
  * The most pending deliveries per webhook. A receiver that stays unreachable through many alarms gets no
  * further ones.

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { WebhookDelivery as Row } from '../../../prisma/generated/client.ts';
 import type { PostResult, RefusedRecipient } from './post.ts';
 
-export const deliveryStates = ['PENDING', 'SUCCEEDED', 'FAILED'] as const;
+const deliveryStates = ['PENDING', 'SUCCEEDED', 'FAILED'] as const;
 export type DeliveryState = (typeof deliveryStates)[number];
 
 /** `status` is the receiver's HTTP status. If it is null, `error` gives the reason. */

@@ -20,7 +20,7 @@ type BeforeAfter<T> = { before: T | null; after: T };
 /** The caller of a test gets its result directly. */
 const silentActions: ReadonlySet<string> = new Set(['testWebhook', 'testNotificationChannel']);
 
-export const getOperationTransitions = (
+const getOperationTransitions = (
   { before, after }: BeforeAfter<Operation>,
   clusterId: string | null,
   at: Date,

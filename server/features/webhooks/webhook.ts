@@ -7,9 +7,9 @@ import { type AlarmKind, isAlarmKind } from './alarms.ts';
 import { type ChannelSettings, parseChannel, serializeChannel } from './channel.ts';
 
 /** `until` is when the secret stops signing, or null for the current secret. */
-export type SigningSecret = { text: string; until: Date | null };
+type SigningSecret = { text: string; until: Date | null };
 
-export const disabledReasons = ['BY_OPERATOR', 'GONE', 'FAILING'] as const;
+const disabledReasons = ['BY_OPERATOR', 'GONE', 'FAILING'] as const;
 export type DisabledReason = (typeof disabledReasons)[number];
 
 type EncodedColumn =

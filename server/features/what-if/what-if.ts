@@ -17,8 +17,6 @@ export type WhatIfResult = ImpactAnalysis & {
 };
 export type FailureRanking = { totalCount: number; failures: WhatIfResult[] };
 
-export type WhatIf = ReturnType<typeof createWhatIf>;
-
 /** Each analysis takes its turn on the main thread, so many at once would delay other callers. */
 const maxConcurrent = 2;
 /** This many of the worst failures are analyzed again in detail. */

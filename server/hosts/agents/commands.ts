@@ -41,7 +41,7 @@ type EffectRequest<Name extends CommandName> = {
 export type Expectation = { clusterId: string; subjectId: string; path: string; value: unknown };
 
 /** A command in flight. */
-export type SentCommand = { hostId: string; id: string; kind: CommandName };
+type SentCommand = { hostId: string; id: string; kind: CommandName };
 
 /**
  * Called when a command is sent. `ended` is called with its result, unless the server stops first.

@@ -7,13 +7,13 @@ import { Failure } from '../../platform/failure.ts';
 import type { Commands } from '../agents/commands.ts';
 import { type CounterWindow, estimateDelivery } from './estimate-delivery.ts';
 
-export type DataPathEnd = { hostId: string; address: string };
+type DataPathEnd = { hostId: string; address: string };
 
 /** `packetBytes` is the size of the IP packets to test. */
 export type DataPath = { from: DataPathEnd; to: DataPathEnd; port: number; packetBytes: number };
 
 /** Why a measurement proves nothing. */
-export type Inconclusive = { reason: string };
+type Inconclusive = { reason: string };
 
 export type DataPathResult =
   | { state: 'OPEN' }

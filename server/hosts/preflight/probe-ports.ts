@@ -48,7 +48,7 @@ export const probeResults = ['OPEN', 'CLOSED', 'FILTERED', 'UNTESTABLE'] as cons
 export type ProbeResult = (typeof probeResults)[number];
 
 /** Why a probe could not leave its sender. */
-export type SendFailure = 'NO_ROUTE' | 'OWN_FIREWALL';
+type SendFailure = 'NO_ROUTE' | 'OWN_FIREWALL';
 
 /** `taken` means that the target's port is already in use. */
 export type ProbedLink = ProbeLink & {
@@ -61,7 +61,7 @@ export type ProbedLink = ProbeLink & {
 type PointState = ListeningPoint['state'];
 
 /** What an agent reported about its host during the probe, or a Failure if it could not be queried. */
-export type EndObservation =
+type EndObservation =
   | {
       interfaces: InterfaceMtu[];
       /**

@@ -11,7 +11,7 @@ import type { Database } from './database.ts';
  * Describes the restore that started a generation. It is stored until the work that was open in the database
  * has been closed (`finishRestore`).
  */
-export type RestoreInfo = {
+type RestoreInfo = {
   previous: string;
   why: string;
   /**

@@ -7,7 +7,7 @@ import { getSqliteCode, openSqlite, type Sqlite } from './open-sqlite.ts';
 const BUSY_TIMEOUT_MS = 50;
 
 /** Each PRAGMA is set on every connection and then read back to verify its value. */
-export const PRAGMAS = [
+const PRAGMAS = [
   ['journal_mode', 'wal'],
   ['synchronous', 2], // FULL; the driver's default in WAL mode, NORMAL, loses acknowledged commits on power loss
   ['foreign_keys', 1],

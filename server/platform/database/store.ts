@@ -5,7 +5,7 @@ import type { Statements } from './prepared-sql.ts';
 import type { QueryGuard } from './write-scope.ts';
 
 /** One connection, accessible through Prisma and through raw SQL. */
-export type StoreConnection = { readonly client: PrismaClient; readonly statements: Statements };
+type StoreConnection = { readonly client: PrismaClient; readonly statements: Statements };
 
 /** The transaction of a group of writes, with a savepoint for each write. */
 export type GroupTransaction = {

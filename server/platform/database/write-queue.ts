@@ -17,8 +17,6 @@ export type Write<T> = {
   isIndependent?: boolean;
 };
 
-export type WriteQueue = ReturnType<typeof createWriteQueue>;
-
 /** A queued write. Its result type is hidden in its closures. */
 type QueuedWrite = {
   endsGroup: boolean;

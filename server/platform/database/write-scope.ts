@@ -11,8 +11,6 @@ export const assertWriteOpen = ({ isOpen }: QueryGuard): void => {
     throw new DatabaseError('WRITE_CLOSED', 'A query came outside its write, or after it had ended.');
 };
 
-export type WriteScope = ReturnType<typeof createWriteScope>;
-
 export const createWriteScope = () => {
   const scopes = new AsyncLocalStorage<object>();
   let current: object | null = null;

@@ -9,7 +9,7 @@ import { type TableRow, toStoredEvent } from './stored-event.ts';
 /** The topics that every deployment adds to. Their older events can be read only through this folder. */
 export const compactedTopics: readonly Topic[] = ['OPERATION', 'SERVICE', 'AUDIT'];
 
-export type EventBlock = { firstSeq: number; lastSeq: number; content: string };
+type EventBlock = { firstSeq: number; lastSeq: number; content: string };
 
 /** Higher levels are much slower and gain little. */
 const compressionOptions = { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } };
@@ -17,7 +17,7 @@ const compressionOptions = { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } };
 export const encodeEvents = async (rows: readonly TableRow[]): Promise<string> =>
   (await promisify(brotliCompress)(JSON.stringify(rows), compressionOptions)).toString('base64');
 
-export const decodeEvents = async ({ firstSeq, content }: EventBlock): Promise<StoredEvent[]> => {
+const decodeEvents = async ({ firstSeq, content }: EventBlock): Promise<StoredEvent[]> => {
   const rows: TableRow[] = JSON.parse(
     String(await promisify(brotliDecompress)(Buffer.from(content, 'base64'))),
   );

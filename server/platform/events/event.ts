@@ -18,7 +18,7 @@ export type EventKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 /** One changed value. `old` is null if the value was added, and `new` is null if it was removed. */
 export type Change = { path: string; old: unknown; new: unknown };
 
-export type EventDraft = {
+type EventDraft = {
   topic: Topic;
   kind: EventKind;
   clusterId: string | null;

@@ -2,7 +2,7 @@
 import { canonicalizePath } from '../../../shared/spec-policy/host-paths.ts';
 import type { Actor } from '../../audit/actor.ts';
 
-export const hostKinds = ['HOST_PATH', 'CAPABILITY', 'HOST_NETWORK'] as const;
+const hostKinds = ['HOST_PATH', 'CAPABILITY', 'HOST_NETWORK'] as const;
 export const approvalKinds = [...hostKinds, 'NETWORK', 'SECRET', 'CONFIG', 'VOLUME'] as const;
 export type ApprovalKind = (typeof approvalKinds)[number];
 

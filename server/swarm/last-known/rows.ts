@@ -32,7 +32,7 @@ const upsertSql =
 const deleteSql = 'DELETE FROM "LastKnownObject" WHERE "clusterId" = ? AND "key" = ?';
 
 export const toServiceKey = (id: string): string => `service ${id}`;
-export const toTasksKey = (serviceId: string, index: number): string => `tasks ${serviceId} ${index}`;
+const toTasksKey = (serviceId: string, index: number): string => `tasks ${serviceId} ${index}`;
 export const parseKey = (key: string): { kind: string; serviceId: string } => {
   const [kind = '', serviceId = ''] = key.split(' ');
   return { kind, serviceId };

@@ -29,7 +29,7 @@ export type CleanupAdvice = {
  * Returns when the node went Down. Falls back to `updatedAt` for nodes that were stored before `downSince`
  * existed.
  */
-export const getDownSinceDate = ({ status, downSince, updatedAt }: ObservedNode): Date | null =>
+const getDownSinceDate = ({ status, downSince, updatedAt }: ObservedNode): Date | null =>
   status.state === 'DOWN' ? new Date(downSince ?? updatedAt) : null;
 
 /** Whether the host has joined again as a different node, so that the old node cannot come back. */

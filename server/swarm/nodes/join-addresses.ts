@@ -37,8 +37,7 @@ export const createReadJoinAddresses =
     return addresses;
   };
 
-export const keepsJoinAddress = (engineVersion: string): boolean =>
-  hasEngineFault(engineVersion, 'JOIN_ADDRESS');
+const keepsJoinAddress = (engineVersion: string): boolean => hasEngineFault(engineVersion, 'JOIN_ADDRESS');
 
 const stripPort = (address: string): string => address.replace(/:\d+$/, '');
 

@@ -22,7 +22,7 @@ export const placementRules = [
   'HOST_PORT',
   'MAX_REPLICAS',
 ] as const;
-export type PlacementRule = (typeof placementRules)[number];
+type PlacementRule = (typeof placementRules)[number];
 
 const unavailableStates = {
   DOWN: 'down',

@@ -57,7 +57,7 @@ const mergeServiceImpacts = (a: ServiceImpact, b: ServiceImpact): ServiceImpact 
 };
 
 /** Analyzes each batch against the current state. Tasks that earlier batches have moved are not followed. */
-export const analyzeBatches = async (
+const analyzeBatches = async (
   state: ImpactState,
   batches: Batches,
   options: DrainOptions,

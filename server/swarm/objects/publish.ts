@@ -17,7 +17,7 @@ import { getSnapshotStack, type ObjectKind, type ObjectSnapshot, objectKinds } f
  * in between. `gone` lists the removed ids, or is null for all that are not in `seen`. `ids` lists the
  * objects that were read, or is null for all.
  */
-export type ObjectsRead = {
+type ObjectsRead = {
   clusterId: string;
   kind: ObjectKind;
   seen: readonly ObjectSnapshot[];

@@ -34,7 +34,7 @@ const findCallerAuth = (image: string, credentials: string | null): string | nul
   )?.auth ?? null;
 
 /** With the value `false` a service uses no saved credentials. */
-export const savedCredentialsLabel = 'skep.saved-credentials';
+const savedCredentialsLabel = 'skep.saved-credentials';
 
 /** An image and its service's labels. */
 export type ServiceImage = { image: string; labels: Readonly<Record<string, unknown>> };

@@ -20,7 +20,7 @@ import {
   toNanos,
 } from './define-option.ts';
 
-export const singleLineSchema = (maxLength: number) =>
+const singleLineSchema = (maxLength: number) =>
   z
     .string()
     .min(1, 'must not be empty')

@@ -47,9 +47,9 @@ export type SwarmState = {
  * The result of a read that started at `at`. `gone` lists the ids of removed services. `isWhole` means that
  * the services not listed are unchanged.
  */
-export type ServicesRead = { found: readonly Service[]; gone: readonly string[]; at: Date; isWhole: boolean };
+type ServicesRead = { found: readonly Service[]; gone: readonly string[]; at: Date; isWhole: boolean };
 /** `of` maps each service id to the ids of all its tasks. `found` has the tasks that changed. */
-export type TasksRead = { found: readonly Task[]; of: ReadonlyMap<string, readonly string[]>; at: Date };
+type TasksRead = { found: readonly Task[]; of: ReadonlyMap<string, readonly string[]>; at: Date };
 
 export type WritableSwarmState = SwarmState & {
   keepServices(clusterId: string, read: ServicesRead): void;

@@ -40,7 +40,7 @@ export type Version = VersionSubject & {
 /** `spec` is a complete ServiceSpec, including its environment. An id is null until the object exists. */
 export type VersionService = { name: string; id: string | null; spec: ServiceSpec };
 /** `spec` is the request that creates the network, or null if the subject only uses it. */
-export type VersionNetwork = { name: string; id: string | null; spec: NetworkSpec | null };
+type VersionNetwork = { name: string; id: string | null; spec: NetworkSpec | null };
 /** `data` is in base64, and null if Skep never had it. `spec` is null if the subject only uses the config. */
 export type VersionConfig = { name: string; id: string | null; spec: ConfigSpec | null; data: string | null };
 export type VersionSecret = { name: string; id: string | null };

@@ -8,7 +8,7 @@ import { createProgram } from '../../../cli/program.ts';
 export type CommandOutput = { out: string; failure: string | null };
 
 /** Splits a line as a shell does, without expanding variables. */
-export const splitShellWords = (line: string): string[] =>
+const splitShellWords = (line: string): string[] =>
   [...line.matchAll(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g)].map(([word]) =>
     word.replace(/'([^']*)'|"([^"]*)"/g, (_, single?: string, double?: string) => single ?? double ?? ''),
   );

@@ -25,7 +25,7 @@ export type StoredOperation = {
   observedAt: number | null;
 };
 
-export type StoredRecord = {
+type StoredRecord = {
   seq: number;
   at: number;
   phase: string;

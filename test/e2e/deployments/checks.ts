@@ -98,7 +98,7 @@ export const checkRelease = (
 ];
 
 /** Returns what a rollback must restore: the specs of all services but one-shots. */
-export const getRestorableSpecs = ({ services }: StackState): Record<string, unknown> =>
+const getRestorableSpecs = ({ services }: StackState): Record<string, unknown> =>
   Object.fromEntries(
     [...services].filter(([, service]) => !isOneShot(service)).map(([name, { spec }]) => [name, spec]),
   );

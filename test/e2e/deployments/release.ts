@@ -5,7 +5,7 @@ import { gracefulCommand } from '../../support/services.ts';
  * `crashes` exits at once, `flaps` within the monitor time, and `unhealthy` fails its health check. `crashesLate` exits
  * after the monitor time, while a slow worker is still being monitored.
  */
-export type Behavior = 'good' | 'crashes' | 'flaps' | 'unhealthy' | 'crashesLate';
+type Behavior = 'good' | 'crashes' | 'flaps' | 'unhealthy' | 'crashesLate';
 
 export type Release = {
   /** The service that publishes the port. A rename takes the port along. */

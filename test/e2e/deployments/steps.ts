@@ -2,7 +2,7 @@
 import type { Random } from '../../support/random.ts';
 import { firstRelease, type Release } from './release.ts';
 
-export const dockerChanges = ['scale', 'env', 'crash', 'label', 'remove'] as const;
+const dockerChanges = ['scale', 'env', 'crash', 'label', 'remove'] as const;
 
 /** `killAfterSteps` kills the server once the operation has begun that many steps. */
 type OperationOptions = { sendsCredentials: boolean; usesWeakKey: boolean; killAfterSteps: number | null };

@@ -7,10 +7,7 @@ import { spawnWithLog } from '../../../lab/processes.ts';
 import { until } from '../../support/until.ts';
 import { sendTraffic, type TrafficResult } from './traffic.ts';
 
-export type Measurement = Record<
-  'newConnections' | 'keepAlive' | 'singleReplica' | 'tcpKeepAlive',
-  TrafficResult
->;
+type Measurement = Record<'newConnections' | 'keepAlive' | 'singleReplica' | 'tcpKeepAlive', TrafficResult>;
 export type MeasureTraffic = (title: string, action: () => Promise<void>) => Promise<Measurement>;
 
 /** The added sections share the health checks of the manual's section `web`. */

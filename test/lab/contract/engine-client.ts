@@ -13,7 +13,7 @@ import {
   swarmSchema,
 } from './engine-schemas.ts';
 
-export type EngineResponse = {
+type EngineResponse = {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;

@@ -7,7 +7,7 @@ import type { EngineNode } from './engine-schemas.ts';
 export const LISTEN = { ListenAddr: '0.0.0.0:2377' } as const;
 
 /** The timeout for changes that take real engines up to a minute. */
-export const SLOW_MS = 90_000;
+const SLOW_MS = 90_000;
 
 /** Waits until the check stops throwing. */
 export const until = <T>(check: () => Promise<T> | T, timeoutMs = SLOW_MS): Promise<T> =>

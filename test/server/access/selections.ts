@@ -10,7 +10,7 @@ import {
   isObjectType,
 } from 'graphql';
 
-export const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
+const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
 
 export const rootTypes = ['Query', 'Mutation', 'Subscription'] as const;
 export type RootType = (typeof rootTypes)[number];

@@ -4,7 +4,7 @@ import type { ServerProcess } from '../../../lab/processes.ts';
 import { until } from '../../support/until.ts';
 import { openSocket, send } from './raw.ts';
 
-export type TransportResult = {
+type TransportResult = {
   codes: (string | undefined)[];
   messages: string[];
   data: Record<string, any> | null | undefined;

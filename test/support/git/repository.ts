@@ -15,8 +15,6 @@ export type CommitOptions = {
   force?: boolean;
 };
 
-export type TestRepository = Awaited<ReturnType<typeof createTestRepository>>;
-
 export const gitEnvironment = {
   PATH: process.env.PATH,
   GIT_CONFIG_NOSYSTEM: '1',

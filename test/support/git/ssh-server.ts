@@ -7,8 +7,6 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { createTestRepository } from './repository.ts';
 
-export type SshGitServer = Awaited<ReturnType<typeof startSshGitServer>>;
-
 const sshd = '/usr/sbin/sshd';
 export const hasSshServer = existsSync(sshd);
 export const sshServerMissing = 'needs sshd: apt-get install openssh-server';

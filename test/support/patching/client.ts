@@ -3,7 +3,7 @@ import type { LabHost } from '../../../lab/host.ts';
 import { docker } from '../docker.ts';
 import { until } from '../until.ts';
 
-export type Availability = {
+type Availability = {
   /** The time in which no task of the service answered. */
   downtimeSeconds: number;
   requests: number;

@@ -8,7 +8,7 @@ import type { RequestFn } from '../live/transport.ts';
 import type { PlaceFilter } from '../session/grants.ts';
 
 /** The arguments that every mutation takes. */
-export type ActionArguments = {
+type ActionArguments = {
   reason?: string | null;
   dryRun?: boolean | null;
   waitSeconds?: number | null;

@@ -40,7 +40,7 @@ const stateNames: Readonly<Record<string, StateName>> = {
 };
 const toStateName = (state: string): StateName => stateNames[state] ?? 'busy';
 
-export const formatOperationTitle = ({
+const formatOperationTitle = ({
   action,
   state,
   targets,

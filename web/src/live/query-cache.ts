@@ -6,7 +6,7 @@ export type QueryState<Data> = { data: Data | undefined; errors: readonly ApiErr
 type QueryResponse = { data: unknown; errors: readonly ApiError[] };
 
 /** @param cached the previous result, passed only if all changes since then were reported by events. */
-export type QueryFetcher = (cached: unknown) => Promise<QueryResponse>;
+type QueryFetcher = (cached: unknown) => Promise<QueryResponse>;
 
 type CacheEntry = {
   state: QueryState<unknown>;

@@ -18,7 +18,7 @@ export type Topic =
   | 'gitSource'
   | 'problem';
 
-export type ConnectionState =
+type ConnectionState =
   | { state: 'connecting'; since: number }
   | { state: 'live'; since: number }
   | { state: 'reconnecting'; since: number };
@@ -31,7 +31,7 @@ export type LiveState = {
   connection: ConnectionState;
 };
 
-export const createInitialState = (): LiveState => ({
+const createInitialState = (): LiveState => ({
   ticks: {
     node: 0,
     host: 0,

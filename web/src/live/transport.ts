@@ -5,7 +5,7 @@ import type { TypedDocument } from '../../../client/document.ts';
 import type { ApiError as ResponseError } from '../../../client/errors.ts';
 import { createReconnectingSocket } from '../../../client/reconnecting-socket.ts';
 
-export type StackError = { file: string; line: number; path: string; message: string };
+type StackError = { file: string; line: number; path: string; message: string };
 export type ApiError = {
   code: string;
   message: string;

@@ -44,16 +44,16 @@ const mountPattern = /^(?:(.+?):)?(\/[^:]*)(:ro)?$/;
 /** Matches a secret or config such as `key` or `key /run/key`, optionally followed by owner and mode. */
 const filePattern = /^(\S+)(?:\s+(\S+))?(?:\s+(\d+):(\d+)\s+([0-7]{3,4}))?$/;
 
-export const formatPort = ({ published, target, protocol, mode }: Service['ports'][number]): string =>
+const formatPort = ({ published, target, protocol, mode }: Service['ports'][number]): string =>
   `${published === null ? '' : `${published}:`}${target}${protocol.toUpperCase() === 'TCP' ? '' : `/${protocol.toLowerCase()}`}${mode.toUpperCase() === 'HOST' ? ' host' : ''}`;
 
-export const formatMount = ({ type, source, target, readOnly }: Service['mounts'][number]): string =>
+const formatMount = ({ type, source, target, readOnly }: Service['mounts'][number]): string =>
   `${type.toUpperCase() === 'TMPFS' ? 'tmpfs:' : source ? `${source}:` : ''}${target}${readOnly ? ':ro' : ''}`;
 
-export const formatFileReference = ({ name, fileName, uid, gid, mode }: Service['secrets'][number]): string =>
+const formatFileReference = ({ name, fileName, uid, gid, mode }: Service['secrets'][number]): string =>
   `${name} ${fileName ?? name}${mode === null ? '' : ` ${uid ?? 0}:${gid ?? 0} ${mode.toString(8).padStart(4, '0')}`}`;
 
-export const formatLabel = ({ key, value }: Service['labels'][number]): string =>
+const formatLabel = ({ key, value }: Service['labels'][number]): string =>
   value === '' ? key : `${key}=${value}`;
 
 export const fieldCodecs = {

@@ -12,7 +12,7 @@ export const roleNames: Readonly<Record<Role, string>> = {
 };
 
 /** The API reports an owner as an admin with `isOwner`. */
-export const getRole = ({ role, isOwner }: RoleFields): Role => (isOwner ? 'OWNER' : role);
+const getRole = ({ role, isOwner }: RoleFields): Role => (isOwner ? 'OWNER' : role);
 
 export const formatRole = (principal: RoleFields): string => roleNames[getRole(principal)];
 

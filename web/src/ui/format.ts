@@ -12,7 +12,7 @@ export const formatBytes = (count: number): string => {
 };
 
 /** Formats `setNodeAvailability` as `Set node availability`. */
-export const formatActionName = (action: string): string => {
+const formatActionName = (action: string): string => {
   const text = action.replace(
     /([a-z])([A-Z])/g,
     (_, before: string, after: string) => `${before} ${after.toLowerCase()}`,
@@ -30,25 +30,6 @@ export const parseTargetName = (action: string, name: string): { action: string 
   return rest.length === 0
     ? { action: null, name }
     : { action: formatActionName(mutation), name: rest.join(' ') };
-};
-
-const relativeFormat = new Intl.RelativeTimeFormat('en', { numeric: 'auto', style: 'short' });
-const timeUnits = [
-  ['second', 60],
-  ['minute', 60],
-  ['hour', 24],
-  ['day', 365],
-  ['year', Number.POSITIVE_INFINITY],
-] as const;
-
-/** Returns text such as `5 min. ago`. */
-export const formatRelativeTime = (at: string | number, now = Date.now()): string => {
-  let value = (new Date(at).getTime() - now) / 1_000;
-  for (const [unit, next] of timeUnits) {
-    if (Math.abs(value) < next) return relativeFormat.format(Math.round(value), unit);
-    value /= next;
-  }
-  return '';
 };
 
 // The formatter is created once, because creating one costs more than a hundred uses.

@@ -20,8 +20,6 @@ export type SyncLoopDeps = Omit<AttemptDeps, 'headInputs' | 'limitPlanning' | 's
   Parameters<typeof createHeadInputs>[0] &
   Pick<Platform, 'events'> & { repositories: Repositories };
 
-export type SyncLoop = ReturnType<typeof createSyncLoop>;
-
 /** Each plan reads the whole cluster. Rollouts are not limited, so that a slow one holds up no other stack. */
 const maxPlanning = 4;
 const maxIdleMs = 60_000;

@@ -35,7 +35,7 @@ export type ReadyInputs = CommonInputs &
   };
 
 /** The first two wait for a person. The others need another commit or other options. */
-export type ObstacleStatus =
+type ObstacleStatus =
   | 'UNCONFIRMED_VARIABLES'
   | 'MISSING_VARIABLES'
   | 'MISSING_FILE'

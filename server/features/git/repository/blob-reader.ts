@@ -2,7 +2,6 @@
 import type { Clock } from '../../../../shared/clock.ts';
 import { killProgram, startProgram } from './run-program.ts';
 
-export type BlobReader = ReturnType<typeof createBlobReader>;
 type PendingRead = (content: Buffer | null) => void;
 
 const idleMs = 2_000;

@@ -10,8 +10,6 @@ import { FetchError } from './fetch-error.ts';
 import { type RepositoryStore, type StoredRepository, toConnection } from './store.ts';
 import { toFullRef } from './url.ts';
 
-export type Poller = ReturnType<typeof createPoller>;
-
 const retrySeconds = 60;
 /** Each attempt downloads as much as the size limit allows. */
 const tooLargeRetrySeconds = 900;

@@ -9,7 +9,7 @@ import type { Connection } from './remote.ts';
 import type { Repository } from './repository.ts';
 import type { DeployKey } from './ssh-keys.ts';
 
-export type RepositorySecrets = {
+type RepositorySecrets = {
   password: string | null;
   deployKey: DeployKey | null;
   webhookSecret: string;

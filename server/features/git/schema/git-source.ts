@@ -103,7 +103,7 @@ const OptionsRef = builder.objectRef<SourceOptions>('GitSourceOptions').implemen
   }),
 });
 
-export const GitSourceRef = builder.objectRef<GitSource>('GitSource').implement({
+const GitSourceRef = builder.objectRef<GitSource>('GitSource').implement({
   description: 'Makes a stack follow files of a git repository. It exists even if the stack has no services.',
   fields: (t) => ({
     id: t.exposeID('id', { description: 'Also the id of its actor.' }),

@@ -20,8 +20,7 @@ import { readWritableCluster, type SpecDeps } from './write-swarm-spec.ts';
 const tokenInputSchema = z.object({ cluster: z.string().min(1), role: z.enum(['WORKER', 'MANAGER']) });
 type TokenInput = z.infer<typeof tokenInputSchema>;
 
-export const toEngineRole = (role: TokenRole): 'worker' | 'manager' =>
-  role === 'MANAGER' ? 'manager' : 'worker';
+const toEngineRole = (role: TokenRole): 'worker' | 'manager' => (role === 'MANAGER' ? 'manager' : 'worker');
 
 /** Reads a role's token and the join address from a manager. Use the token immediately and never store it. */
 export const readJoinToken = (

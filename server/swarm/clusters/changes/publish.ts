@@ -31,7 +31,7 @@ import { updateSecretTimes } from './secret-times.ts';
  * `began` and `ended` are when the request was sent and its response arrived; the observation was true at
  * some point in between. `hostId` is the host whose engine responded.
  */
-export type ClusterSnapshot = {
+type ClusterSnapshot = {
   clusterId: string;
   observation: Observation;
   began: Date;

@@ -13,7 +13,7 @@ import { computeQuorum } from './quorum.ts';
  * - GONE: the host is in no swarm, or is a different node.
  * - NOT_MANAGER: the engine is not a manager, although it is listed as one.
  */
-export type ManagerState = 'UP' | 'ENGINE_DOWN' | 'LOCKED' | 'AGENT_AWAY' | 'GONE' | 'NOT_MANAGER';
+type ManagerState = 'UP' | 'ENGINE_DOWN' | 'LOCKED' | 'AGENT_AWAY' | 'GONE' | 'NOT_MANAGER';
 
 /** `name` is the host's name, or the node's hostname if it has no agent. */
 export type ObservedManager = { node: ObservedNode; host: Host | null; name: string; state: ManagerState };

@@ -88,8 +88,7 @@ const sortByKey = (labels: Record<string, string>): Record<string, string> =>
  * Returns the hex SHA-256 of a root certificate as Docker computes it (`docker swarm ca | sha256sum`). It is
  * part of each join token.
  */
-export const computeCaDigest = (trustRoot: string): string =>
-  createHash('sha256').update(trustRoot).digest('hex');
+const computeCaDigest = (trustRoot: string): string => createHash('sha256').update(trustRoot).digest('hex');
 
 const toNodeObservation = ({
   ID,

@@ -63,10 +63,7 @@ const defineSecretOrConfigType = (name: 'Secret' | 'Config', description: string
     }),
   });
 
-export const SecretRef = defineSecretOrConfigType(
-  'Secret',
-  'A swarm secret. The API never returns its value.',
-);
+const SecretRef = defineSecretOrConfigType('Secret', 'A swarm secret. The API never returns its value.');
 export const SecretConnection = builder.connectionObject({
   type: SecretRef,
   name: 'SecretConnection',

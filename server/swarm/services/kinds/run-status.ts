@@ -4,7 +4,7 @@ import { groupTasksBySlot, hasCrashed, isGlobal, isJob } from '../rollout/rollou
 import type { Service } from '../swarm-service.ts';
 import { getRestartDelayMs, getServiceKind, restartsAfterSuccess } from './service-kind.ts';
 
-export type RunState = 'RUNNING' | 'WAITING' | 'COMPLETED' | 'FAILED' | 'IDLE';
+type RunState = 'RUNNING' | 'WAITING' | 'COMPLETED' | 'FAILED' | 'IDLE';
 export type RunStatus = { state: RunState; nextRunAt: Date | null };
 
 /** The runs of one slot, or of one node of a global service. */

@@ -22,7 +22,7 @@ export type Client = {
 };
 
 export const password = 'a long password';
-export const toKeyCredentials = (key: string): Credentials => ({ authorization: `Bearer ${key}` });
+const toKeyCredentials = (key: string): Credentials => ({ authorization: `Bearer ${key}` });
 
 /** Creates a key or an account as the owner, and signs in to the account. */
 export const createPrincipal = async (

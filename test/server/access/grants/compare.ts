@@ -47,10 +47,7 @@ export const isAllowed = (grants: readonly Grant[], request: FieldRequest): bool
 };
 
 /** Returns the code of a refusal, or `EMPTY` for a response that treats the object as missing. */
-export const getRefusal = (
-  { root, field, place }: FieldRequest,
-  { data, errors }: GraphQLResult,
-): string | null => {
+const getRefusal = ({ root, field, place }: FieldRequest, { data, errors }: GraphQLResult): string | null => {
   const rootError = errors?.find(({ path = [] }) => path.length <= 1);
   if (rootError) return rootError.extensions?.code ?? rootError.message;
   const value = data?.[field];
