@@ -1,8 +1,8 @@
 // Describes the console's actions as values, so that one dialog can confirm any of them.
 
 import type { TypedDocument } from '../../../client/document.ts';
+import type { VerbTense } from '../../../shared/activity/verbs.ts';
 import type { Guard } from '../../generated/documents.ts';
-import type { VerbTense } from '../activity/verbs.ts';
 import type { LiveOperation } from '../live/store.ts';
 import type { RequestFn } from '../live/transport.ts';
 import type { PlaceFilter } from '../session/grants.ts';

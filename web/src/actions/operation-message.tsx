@@ -2,11 +2,12 @@
 
 import { useEffect } from 'react';
 import { Link } from 'wouter';
+import { describeAction, isRotation, type VerbTense } from '../../../shared/activity/verbs.ts';
 import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationProgressDocument } from '../../generated/documents.ts';
-import { capitalize, describeAction, isRotation, type VerbTense } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
+import { capitalize } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { showMessage } from '../ui/message.tsx';
 import { splitFailure } from '../ui/split-failure.ts';

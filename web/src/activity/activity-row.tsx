@@ -2,17 +2,17 @@
 
 import { Fragment, type ReactNode, useState } from 'react';
 import { describeRecord, formatActor, summarizeRecord } from '../../../shared/activity/describe-record.ts';
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { FailureText } from '../ui/failure-text.tsx';
-import { formatDateTime, formatDuration } from '../ui/format.ts';
+import { capitalize, formatDateTime, formatDuration } from '../ui/format.ts';
 import { State, type StateName } from '../ui/state.tsx';
 import { describeOutage, getOutageKey, mergeByTime, type Outage } from './outages.tsx';
 import { RecordChanges } from './record-changes.tsx';
 import { canUndo, UndoButton } from './undo.tsx';
 import { foldUndoSteps } from './undo-steps.ts';
 import type { AuditRecord } from './use-audit-log.ts';
-import { capitalize, describeAction } from './verbs.ts';
 
 const timeFormat = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit' });
 

@@ -1,12 +1,14 @@
 // Shows the operation that is running on a resource, with its progress and a button to stop it.
+
+import { formatActor } from '../../../shared/activity/describe-record.ts';
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import { RunningDocument, type RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
+import { capitalize } from '../ui/format.ts';
 import { Banner } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
-import { formatActor } from './describe-changes.ts';
 import { StopButton } from './stop.tsx';
-import { capitalize, describeAction } from './verbs.ts';
 
 type Target = RunningOperationPartsFragment['targets'][number];
 

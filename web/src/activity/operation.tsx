@@ -2,6 +2,7 @@
 
 import { Link } from 'wouter';
 import { formatActor } from '../../../shared/activity/describe-record.ts';
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import { isFinal } from '../../../shared/operation-states.ts';
 import {
   OperationPageDocument,
@@ -13,7 +14,7 @@ import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
 import { anywhere } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { FailureText } from '../ui/failure-text.tsx';
-import { formatDuration, formatEnum, parseTargetName } from '../ui/format.ts';
+import { capitalize, formatDuration, formatEnum, parseTargetName } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
@@ -25,7 +26,6 @@ import { ChangeRow } from './rows.tsx';
 import { formatStepName } from './step-names.ts';
 import { StopButton } from './stop.tsx';
 import { canUndo, UndoButton } from './undo.tsx';
-import { capitalize, describeAction } from './verbs.ts';
 
 type Operation = NonNullable<OperationPageQuery['operation']>;
 

@@ -2,10 +2,10 @@
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { describeRecord, formatActor } from '../../../shared/activity/describe-record.ts';
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import type { AuditRecordPartsFragment, RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { State } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
-import { describeAction } from './verbs.ts';
 
 export const ChangeRow = ({
   at,

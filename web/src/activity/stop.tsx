@@ -1,4 +1,6 @@
 // A button that cancels an operation in progress.
+
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import { CancelOperationDocument, type RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -6,7 +8,6 @@ import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { describeAction } from './verbs.ts';
 
 export const StopButton = ({
   operation: { id, action, targets, cluster, stack },

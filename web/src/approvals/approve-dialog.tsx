@@ -2,11 +2,12 @@
 import '../style/form.css';
 import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { capitalize } from '../activity/verbs.ts';
 import { useRequest } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Checkbox, TextField } from '../ui/field.tsx';
+import { capitalize } from '../ui/format.ts';
+import { labelMessage } from '../ui/label-message.ts';
 import { createApproveAction, type Selection } from './approve-action.ts';
 import { canApprove, isOpen, type Requirement } from './requirements.ts';
 
@@ -33,7 +34,7 @@ const findSelectionError = (selections: readonly Selection[]): string | undefine
 
 const RequirementFields = ({ row, onChange }: { row: Row; onChange: (row: Row) => void }) => {
   const { description, services, ownerStack, rootReason, obstacle, approvals } = row.requirement;
-  if (obstacle !== null) return <p className="note">{capitalize(obstacle)}.</p>;
+  if (obstacle !== null) return <p className="note">{labelMessage('Note', obstacle)}.</p>;
   const currentUsers = approvals.flatMap(({ grantees }) => grantees ?? []).map(({ name }) => name);
   return (
     <>
@@ -99,7 +100,7 @@ export const ApproveButton = (props: ApproveProps) => {
   return (
     <Button
       disabledReason={
-        open.some(canApprove) ? null : capitalize(open[0]?.obstacle ?? 'everything is approved')
+        open.some(canApprove) ? null : labelMessage('Note', open[0]?.obstacle ?? 'Everything is approved')
       }
       onClick={() => openDialog((close) => <ApproveDialog {...props} onClose={close} />)}
     >

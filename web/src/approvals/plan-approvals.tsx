@@ -1,8 +1,8 @@
 // Shows next to a plan what its files use without an approval, and offers to approve it.
 import { useEffect, useState } from 'react';
 import { type PlanStackInput, StackRequirementsDocument } from '../../generated/documents.ts';
-import { capitalize } from '../activity/verbs.ts';
 import { tryRequest } from '../live/transport.ts';
+import { capitalize } from '../ui/format.ts';
 import { ApproveButton } from './approve-dialog.tsx';
 import { canApprove, type Requirement } from './requirements.ts';
 

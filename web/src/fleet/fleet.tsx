@@ -2,6 +2,7 @@
 
 import { useState } from 'react';
 import { Link } from 'wouter';
+import { formatActor } from '../../../shared/activity/describe-record.ts';
 import {
   DeclarationsDocument,
   type DeclarationsQuery,
@@ -10,7 +11,6 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { formatActor } from '../activity/describe-changes.ts';
 import { ChangeRow } from '../activity/rows.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { wholeCluster } from '../session/grants.ts';

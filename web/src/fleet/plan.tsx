@@ -1,9 +1,10 @@
 // Shows a fleet document's plan: its steps in order, the differences that cannot be fixed, and the objects
 // that it does not declare.
+
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import type { PlanFleetQuery } from '../../generated/documents.ts';
-import { capitalize, describeAction } from '../activity/verbs.ts';
 import { usePermission } from '../session/viewer.tsx';
-import { formatEnum, plural } from '../ui/format.ts';
+import { capitalize, formatEnum, plural } from '../ui/format.ts';
 import { Mark } from '../ui/state.tsx';
 import { FleetDifferences } from './differences.tsx';
 

@@ -1,9 +1,9 @@
 // Collects the reasons why tasks leave a node while their logs are shown: an operation on the node, or a
 // problem with it.
 import { useRef } from 'react';
+import { formatActor } from '../../../shared/activity/describe-record.ts';
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import { RunningDocument } from '../../generated/documents.ts';
-import { formatActor } from '../activity/describe-changes.ts';
-import { describeAction } from '../activity/verbs.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 

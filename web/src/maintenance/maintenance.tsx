@@ -1,8 +1,8 @@
 // The page for rolling maintenance, which drains a few nodes at a time so that their machines can be updated
 // or restarted.
 import { Link } from 'wouter';
+import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { MaintenancesDocument } from '../../generated/documents.ts';
-import { formatActor } from '../activity/describe-changes.ts';
 import { ChangeRow } from '../activity/rows.tsx';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';

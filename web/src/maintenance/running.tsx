@@ -1,8 +1,8 @@
 // Shows a running maintenance: the progress of each node, and buttons to control it.
 import { Link } from 'wouter';
+import { formatActor } from '../../../shared/activity/describe-record.ts';
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { formatActor } from '../activity/describe-changes.ts';
 import { useRequest } from '../live/live.tsx';
 import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';

@@ -1,7 +1,6 @@
 // Lists the tasks on a node, with the errors of those that are not running.
 import { Link } from 'wouter';
 import { NodeTasksDocument, type NodeTasksQuery } from '../../generated/documents.ts';
-import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { ServiceName } from '../services/columns.tsx';
 import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
@@ -9,7 +8,7 @@ import { useServiceNames } from '../services/use-service-names.ts';
 import type { PlaceFilter } from '../session/grants.ts';
 import { ShellLink } from '../shell/link.tsx';
 import { getShortImage } from '../stacks/state.ts';
-import { formatBytes, formatEnum } from '../ui/format.ts';
+import { capitalize, formatBytes, formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';

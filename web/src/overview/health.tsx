@@ -78,11 +78,18 @@ const MetricSummary = ({
   );
 };
 
+/** The problems on the same page have the cause and the advice. */
+const describeTolerance = (managers: number, tolerates: number): string => {
+  if (tolerates < 0) return 'The cluster takes no changes until a majority is back.';
+  if (tolerates === 0) return `If ${managers === 1 ? 'it' : 'one'} fails, the cluster takes no changes.`;
+  return `${tolerates === 1 ? 'One' : tolerates} can fail, and the cluster still takes changes.`;
+};
+
 const ManagerSummary = ({ cluster, leader }: { cluster: string; leader: NodeCell | undefined }) => {
   const { data } = useLiveQuery(OverviewQuorumDocument, { cluster }, { topics: ['cluster', 'node'] });
   const quorum = data?.cluster?.quorum;
   if (!quorum) return <div />;
-  const { managers, reachable, tolerates, advice } = quorum;
+  const { managers, reachable, tolerates } = quorum;
   return (
     <div>
       <h3>Managers</h3>
@@ -95,9 +102,7 @@ const ManagerSummary = ({ cluster, leader }: { cluster: string; leader: NodeCell
             <Link href={`/nodes/${leader.id}`}>{leader.hostname}</Link> is the leader.{' '}
           </>
         )}
-        {tolerates > 0
-          ? `${tolerates === 1 ? 'One' : tolerates} can fail, and the cluster still takes changes.`
-          : (advice ?? 'If one fails, the cluster takes no changes.')}
+        {describeTolerance(managers, tolerates)}
       </small>
     </div>
   );

@@ -1,6 +1,5 @@
 // Lists problems, worst first, each with its duration, its cause and a button for the next step.
 import { Link } from 'wouter';
-import { capitalize } from '../activity/verbs.ts';
 import { type ProblemSummary, useSituation } from '../frame/situation.tsx';
 import { CrashLog, isCrash } from '../problems/crash-log.tsx';
 import { isSelfExplanatory, StepButton } from '../problems/step-button.tsx';
@@ -9,6 +8,7 @@ import type { PlaceFilter } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { capitalize } from '../ui/format.ts';
 import { Mark } from '../ui/state.tsx';
 import { formatTimeOrDate, TimeSpan } from '../ui/time.tsx';
 import { SilenceDialog } from './silence-dialog.tsx';

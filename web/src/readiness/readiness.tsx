@@ -2,9 +2,9 @@
 // the latest one.
 
 import { Link, useSearchParams } from 'wouter';
+import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationReadinessDocument, PreflightsDocument } from '../../generated/documents.ts';
-import { formatActor } from '../activity/describe-changes.ts';
 import { ChangeRow } from '../activity/rows.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { nodesBreadcrumbs } from '../nodes/machine.ts';

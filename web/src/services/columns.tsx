@@ -1,7 +1,6 @@
 // The table columns for services, shared by the Services page and the page of a stack.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
-import { capitalize } from '../activity/verbs.ts';
 import {
   countTasks,
   formatJobProgress,
@@ -21,7 +20,7 @@ const placeholder = <span className="quiet">–</span>;
 /** Other columns already show the name and the number of tasks. */
 const getDisplayedState = (service: ListedService): readonly [StateName, string] => {
   const [is, text] = getServiceState(service);
-  return [is, capitalize(service.problem?.summary ?? text)];
+  return [is, service.problem?.summary ?? text];
 };
 
 export const getServiceUrgency = (service: ListedService): number =>

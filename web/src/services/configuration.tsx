@@ -2,9 +2,8 @@
 import type { ReactNode } from 'react';
 import { formatServiceKind } from '../../../shared/service-kind.ts';
 import { ServiceOptionsDocument } from '../../generated/documents.ts';
-import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { formatEnum } from '../ui/format.ts';
+import { capitalize, formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { DescriptionList, Section } from '../ui/page.tsx';
 import { Timestamp } from '../ui/time.tsx';

@@ -1,15 +1,16 @@
 // A banner with the progress of a service's current update or operation. It also reports an update that has
 // paused.
 
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import { ServiceProgressDocument } from '../../generated/documents.ts';
 import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx';
-import { capitalize, describeAction } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { toServicePlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { getShortImage } from '../stacks/state.ts';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { capitalize } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { Banner } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';

@@ -2,7 +2,6 @@
 import './service-tasks.css';
 import { useMemo, useState } from 'react';
 import { ServiceTasksDocument, type ServiceTasksQuery } from '../../generated/documents.ts';
-import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { NodeLink } from '../nodes/node-link.tsx';
 import { localizeTimes } from '../overview/problems.tsx';
@@ -11,7 +10,7 @@ import { ShellLink } from '../shell/link.tsx';
 import { getShortImage } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
-import { formatBytes, formatEnum, plural } from '../ui/format.ts';
+import { capitalize, formatBytes, formatEnum, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
@@ -58,7 +57,7 @@ const hasFailed = (task: Task): boolean => getTaskMark(task) === 'bad';
 const describeTaskCause = ({ cause, error, outOfMemory, exitCode, message }: Task): string => {
   if (cause) return localizeTimes(cause.text);
   if (outOfMemory) return 'It ran out of memory';
-  return capitalize(error ?? (exitCode ? `It ended with code ${exitCode}` : (message ?? '')));
+  return error ?? (exitCode ? `It ended with code ${exitCode}` : (message ?? ''));
 };
 
 const formatTimes = (count: number): string => (count === 1 ? 'once' : plural(count, 'time'));

@@ -14,10 +14,7 @@ export type OutcomeMessage = {
 const missingProgramPattern = /executable file not found|no such file or directory/;
 const missingUserPattern = /unable to find (?:user|group) [^:\s]+/;
 
-const toSentence = (text: string): string => {
-  const capitalized = text.charAt(0).toUpperCase() + text.slice(1);
-  return /[.!?]$/.test(capitalized) ? capitalized : `${capitalized}.`;
-};
+const toSentence = (text: string): string => labelMessage('Error', /[.!?]$/.test(text) ? text : `${text}.`);
 
 /** The exit codes that the shell and the engine use for a program that could not be executed. */
 const cannotExecuteCodes = [126, 127];

@@ -1,7 +1,7 @@
 // Tells the user of the stack editor where its files came from, and whether they are outdated.
 
 import { Link } from 'wouter';
-import { formatActor } from '../activity/describe-changes.ts';
+import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatDateTime } from '../ui/format.ts';

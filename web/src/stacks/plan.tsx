@@ -2,8 +2,7 @@
 // what would fail to start.
 
 import type { PlanStackQuery, StackStepFieldsFragment } from '../../generated/documents.ts';
-import { capitalize } from '../activity/verbs.ts';
-import { formatEnum, plural } from '../ui/format.ts';
+import { capitalize, formatEnum, plural } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
 import { labelMessage } from '../ui/label-message.ts';
 import { FieldDiff } from '../versions/diff.tsx';

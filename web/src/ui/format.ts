@@ -11,13 +11,16 @@ export const formatBytes = (count: number): string => {
   return `${value >= 100 || power === 0 ? Math.round(value) : value.toFixed(1)} ${units[power]}`;
 };
 
+/** Only for text that begins with a fixed word. Text that can begin with a name needs `labelMessage`. */
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
 /** Formats `setNodeAvailability` as `Set node availability`. */
 const formatActionName = (action: string): string => {
   const text = action.replace(
     /([a-z])([A-Z])/g,
     (_, before: string, after: string) => `${before} ${after.toLowerCase()}`,
   );
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return capitalize(text);
 };
 
 /**

@@ -1,8 +1,8 @@
 // Lists the stored versions of a stack or service, newest first, with their outcomes and actions.
 import { Link } from 'wouter';
+import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { shortenDigest } from '../../../shared/short-digest.ts';
 import type { VersionPartsFragment } from '../../generated/documents.ts';
-import { formatActor } from '../activity/describe-changes.ts';
 import { useClusterId } from '../frame/cluster.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';

@@ -1,14 +1,13 @@
 // Says why a followed stack does not run the files of its branch, and offers the next step.
 
+import { formatActor } from '../../../../shared/activity/describe-record.ts';
 import { describeSyncIssue } from '../../../../shared/git-wording.ts';
 import { GitSourceDriftDocument } from '../../../generated/documents.ts';
-import { formatActor } from '../../activity/describe-changes.ts';
-import { capitalize } from '../../activity/verbs.ts';
 import { useLiveQuery } from '../../live/live.tsx';
 import { usePermission } from '../../session/viewer.tsx';
 import { Button, LinkButton } from '../../ui/button.tsx';
 import { CommitSummary } from '../../ui/commit.tsx';
-import { formatDateTime } from '../../ui/format.ts';
+import { capitalize, formatDateTime } from '../../ui/format.ts';
 import { Hint } from '../../ui/hint.tsx';
 import { labelMessage } from '../../ui/label-message.ts';
 import { Banner } from '../../ui/notice.tsx';
