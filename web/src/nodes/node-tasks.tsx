@@ -2,13 +2,13 @@
 import { Link } from 'wouter';
 import { NodeTasksDocument, type NodeTasksQuery } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { ServiceName } from '../services/columns.tsx';
+import { ServiceName, taskUsageColumns } from '../services/columns.tsx';
 import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
 import { useServiceNames } from '../services/use-service-names.ts';
 import type { PlaceFilter } from '../session/grants.ts';
 import { ShellLink } from '../shell/link.tsx';
 import { getShortImage } from '../stacks/state.ts';
-import { capitalize, formatBytes, formatEnum } from '../ui/format.ts';
+import { capitalize, formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
@@ -58,20 +58,7 @@ const columns: readonly Column<TaskRow>[] = [
     ),
     breakpoint: 'm',
   },
-  {
-    title: 'CPU',
-    cell: ({ usage }) => (usage?.cpuPercent == null ? '–' : `${Math.round(usage.cpuPercent)}%`),
-    sortValue: ({ usage }) => usage?.cpuPercent ?? -1,
-    isNumber: true,
-    breakpoint: 'm',
-  },
-  {
-    title: 'Memory',
-    cell: ({ usage }) => (usage?.memoryUsedBytes == null ? '–' : formatBytes(usage.memoryUsedBytes)),
-    sortValue: ({ usage }) => usage?.memoryUsedBytes ?? -1,
-    isNumber: true,
-    breakpoint: 'm',
-  },
+  ...taskUsageColumns,
   {
     title: 'For',
     cell: ({ updatedAt }) => (

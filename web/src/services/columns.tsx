@@ -1,4 +1,4 @@
-// The table columns for services, shared by the Services page and the page of a stack.
+// The table columns for services and tasks that several pages share.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import {
@@ -149,5 +149,24 @@ export const serviceColumns: readonly Column<ListedService>[] = [
     ),
     sortValue: ({ updatedAt }) => -Date.parse(updatedAt),
     breakpoint: 'ww',
+  },
+];
+
+type TaskWithUsage = { usage: { cpuPercent: number | null; memoryUsedBytes: number | null } | null };
+
+export const taskUsageColumns: readonly Column<TaskWithUsage>[] = [
+  {
+    title: 'CPU',
+    cell: ({ usage }) => (usage?.cpuPercent == null ? '–' : `${Math.round(usage.cpuPercent)}%`),
+    sortValue: ({ usage }) => usage?.cpuPercent ?? -1,
+    isNumber: true,
+    breakpoint: 'm',
+  },
+  {
+    title: 'Memory',
+    cell: ({ usage }) => (usage?.memoryUsedBytes == null ? '–' : formatBytes(usage.memoryUsedBytes)),
+    sortValue: ({ usage }) => usage?.memoryUsedBytes ?? -1,
+    isNumber: true,
+    breakpoint: 'm',
   },
 ];

@@ -10,11 +10,12 @@ import { ShellLink } from '../shell/link.tsx';
 import { getShortImage } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
-import { capitalize, formatBytes, formatEnum, plural } from '../ui/format.ts';
+import { capitalize, formatEnum, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
+import { taskUsageColumns } from './columns.tsx';
 import { getTaskMark, isCurrentTask, isRestarting } from './task-state.ts';
 
 type Task = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
@@ -128,20 +129,7 @@ const columns: readonly Column<TaskRow>[] = [
       ),
     sortValue: ({ hostname }) => hostname ?? '',
   },
-  {
-    title: 'CPU',
-    cell: ({ usage }) => (usage?.cpuPercent == null ? '–' : `${Math.round(usage.cpuPercent)}%`),
-    sortValue: ({ usage }) => usage?.cpuPercent ?? -1,
-    isNumber: true,
-    breakpoint: 'm',
-  },
-  {
-    title: 'Memory',
-    cell: ({ usage }) => (usage?.memoryUsedBytes == null ? '–' : formatBytes(usage.memoryUsedBytes)),
-    sortValue: ({ usage }) => usage?.memoryUsedBytes ?? -1,
-    isNumber: true,
-    breakpoint: 'm',
-  },
+  ...taskUsageColumns,
   {
     title: 'What happened',
     cell: (task) => (
