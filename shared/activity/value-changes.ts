@@ -17,6 +17,7 @@ const fieldNames: readonly (readonly [path: RegExp, name: string])[] = [
   [/^TaskTemplate\.ContainerSpec\.Labels/, 'ContainerLabels'],
   [/^TaskTemplate\.(ContainerSpec\.)?/, ''],
   [/^EndpointSpec\.Ports$/, 'Ports'],
+  [/^networkNames$/, 'Networks'],
   [/^Placement\.Constraints$/, 'Constraints'],
   [/^(EndpointSpec\.Mode|endpointMode)$/, 'Endpoint mode'],
   [/^resources\.(Limits\.MemoryBytes|memoryLimitBytes)$/i, 'Memory limit'],
@@ -89,7 +90,9 @@ const imageDetails: readonly string[] = ['Labels.com.docker.stack.image', 'Place
 
 /** Returns the changes with the image first, and without those that only repeat it. */
 export const toValueChanges = (changes: readonly Change[]): ValueChange[] => {
+  const hasNetworkNames = changes.some(({ path }) => path === 'networkNames');
   const all = changes
+    .filter(({ path }) => !hasNetworkNames || path !== 'networks')
     .flatMap(splitEntries)
     .filter((change) => !isAbsent(change.old) || !isAbsent(change.new))
     .map(toValueChange);

@@ -171,6 +171,8 @@ export const isRotation = (action: string): boolean => action === 'rotateConfig'
 
 export type VerbTense = 'base' | 'doing' | 'done';
 
+const uuidPattern = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
+
 const switchVerbs = { base: 'switch', doing: 'switching', done: 'switched' } as const;
 
 /** Returns text such as `drained w-1`. An unknown action is described by its name. */
@@ -186,8 +188,8 @@ export const describeAction = (action: string, targets: readonly Target[], tense
   const [base, doing, done, template = '{}'] = verbs[action] ?? ['run', 'running', 'ran', `${action} on {}`];
   const verb = { base, doing, done }[tense];
   const names = isStackAction(action) ? inferStackName(targets) : formatTargetNames(targets);
-  // A denied request has no targets.
-  if (names === '')
+  // A denied request has no targets, and a refused one may have only the id of an object that is gone.
+  if (names === '' || (template !== '{}' && uuidPattern.test(names)))
     return `${verb} ${template.replace(/(?: (?:of|on|for|from|in))? ?“?\{\}”?/, '').trim()}`.trim();
   return `${verb} ${template.replace('{}', () => names)}`.trim();
 };

@@ -140,3 +140,9 @@ describe('the sentence of a record', () => {
     expect(describeRecord(toRecord([], { phase: 'INTENT', outcome: null }))).toBe('asked to deploy shop');
   });
 });
+
+it('leaves out the id of a target that was not found', () => {
+  const targets = [{ kind: 'OPERATION', id: null, name: '019b6a52-7c1e-7000-8000-0123456789ab' }];
+  const record = { action: 'undoOperation', phase: 'OUTCOME', outcome: 'REFUSED', targets, changes: [] };
+  expect(describeRecord(record)).toBe('tried to undo an action');
+});

@@ -2,7 +2,7 @@
 
 import type { Operation } from '../../operations/operation.ts';
 import type { Change } from '../../platform/events/event.ts';
-import { isEnvValueChange } from '../../swarm/services/env-changes.ts';
+import { isDescriptiveChange } from '../../swarm/services/descriptive-changes.ts';
 
 /** If several operations changed one object, the first old value and the last new value are used. */
 export type ChangedObject = {
@@ -45,11 +45,13 @@ export const collectChangedObjects = (leaves: readonly Operation[]): ChangedObje
   for (const leaf of leaves)
     for (const { kind, id, name } of leaf.targets) {
       if (id === null) continue;
-      const objectChanges = leaf.changes
+      // A failed update records what it attempted. Only the stored versions show what is left of that.
+      const isAttempt = leaf.action === 'updateService' && leaf.state === 'FAILED';
+      const objectChanges = (isAttempt ? [] : leaf.changes)
         .filter(({ path }) => path.startsWith(`${id}.`))
         .map((change) => ({ ...change, path: change.path.slice(id.length + 1) }))
         // These have no values to restore. Undo takes the environment from a stored spec.
-        .filter((change) => !isEnvValueChange(change));
+        .filter((change) => !isDescriptiveChange(change));
       const before = objects.get(id);
       objects.set(id, {
         kind,

@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { capabilities } from '../../../protocol/capabilities.ts';
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
+import type { Network } from '../../../protocol/results/networks.ts';
 import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { type CommandResult, toCommandFailure } from '../../hosts/agents/command-result.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
@@ -16,7 +17,7 @@ import { expectObjects } from '../clusters/changes/object-expectations.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { emptyRegistryAuth, getCredentialNeeds, resolveRegistryAuth } from '../registries/credentials.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
-import { diffEnvValues } from './env-changes.ts';
+import { diffEnvValues, diffNetworkNames } from './descriptive-changes.ts';
 import { keepTemporaryChanges } from './keep-temporary.ts';
 import { forceIfPortsWouldStay, hasMovedTaskWithData, predictSpec } from './moved-tasks.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
@@ -50,6 +51,10 @@ export type ServiceChange = {
   beforeWrite?: (read: ServiceRead) => Promise<unknown>;
   onWritten?: () => void;
   group?: RolloutGroup;
+  /** Records what was written even if the rollout fails. */
+  recordsFailedChange?: boolean;
+  /** Lets the record name the networks that changed. */
+  listNetworks?: () => readonly Network[] | null;
 };
 
 /** Whether credentials that the caller did not ask to renew would be the only reason to replace a task with data. */
@@ -168,40 +173,54 @@ export const changeService = async (
       updateStep,
     );
   request.onWritten?.();
-  const observed = await run.step('converge', serviceId, (updateStep) =>
-    converge(
-      deps.services,
-      run,
-      target,
-      {
-        clusterId,
-        serviceId,
-        deadline: computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds),
-        // After a restart, it is unknown which tasks are new.
-        previousTaskIds: new Set(run.resumed ? [] : before.tasks.map(({ id }) => id)),
-        previousSpec: run.resumed || unchanged ? undefined : before.stored.spec,
-        rollingBack: rollingBack && !isSentAsUpdate,
-        unchanged,
-        detach: request.detach ?? false,
-        // Another write replaces Docker's previous spec, so a rollback then depends on stored versions.
-        resend: !unchanged && deps.versions.isEnabled ? (attempt) => resend(attempt, updateStep) : undefined,
-        wasPaused: isPaused(before.service),
-        group: request.group,
-      },
-      updateStep,
-      progress,
-    ),
-  );
-  if (observed)
+  const recordChanges = ({ service }: ServiceRead): void =>
     run.changed(serviceId, [
       ...(run.resumed && !unchanged
-        ? diffFromPreviousSpec(observed.service, write)
-        : diffValues(getUserSetFields(before.service), getUserSetFields(observed.service))),
-      ...diffEnvValues(before.service.env, observed.service.env),
+        ? diffFromPreviousSpec(service, write)
+        : diffValues(getUserSetFields(before.service), getUserSetFields(service))),
+      ...diffEnvValues(before.service.env, service.env),
+      ...diffNetworkNames(before.service.networks, service.networks, request.listNetworks?.() ?? []),
       ...(write.kind === 'UpdateService' && write.before
         ? diffUnmappedFields(write.before, write.change)
         : []),
     ]);
+  let written: ServiceRead | undefined;
+  const observed = await run
+    .step('converge', serviceId, (updateStep) =>
+      converge(
+        deps.services,
+        run,
+        target,
+        {
+          clusterId,
+          serviceId,
+          deadline: computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds),
+          // After a restart, it is unknown which tasks are new.
+          previousTaskIds: new Set(run.resumed ? [] : before.tasks.map(({ id }) => id)),
+          previousSpec: run.resumed || unchanged ? undefined : before.stored.spec,
+          rollingBack: rollingBack && !isSentAsUpdate,
+          unchanged,
+          detach: request.detach ?? false,
+          // Another write replaces Docker's previous spec, so a rollback then depends on stored versions.
+          resend:
+            !unchanged && deps.versions.isEnabled ? (attempt) => resend(attempt, updateStep) : undefined,
+          wasPaused: isPaused(before.service),
+          group: request.group,
+          onRead: (read) => {
+            written ??= read;
+          },
+        },
+        updateStep,
+        progress,
+      ),
+    )
+    .catch((error: unknown) => {
+      // A resumed operation may first see the service after Docker has rolled it back.
+      if (request.recordsFailedChange && written && !run.resumed && !run.signal.aborted)
+        recordChanges(written);
+      throw error;
+    });
+  if (observed) recordChanges(observed);
 };
 
 /**

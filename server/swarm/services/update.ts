@@ -276,6 +276,8 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
           },
           allowances,
           credentials,
+          recordsFailedChange: true,
+          listNetworks: () => deps.state.networks(clusterId),
           renewAuth: credentials !== null || plan.pinned != null,
         });
       }),

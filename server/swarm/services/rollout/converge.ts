@@ -44,6 +44,7 @@ export type ConvergeOptions = VerdictOptions &
     /** The change was meant to resume a paused update. */
     wasPaused?: boolean;
     group?: RolloutGroup | undefined;
+    onRead?: (read: ServiceRead) => void;
   };
 
 /** `atMs` is the monotonic time at which the service converged. */
@@ -142,6 +143,7 @@ export const converge = async (
     if (read instanceof Failure) return null;
     if (read === null) return 'gone';
     run.setUnknown(false);
+    options.onRead?.(read);
     if (options.detach) return read;
     firstRead ??= read;
     detectReplacement ??= createReplacementDetector(firstRead, options);
