@@ -253,6 +253,8 @@ export const startScreenshotScene = async (
       system.machines.world
         ?.engines()[0]
         ?.disk.volumes.set(`${longStack}_attachments_before_migration`, { bytes: 2 ** 30 });
+      for (const mutation of ['createSecret', 'createConfig'])
+        await platform(mutation, { cluster, name: `${longStack}_${longService}`, value: 'a' });
       for (let number = 1; number <= 20; number++)
         await pipeline('deployStack', {
           ...createDeployInput(cluster, `preview-${number}`, [{ name: 'web', replicas: 1, version: '1' }]),

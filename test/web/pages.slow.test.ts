@@ -1,8 +1,11 @@
 // Checks that every page renders without errors or axe-core violations, in light and dark mode, as an admin
 // and as a viewer.
+
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createHostRoot, gib } from '../server/features/usage/host-root.ts';
 import { at } from '../support/at.ts';
 import {
   browserSkipReason,
@@ -14,6 +17,7 @@ import {
   type Violation,
 } from '../support/browser.ts';
 import { chooseAction } from '../support/console-actions.ts';
+import { createEngineApi } from '../support/engine-api.ts';
 import { createPerform } from '../support/perform.ts';
 import { hasFewRepetitions } from '../support/repetitions.ts';
 import { type System, startSystem } from '../support/system.ts';
@@ -27,18 +31,26 @@ const sizes = [
   [640, 400, 2],
 ] as const;
 
+const chart = '[role=slider] canvas';
+
 describe.skipIf(browserSkipReason)(
   `pages of the console (SIMULATED engines)${browserSkipReason ?? ''}`,
   () => {
     let system: System;
     let browser: Browser;
+    let root: ReturnType<typeof createHostRoot>;
     let viewerKey: string;
     let hostname: string;
-    /** Title of the page by its address; null: it depends. */
-    let pages: [path: string, title: string | null][];
+    /** `title` is null if it varies. `parts` selects what loads later than the title. */
+    let pages: [path: string, title: string | null, ...parts: string[]][];
 
     beforeAll(async () => {
-      system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 5 });
+      root = createHostRoot(2, 'system.slice');
+      system = await startSystem({
+        engines: { kind: 'simulated', version: '28.5', speed: 10 },
+        hosts: 5,
+        agentEnv: () => ({ SKEP_AGENT_HOST_ROOT: root.path }),
+      });
       const perform = createPerform(system.server.url, system.server.adminKey);
       const ids = system.members.map(({ hostId }) => hostId);
       const init = await perform('initCluster', { host: ids[0], name: 'north' });
@@ -74,6 +86,9 @@ describe.skipIf(browserSkipReason)(
         waitSeconds: 0,
         constraints: ['node.labels.disk==ssd'],
       });
+      for (const { host } of system.members)
+        for (const { Id } of await createEngineApi(host).get('/containers/json'))
+          root.addContainer(Id, { used: gib, cache: 0, limit: 2 * gib });
       await perform('preflight', { hosts: ids.slice(0, 2).map((host) => ({ host })) });
       const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
       const { node } = nodes.edges.find(
@@ -97,18 +112,18 @@ describe.skipIf(browserSkipReason)(
       viewerKey = created.payload.key;
       pages = [
         ['/', null],
-        [`/?cluster=${cluster}`, null],
+        [`/?cluster=${cluster}`, null, 'tr[data-id=shop]', '.health .bar', '[data-problem]'],
         ['/nodes', 'Nodes'],
-        [`/nodes/${node.id}`, node.hostname],
+        [`/nodes/${node.id}`, node.hostname, chart],
         [`/hosts/${ids[3]}`, at(system.members, 3).host.hostname],
         [`/services?cluster=${cluster}`, 'Services'],
-        [`/services/${cluster}/web`, 'web'],
+        [`/services/${cluster}/web`, 'web', chart],
         [`/services/${cluster}/web/shell`, 'Shell in web.1'],
         [`/services/${cluster}/web?tab=logs`, 'web'],
         [`/services/${cluster}/web?tab=configuration`, 'web'],
         [`/services/${cluster}/web?tab=history`, 'web'],
         ['/stacks', 'Stacks'],
-        [`/stacks/${cluster}/shop`, 'shop'],
+        [`/stacks/${cluster}/shop`, 'shop', chart, 'main :text("first admin")'],
         [`/stacks/${cluster}/shop?tab=history`, 'shop'],
         [`/deploy/${cluster}?name=shop`, 'Deploy shop'],
         [`/deploy/${cluster}/git`, 'Follow git'],
@@ -138,6 +153,7 @@ describe.skipIf(browserSkipReason)(
     afterAll(async () => {
       await browser?.close();
       await system?.stop();
+      rmSync(root.path, { recursive: true });
     });
 
     /**
@@ -164,12 +180,13 @@ describe.skipIf(browserSkipReason)(
     };
 
     /** As a link does. */
-    const open = async (page: Page, [path, title]: (typeof pages)[number]): Promise<void> => {
+    const open = async (page: Page, [path, title, ...parts]: (typeof pages)[number]): Promise<void> => {
       await page.evaluate((to) => history.pushState(null, '', to), path);
       await page
         .getByRole('heading', title === null ? { level: 1 } : { name: title, exact: true })
         .first()
         .waitFor();
+      for (const part of parts) await page.locator(part).first().waitFor();
       await until(
         async () => (await page.getByRole('status').filter({ hasText: 'Loading' }).count()) === 0,
         'all of it is read',
