@@ -16,6 +16,8 @@ export const stepViewKinds = [
   'ADD_HOST',
   'MAINTENANCE',
   'PREFLIGHT',
+  'CLUSTER_RECOVERY',
+  'UNLOCK_KEY',
   'NETWORKS',
   'FLEET',
   'OPERATION',

@@ -1,6 +1,8 @@
 // Problems in the console lead to their fix without a terminal.
+
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { addTemporaryChange } from '../../shared/temporary-changes.ts';
 import { at } from '../support/at.ts';
 import {
   browserSkipReason,
@@ -11,6 +13,7 @@ import {
 } from '../support/browser.ts';
 import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
+import { createEngineApi } from '../support/engine-api.ts';
 
 const findProblem = (page: Page, name: string): Locator =>
   page.locator('[data-problem]').filter({ has: page.getByRole('link', { name, exact: true }) });
@@ -70,6 +73,37 @@ describe.skipIf(browserSkipReason)(`problems (SIMULATED engines)${browserSkipRea
     await confirmAction(dialog, 'Roll back', '');
     expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
     await problem.waitFor({ state: 'detached' });
+  });
+
+  it('says in Activity what a failed update tried, and names networks', async () => {
+    const { page, goto, perform, cluster } = fixture;
+    await perform('createNetwork', { cluster, name: 'front' });
+    await perform('updateService', { cluster, service: 'tasks', networks: ['front'] });
+    await goto('/activity');
+    await page.getByText('networks front added').waitFor();
+    await page
+      .locator('summary', { hasText: /Tried to \w+ tasks/ })
+      .getByText('command sleep 1d → sh')
+      .waitFor();
+  });
+
+  it('removes a leftover pin, and nothing else', async () => {
+    const { page, goto, perform, cluster, system } = fixture;
+    const [constraints, labels] = [['node.role==manager'], [{ key: 'team', value: 'a' }]];
+    await perform('createService', { cluster, name: 'db', image: 'bb:1', constraints, labels });
+    const api = createEngineApi(at(system.members, 0).host);
+    const { ID, Version, Spec } = await api.get('/services/db');
+    const pinned = addTemporaryChange(Spec, { kind: 'PIN', nodeId: 'a'.repeat(25), operationId: 'ended' });
+    await api.post(`/services/${ID}/update?version=${Version.Index}`, pinned);
+    await goto(`/services/${cluster}/db`);
+    await page
+      .locator('[data-problem=TEMPORARY_CHANGE_LEFT]')
+      .getByRole('button', { name: 'Update service' })
+      .click();
+    const dialog = page.getByRole('dialog');
+    await confirmAction(dialog, 'Update service', '');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+    expect((await api.get('/services/db')).Spec).toEqual(Spec);
   });
 
   it('opens the editor for a step that needs input', async () => {

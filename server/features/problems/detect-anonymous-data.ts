@@ -1,6 +1,6 @@
 // Detects tasks that keep data in an anonymous volume, such as one that their image declares.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import {
   disposableLabel,
@@ -43,7 +43,15 @@ export const detectAnonymousData = (
       alternative: nextStep(
         'Mark the data as disposable',
         sh`skep service update --label-add ${`${disposableLabel}=${value}`} ${name}`,
-        stepView('SERVICE_EDITOR'),
+        {
+          name: 'updateService',
+          input: {
+            cluster: clusterId,
+            service: id,
+            from: { Labels: {} },
+            spec: { Labels: { [disposableLabel]: value } },
+          },
+        },
       ),
     },
   ];

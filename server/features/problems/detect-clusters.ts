@@ -42,7 +42,7 @@ const detectStateProblems = (
     const { cause = '', remedy = 'See what each manager needs' } = getClusterAdvice(cluster, hosts) ?? {};
     return {
       cause,
-      next: nextStep(remedy, sh`skep cluster advice ${name}`),
+      next: nextStep(remedy, sh`skep cluster advice ${name}`, stepView('CLUSTER_RECOVERY')),
     };
   };
   // When a majority of managers is lost, the state can take a minute to become QUORUM_LOST. The leader

@@ -293,6 +293,7 @@ export const detectHostProblems = (
         next: nextStep(
           'Let it leave, then join it again',
           sh`skep swarm leave --force --host ${name} && skep swarm join --host ${name}`,
+          { name: 'leaveSwarm', input: { hosts: [id], force: true } },
         ),
       },
     ];

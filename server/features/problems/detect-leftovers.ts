@@ -66,7 +66,7 @@ export const createDrainedNodeDetector = (nodeChanges: NodeChangeHistory) => {
 
 const describeLeftover = (
   cluster: Cluster,
-  { name }: CachedService,
+  { id, name, labels }: CachedService,
   change: TemporaryChange,
 ): Pick<Finding, 'what' | 'cause' | 'next' | 'alternative'> => {
   const unfinished = {
@@ -82,10 +82,22 @@ const describeLeftover = (
   const node = cluster.nodes.get(change.nodeId);
   const hostname = node?.hostname ?? change.nodeId;
   if (change.kind === 'EXCLUSION') return { what: `${name} is still kept off ${hostname}`, ...unfinished };
+  const label = toTemporaryLabel(change);
   const unpin = nextStep(
     'Let it start elsewhere, without its data',
-    sh`skep service update --constraint-rm ${toConstraint(change)} --label-rm ${toTemporaryLabel(change)} ${name}`,
-    stepView('SERVICE_EDITOR'),
+    sh`skep service update --constraint-rm ${toConstraint(change)} --label-rm ${label} ${name}`,
+    {
+      name: 'updateService',
+      input: {
+        cluster: cluster.id,
+        service: id,
+        from: {
+          Labels: { [label]: labels.find(({ key }) => key === label)?.value ?? '' },
+          TaskTemplate: { Placement: { Constraints: [toConstraint(change)] } },
+        },
+        spec: { Labels: {}, TaskTemplate: { Placement: { Constraints: [] } } },
+      },
+    },
   );
   const pinned = {
     what: `${name} is still pinned to ${hostname}`,

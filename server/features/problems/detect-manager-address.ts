@@ -3,7 +3,7 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import { findAddressInSameSubnet, listCandidateAddresses } from '../../hosts/addresses.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../operations/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
 import { type Finding, getProblemId } from './problem.ts';
@@ -61,6 +61,7 @@ const detectMovedManager = (
       alternative: nextStep(
         'If the address is gone for good, export the stacks for a new swarm',
         sh`skep cluster advice ${cluster.name}`,
+        stepView('CLUSTER_RECOVERY'),
       ),
       graceMs: 0,
     },

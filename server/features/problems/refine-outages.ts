@@ -16,8 +16,15 @@ const refineSwarmError = ({ clusters, hosts }: Deps, finding: Finding): Finding 
   if (!cluster || !node) return finding;
   const next =
     cluster.readError || node.managerStatus
-      ? nextStep('See what its cluster needs', sh`skep cluster advice ${cluster.name}`)
-      : nextStep(finding.next.text, sh`skep swarm leave --host ${name} && skep swarm join --host ${name}`);
+      ? nextStep(
+          'See what its cluster needs',
+          sh`skep cluster advice ${cluster.name}`,
+          stepView('CLUSTER_RECOVERY'),
+        )
+      : nextStep(finding.next.text, sh`skep swarm leave --host ${name} && skep swarm join --host ${name}`, {
+          name: 'leaveSwarm',
+          input: { hosts: [id] },
+        });
   return { ...finding, next };
 };
 

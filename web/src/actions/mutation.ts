@@ -10,6 +10,7 @@ const secretMutationPattern =
 /** The mutations that problems suggest. For any other, only the server checks the permission. */
 const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permission'>>> = {
   acceptDataMove: { title: 'Accept the move', permission: 'service:write' },
+  leaveSwarm: { title: 'Leave swarm', permission: 'host:leave' },
   promoteNodes: { title: 'Promote', permission: 'node:promote' },
   rebalanceCluster: { title: 'Rebalance', permission: 'service:write' },
   releaseHost: { title: 'Release', permission: 'host:enrol' },
@@ -32,7 +33,7 @@ const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permis
 export const createMutationAction = (
   request: RequestFn,
   { name, input }: { name: string; input: unknown },
-  details: { title?: string; meaning: string },
+  details: { title?: string; meaning: string; confirm?: string },
 ): Action | null => {
   if (secretMutationPattern.test(name) || !/^\w+$/.test(name)) return null;
   const inputType = `${name.charAt(0).toUpperCase()}${name.slice(1)}Input`;

@@ -1,4 +1,5 @@
 // The button for a step of a problem. It runs a mutation, opens a page or form, or shows a command.
+
 import { useLocation } from 'wouter';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { createMutationAction } from '../actions/mutation.ts';
@@ -9,6 +10,7 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Dialog, useDialog } from '../ui/dialog.tsx';
+import { findStepDialog } from './step-dialogs.tsx';
 import { getStepLink, type ProblemStep } from './step-link.ts';
 
 /** Whether the button says all about the step. Otherwise the problem also shows its text, which may name risks. */
@@ -48,15 +50,30 @@ export const StepButton = ({ problem, step, variant }: Props) => {
   const request = useRequest();
   const openDialog = useDialog();
   const canOpenPage = useCanOpenPage();
-  const [path] = useLocation();
+  const [path, navigate] = useLocation();
   const checkPermission = usePermission({ cluster: problem.clusterId, stack: problem.stack });
+  const dialog = findStepDialog(step, problem);
+  if (dialog)
+    return (
+      <Button
+        disabledReason={checkPermission(dialog.permission)}
+        variant={variant}
+        onClick={() => openDialog(dialog.render)}
+      >
+        {dialog.label}
+      </Button>
+    );
+  // Leaving is the first half of its step. The list of nodes then offers to join the host.
+  const isLeave = mutation?.name === 'leaveSwarm';
   const context = `Problem: ${problem.what}.`;
   const action =
     mutation &&
     createMutationAction(
       request,
       mutation,
-      isSelfExplanatory(step) ? { title: text, meaning: context } : { meaning: `${context} ${text}.` },
+      isSelfExplanatory(step)
+        ? { title: text, meaning: context }
+        : { meaning: `${context} ${text}.`, ...(isLeave && { confirm: problem.subject.name }) },
     );
   if (action)
     return (
@@ -65,8 +82,12 @@ export const StepButton = ({ problem, step, variant }: Props) => {
         variant={variant}
         onClick={() =>
           openDialog((close) => (
-            <ActionDialog action={action} onClose={close}>
-              {command && (
+            <ActionDialog
+              action={action}
+              onClose={close}
+              onStart={() => isLeave && navigate(`/nodes?cluster=${problem.clusterId ?? ''}`)}
+            >
+              {command && !isLeave && (
                 <p className="small quiet long">
                   Same as <code>{command}</code>
                 </p>

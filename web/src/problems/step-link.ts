@@ -18,7 +18,7 @@ export const getSubjectHref = ({ subject: { kind, id, name }, clusterId }: Probl
   return null;
 };
 
-/** Returns null for a view of a newer server. */
+/** Returns null for a view that is a dialog, or of a newer server. */
 export const getStepLink = (
   { kind, ref }: StepView,
   { subject, clusterId }: ProblemPlace,
@@ -27,7 +27,7 @@ export const getStepLink = (
   const name = encodeURIComponent(ref ?? subject.name);
   const service = `/services/${clusterId}/${name}`;
   const inCluster = clusterId === null ? '' : `?cluster=${clusterId}`;
-  const links: Record<StepView['kind'], StepLink> = {
+  const links: Record<StepView['kind'], StepLink | null> = {
     SERVICE: { label: 'Show tasks', href: service },
     SERVICE_LOGS: { label: 'Show logs', href: `${service}?tab=logs`, permission: 'log:read' },
     SERVICE_EDITOR: {
@@ -55,6 +55,8 @@ export const getStepLink = (
     ADD_HOST: { label: 'Get install command', href: `/nodes/add${inCluster}`, permission: 'host:enrol' },
     MAINTENANCE: { label: 'Show maintenance', href: `/nodes/maintenance${inCluster}` },
     PREFLIGHT: { label: 'Check the ports', href: `/nodes/readiness${inCluster}` },
+    CLUSTER_RECOVERY: null,
+    UNLOCK_KEY: null,
     NETWORKS: { label: 'Open networks', href: `/networks${inCluster}`, needsInput: true },
     FLEET: { label: 'Show differences', href: `/fleet${inCluster}` },
     OPERATION: { label: 'Show progress', href: `/activity/${id}` },

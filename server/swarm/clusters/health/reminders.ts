@@ -167,7 +167,7 @@ const getUnlockKeyReminders = ({ swarm, unlockKey: { revealedAt, seenAt } }: Clu
             'autolock is on, but the current unlock key was never fetched through Skep',
             '; without it, managers cannot start again',
           ),
-          next: nextStep('Save the key outside the swarm', 'skep swarm unlock-key'),
+          next: nextStep('Save the key outside the swarm', 'skep swarm unlock-key', stepView('UNLOCK_KEY')),
           since: seenAt,
           due: null,
         },

@@ -16,16 +16,9 @@ const files = [
 /** Matches a command that is the last argument of a call. */
 const lastArgumentPattern = /,\s+(?:sh)?[`'](skep [a-z -]*[a-z])[^`'\n]*[`'],?\s*\)/g;
 
-it('leaves only the recovery of a swarm to the terminal', () => {
+it('leaves no step to the terminal', () => {
   const commands = files.flatMap((file) =>
     Array.from(readFileSync(file, 'utf8').matchAll(lastArgumentPattern), ([, command]) => command),
   );
-  expect(new Set(commands)).toEqual(
-    new Set([
-      'skep cluster advice',
-      'skep swarm leave --force --host',
-      'skep swarm leave --host',
-      'skep swarm unlock-key',
-    ]),
-  );
+  expect(commands).toEqual([]);
 });

@@ -1,0 +1,39 @@
+// The steps of problems that have a dialog of their own. They are rare, so they are not part of the first load.
+import type { ReactNode } from 'react';
+import { lazyComponent } from '../frame/lazy-component.tsx';
+import type { ProblemSummary } from '../frame/situation.tsx';
+import type { ProblemStep } from './step-link.ts';
+
+const RecoveryDialog = lazyComponent(() => import('../clusters/recovery-dialog.tsx'));
+const UnlockDialog = lazyComponent(() => import('../clusters/unlock-dialog.tsx'));
+const UnlockKeyDialog = lazyComponent(() => import('../clusters/unlock-key-dialog.tsx'));
+
+type StepDialog = { label: string; permission: string; render: (close: () => void) => ReactNode };
+
+export const findStepDialog = (
+  { mutation, view }: ProblemStep,
+  { clusterId }: ProblemSummary,
+): StepDialog | null => {
+  if (clusterId === null) return null;
+  if (mutation?.name === 'unlockHosts') {
+    const { hosts } = mutation.input as { hosts: string[] };
+    return {
+      label: 'Unlock',
+      permission: 'cluster:update',
+      render: (close) => <UnlockDialog hosts={hosts} onClose={close} />,
+    };
+  }
+  if (view?.kind === 'UNLOCK_KEY')
+    return {
+      label: 'Show unlock key',
+      permission: 'secret:reveal',
+      render: (close) => <UnlockKeyDialog cluster={clusterId} onClose={close} />,
+    };
+  if (view?.kind === 'CLUSTER_RECOVERY')
+    return {
+      label: 'Show recovery steps',
+      permission: 'cluster:read',
+      render: (close) => <RecoveryDialog cluster={clusterId} onClose={close} />,
+    };
+  return null;
+};
