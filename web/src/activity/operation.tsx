@@ -116,9 +116,9 @@ const OperationChanges = ({ id }: { id: string }) => {
   return (
     <Section
       title="What changed"
-      end={records.map(({ seq }) => (
+      end={records.map(({ seq }, index) => (
         <span key={seq}>
-          {' '}
+          {index > 0 && ', '}
           <Link href={`/activity/${seq}`}>Record {seq}</Link>
         </span>
       ))}

@@ -29,7 +29,7 @@ const columns: readonly Column<TaskRow>[] = [
     title: 'Task',
     cell: ({ service, slot, href }) => (
       <>
-        <Link href={href}>
+        <Link href={href} title={service.name}>
           <ServiceName {...service} />
         </Link>{' '}
         <span className="quiet">{slot}</span>
@@ -52,7 +52,7 @@ const columns: readonly Column<TaskRow>[] = [
   {
     title: 'Image',
     cell: ({ image }) => (
-      <span className="quiet" title={image ?? undefined}>
+      <span className="quiet image" title={image ?? undefined}>
         {image && getShortImage(image)}
       </span>
     ),
@@ -62,7 +62,7 @@ const columns: readonly Column<TaskRow>[] = [
   {
     title: 'For',
     cell: ({ updatedAt }) => (
-      <span className="quiet">
+      <span className="quiet nowrap">
         <TimeSpan at={updatedAt} />
       </span>
     ),

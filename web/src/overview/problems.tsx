@@ -10,7 +10,7 @@ import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { capitalize } from '../ui/format.ts';
 import { Mark } from '../ui/state.tsx';
-import { formatTimeOrDate, TimeSpan } from '../ui/time.tsx';
+import { formatTimeWithDay, TimeSpan } from '../ui/time.tsx';
 import { SilenceDialog } from './silence-dialog.tsx';
 
 const severityMarks = { ERROR: 'bad', WARNING: 'warn', NOTE: 'off' } as const;
@@ -25,7 +25,7 @@ export const selectRootProblems = (problems: readonly ProblemSummary[]): Problem
 /** Converts the UTC times in a server message to local time. */
 export const localizeTimes = (text: string): string =>
   text.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d) UTC/g, (_, day: string, time: string) =>
-    formatTimeOrDate(`${day}T${time}Z`),
+    formatTimeWithDay(`${day}T${time}Z`),
   );
 
 const toSentence = (text: string): string => `${localizeTimes(text)}${/[.!?”"]$/.test(text) ? '' : '.'}`;
@@ -160,7 +160,7 @@ export const ProblemList = ({
               <p>
                 Cause: {toSentence(cause)}
                 {problem.isPlanned && ' This is part of a running maintenance.'}
-                {problem.silencedUntil && ` Silenced until ${formatTimeOrDate(problem.silencedUntil)}.`}
+                {problem.silencedUntil && ` Silenced until ${formatTimeWithDay(problem.silencedUntil)}.`}
               </p>
               {!isSelfExplanatory(nextStep) && <p>{toSentence(nextStep.text)}</p>}
               {alternativeStep && !isSelfExplanatory(alternativeStep) && (

@@ -46,8 +46,8 @@ export const CreateServiceDialog = ({ cluster, onClose }: { cluster: string; onC
         value={mode}
         onChange={setMode}
         choices={[
-          ['REPLICATED', 'So many tasks'],
-          ['GLOBAL', 'One task for each node'],
+          ['REPLICATED', 'Replicated'],
+          ['GLOBAL', 'Global (one task per node)'],
         ]}
       />
       <OptionFields draft={draft} errors={errors} hidden={hidden} networks={names} onChange={setDraft} />

@@ -81,6 +81,7 @@ const columns: readonly Column<NodeRow>[] = [
         ? countRunning(row)
         : `${countRunning(row)} of ${row.tasks.length}`,
     sortValue: countRunning,
+    breakpoint: 'm',
     isNumber: true,
   },
   {

@@ -49,6 +49,10 @@ export const formatTimeOrDate = (at: string | number): string => {
   return (date.toDateString() === new Date().toDateString() ? timeFormat : dayFormat).format(date);
 };
 
+/** Returns `03:10` for today, or `03:10 on 18 Dec` for another day. */
+export const formatTimeWithDay = (at: string): string =>
+  [...new Set([timeFormat.format(new Date(at)), formatTimeOrDate(at)])].join(' on ');
+
 export const Timestamp = ({ at }: { at: string | number }) => (
   <time dateTime={new Date(at).toISOString()} title={formatDateTime(at)}>
     {formatTimeOrDate(at)}

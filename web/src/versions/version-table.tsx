@@ -103,7 +103,11 @@ export const VersionTable = ({
         </>
       ),
     },
-    { title: 'New images', cell: describeNewImages, breakpoint: 'w' },
+    {
+      title: 'New images',
+      cell: (row) => <span className="long">{describeNewImages(row)}</span>,
+      breakpoint: 'w',
+    },
     { title: 'When', cell: ({ createdAt }) => <Timestamp at={createdAt} />, breakpoint: 'm' },
     {
       title: 'Actions',
