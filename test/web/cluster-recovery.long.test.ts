@@ -46,7 +46,6 @@ describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browse
     await dialog.getByText('If no manager comes back').click();
     await dialog.getByRole('heading', { name: 'rebuild it in a new swarm' }).waitFor();
     expect(await findViolations(page)).toEqual([]);
-    await page.screenshot({ path: '/tmp/recovery.png' });
     await getHost(0).start();
     await dialog.getByRole('button', { name: 'Unlock' }).click();
     await dialog.getByLabel('Unlock key').fill(key);

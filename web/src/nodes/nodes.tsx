@@ -1,5 +1,6 @@
 // The Nodes page. It lists a cluster's nodes and the hosts that are in no swarm. Several can be selected and
 // changed at once.
+
 import { useState } from 'react';
 import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
@@ -20,6 +21,7 @@ import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { SelectionBar } from '../ui/selection.tsx';
 import { Table } from '../ui/table.tsx';
+import { useQueryParam } from '../ui/use-query-param.ts';
 import { columns, getSearchText } from './columns.tsx';
 import { LabelsDialog } from './labels-dialog.tsx';
 import { getHosts, getNodes, type Machine } from './machine.ts';
@@ -117,6 +119,7 @@ const AllNodesMenu = () => {
 };
 
 export default () => {
+  const [group] = useQueryParam('show');
   const cluster = useCluster();
   const { isLoading } = useSituation();
   const { machines, errors, loading, reload } = useMachines(cluster?.id);
@@ -147,7 +150,7 @@ export default () => {
         <>
           <AllNodesMenu />
           <AddHostButton />
-          {!cluster && selectedMachines.length === 0 && (
+          {(!cluster || group === 'free') && selectedMachines.length === 0 && (
             <JoinButton hosts={getHosts(machines).filter(isAvailableToJoin)} />
           )}
         </>

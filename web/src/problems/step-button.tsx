@@ -85,7 +85,7 @@ export const StepButton = ({ problem, step, variant }: Props) => {
             <ActionDialog
               action={action}
               onClose={close}
-              onStart={() => isLeave && navigate(`/nodes?cluster=${problem.clusterId ?? ''}`)}
+              onStart={() => isLeave && navigate(`/nodes?show=free&cluster=${problem.clusterId ?? ''}`)}
             >
               {command && !isLeave && (
                 <p className="small quiet long">
