@@ -122,7 +122,7 @@ export const useOverviewNodes = (cluster: string): NodeList =>
   });
 
 export const ClusterHealth = ({
-  cluster: { id, counts },
+  cluster: { id, counts, state },
   nodeList: { items, errors, reload },
 }: {
   cluster: WholeClusterSummary;
@@ -147,7 +147,14 @@ export const ClusterHealth = ({
           </p>
           <NodeHoneycomb nodes={nodes} />
         </div>
-        <ManagerSummary cluster={id} leader={nodes.find(({ managerStatus }) => managerStatus?.leader)} />
+        {state === 'UNREACHABLE' ? (
+          <div>
+            <h3>Managers</h3>
+            <p className="bad">None answers</p>
+          </div>
+        ) : (
+          <ManagerSummary cluster={id} leader={nodes.find(({ managerStatus }) => managerStatus?.leader)} />
+        )}
         {metrics.map((metric) => (
           <MetricSummary key={metric.title} nodes={nodes} metric={metric} />
         ))}
