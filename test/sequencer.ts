@@ -19,7 +19,6 @@ const longestFiles = [
   'packages/installed.real',
   'e2e/patching.real',
   'reference-swarm/readme.real',
-  'reference-swarm/console.real',
   'web/scenarios.real',
   'packages/add-host.real',
   'packages/systemd.long.real',
@@ -27,6 +26,10 @@ const longestFiles = [
   'packages/containers.long.real',
   'contract/quorum',
   'contract/services',
+  // It starts later, because the builds and static checks of CI slow down the first files.
+  'reference-swarm/console.real',
+  'stacks/releases.slow',
+  'stacks/verdict.slow',
   'audit/seals.slow',
   'stacks/rollback.slow',
   'maintenance/workload.slow',

@@ -8,15 +8,15 @@ import {
   openBrowser,
   openBrowserSession,
 } from '../../support/browser.ts';
-import {
-  chooseAction,
-  confirmAction,
-  openPage,
-  runConsoleAction,
-  waitForOutcome,
-} from '../../support/console-actions.ts';
+import { confirmAction, openPage, runConsoleAction, waitForOutcome } from '../../support/console-actions.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { type Installation, setImageTags, startInstallation, startTimeoutMs } from './installation.ts';
+import {
+  connectCli,
+  type Installation,
+  setImageTags,
+  startInstallation,
+  startTimeoutMs,
+} from './installation.ts';
 import { defineOwnerTests } from './owner-tests.ts';
 
 const isSkipped = engines.kind !== 'real' || browserSkipReason !== null;
@@ -192,12 +192,11 @@ describe.skipIf(isSkipped)(`an owner in the console (${enginesLabel})`, () => {
   it('finds who drained a node in one click', async () => {
     const [database] = await installation.swarm.listContainers('shop_db');
     const node = database?.host.hostname === 'worker1' ? 'worker2' : 'worker1';
+    await connectCli(installation);
+    await installation.run(`skep drain ${node} --yes --reason 'new disks'`);
     const page = await openFromOverview('Nodes', node);
-    await confirmAction(await chooseAction(page, `Actions for ${node}`, 'Drain'), 'Drain', 'new disks');
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await openFromOverview('Nodes', node);
     await page
-      .getByText(/olivia.*new disks/)
+      .getByText(/first admin.*new disks/)
       .first()
       .waitFor();
   });

@@ -78,10 +78,15 @@ export const startInstallation = async (options: ReferenceSwarmOptions = {}): Pr
   }
 };
 
-/** Connects `skep` and the hosts, and adopts the swarm. @returns what the adoption printed. */
-export const adoptWithCli = async ({ server, run, pasteOnHosts }: Installation): Promise<string> => {
+export const connectCli = async ({ server, run }: Installation): Promise<void> => {
   const connect = /skep context create .*/.exec(server.stdout)?.[0] ?? expect.fail(server.stdout);
   await run(connect, findFirstAdminKey(server.stdout));
+};
+
+/** Connects `skep` and the hosts, and adopts the swarm. @returns what the adoption printed. */
+export const adoptWithCli = async (installation: Installation): Promise<string> => {
+  const { run, pasteOnHosts } = installation;
+  await connectCli(installation);
   const blocks = readShellBlocks('README.md', '## Connect your swarm');
   await pasteOnHosts((await run(at(blocks, 0))).out);
   const { out, err } = await run(at(blocks, 1));
