@@ -1,5 +1,5 @@
 // The main workflow in the browser: form a swarm, drain a node, undo that, and find it all in the audit log.
-// scenarios.real.test.ts covers starting from empty hosts.
+// scenarios.long.real.test.ts covers starting from empty hosts.
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';

@@ -809,7 +809,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'NOTHING_CHANGED',
     'LOCAL_DATA',
   ],
-  // fleet/apply.slow.test.ts
+  // fleet/apply.long.test.ts
   applyFleet: ['FORBIDDEN', 'NOT_FOUND', 'FLEET_UNCHANGEABLE', 'NOT_BEGUN', 'NOT_OBSERVED', 'BAD_USER_INPUT'],
   forgetFleet: ['NOT_FOUND'],
   // networks/networks.test.ts
@@ -819,7 +819,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   createConfig: ['NAME_TAKEN'],
   removeSecret: ['IN_USE'],
   removeConfig: ['IN_USE'],
-  // secrets/rotation.slow.test.ts; STILL_USED is a warning.
+  // secrets/rotation.long.test.ts; STILL_USED is a warning.
   ...Object.fromEntries(
     ['rotateSecret', 'rotateConfig'].map((mutation) => [
       mutation,
@@ -860,7 +860,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'SUBNET_OF_HOSTS',
     'MTU_LOW',
   ],
-  // membership/recover.slow.test.ts
+  // membership/recover.long.test.ts
   recoverCluster: ['NO_LEADER', 'MAJORITY_RECOVERABLE', 'AUTOLOCK_ON'],
   // nodes/promotion-stuck.long.test.ts
   promoteNodes: ['PROMOTION_STUCK', 'JOIN_ADDRESS_GONE', 'NO_LEADER'],
@@ -958,7 +958,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // nodes/drain.slow.test.ts
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP'],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
-  // Those of a graceful drain and of the wait for services: drain/graceful.test.ts, maintenance/workload.slow.test.ts.
+  // Those of a graceful drain and of the wait for services: drain/graceful.test.ts, maintenance/workload.long.test.ts.
   rollMaintenance: [
     'MANAGER_OUTAGE',
     'LOCAL_DATA',
@@ -978,7 +978,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   proceedMaintenance: ['NOT_WAITING', 'NOT_CANCELLABLE', 'WORKLOAD_INCOMPLETE'],
   pauseMaintenance: ['NOT_CANCELLABLE'],
   resumeMaintenance: ['NOT_CANCELLABLE'],
-  // membership/decommission.slow.test.ts
+  // membership/decommission.long.test.ts
   decommissionNodes: [
     'NODE_NOT_DOWN',
     'WOULD_LOSE_QUORUM',
