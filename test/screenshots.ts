@@ -169,6 +169,7 @@ const captureDocsImages = async (browser: Browser, { system, manager }: Screensh
   });
   await signInAs(page, system, 'olivia');
   await waitForScene(page);
+  await page.getByRole('table', { name: 'Stacks' }).getByText('cores').nth(5).waitFor();
   await saveScreenshot(page, 'docs', 'console-overview');
   await page.setViewportSize({ width: 1280, height: 860 });
   await page.emulateMedia({ colorScheme: 'dark' });

@@ -198,7 +198,8 @@ export const startScreenshotScene = async (
     agentEnv: ({ index }) => ({ SKEP_AGENT_HOST_ROOT: usages[index - 1]?.path ?? '' }),
   });
   const tick = (): void => {
-    for (const [index, usage] of usages.entries()) usage.tick(system.members[index]?.host);
+    // Members are in the order of their enrolment, not of their numbers.
+    for (const { host } of system.members) usages[host.index - 1]?.tick(host);
   };
   const timer = setInterval(tick, 3_000);
   const stop = async (): Promise<void> => {
