@@ -9,6 +9,7 @@ import { notFoundOrHidden } from '../../../operations/needs-permission.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { findWritableCluster } from '../../../swarm/clusters/find.ts';
 import { stackNameSchema } from '../../stacks/source.ts';
+import type { PreviewDeps } from '../plan/preview-stack.ts';
 import { findRepository } from '../repository/find.ts';
 import type { Repository } from '../repository/repository.ts';
 import type { FollowDeps } from './deps.ts';
@@ -16,6 +17,7 @@ import { commitIdSchema } from './follow-input.ts';
 import { createPausedFailure } from './pause.ts';
 import { assertHead, waitForSyncs, withRequest } from './requests.ts';
 import type { GitSource } from './source.ts';
+import { predictSyncRisks, reportSyncRisks } from './sync-warnings.ts';
 
 const inputSchema = z.object({
   cluster: z.string().min(1).max(255),
@@ -47,7 +49,7 @@ const selectSources = (
 
 export const syncRepositoryMutation = defineMutation('syncRepository', 'service:write', inputSchema);
 
-export const syncRepositoryAction = (deps: FollowDeps) =>
+export const syncRepositoryAction = (deps: FollowDeps & PreviewDeps) =>
   defineAction({
     ...syncRepositoryMutation,
     // Each deployment is an operation of its own, which predicts its effect.
@@ -74,11 +76,14 @@ export const syncRepositoryAction = (deps: FollowDeps) =>
         targets: active.map(({ stack }) => ({ kind: 'STACK', id: stack, name: stack })),
       };
     },
-    validate: async ({ paused }) => ({
-      warnings: paused.map((stack) => {
-        const { code, message, hint } = createPausedFailure(stack);
-        return { code, message: `${message}; ${hint}`, target: stack };
-      }),
+    validate: async ({ paused, repositoryId, ids }, { dryRun, actor }) => ({
+      warnings: [
+        ...paused.map((stack) => {
+          const { code, message, hint } = createPausedFailure(stack);
+          return { code, message: `${message}; ${hint}`, target: stack };
+        }),
+        ...(dryRun ? await predictSyncRisks(deps, actor, repositoryId, ids) : []),
+      ],
     }),
     execute: async (run, plan) => {
       const { repositoryId, ids, pull } = plan;
@@ -97,5 +102,6 @@ export const syncRepositoryAction = (deps: FollowDeps) =>
         await run.persist();
       }
       await waitForSyncs(deps, run);
+      await reportSyncRisks(deps, run);
     },
   });

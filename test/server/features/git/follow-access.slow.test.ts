@@ -107,6 +107,29 @@ describe('the rights of a followed stack', () => {
     await fixture.waitForCommit('rows', id);
   });
 
+  it('warn a team before and after its sync leaves data behind', async () => {
+    const toFile = (volume: string): string =>
+      toStackFile(
+        { db: service('1', { entrypoint: writingCommand, volumes: [`${volume}:/data`] }) },
+        { volumes: { [volume]: {} } },
+      );
+    const repo = await fixture.addRepository('risks', {
+      'mine.yml': toFile('old'),
+      'hidden.yml': toFile('old'),
+    });
+    await repo.follow({ mine: {}, hidden: {} });
+    const { key } = await fixture.createKey('mine', { role: 'OPERATOR', stacks: ['mine'] });
+    expect((await repo.sync({ dryRun: true }, key)).warnings).toEqual([]);
+    await repo.commit({ 'mine.yml': toFile('new'), 'hidden.yml': toFile('new') });
+    const warned = {
+      state: 'SUCCEEDED',
+      warnings: [{ code: 'LOCAL_DATA', message: expect.stringContaining('mine_old') }],
+    };
+    expect(await repo.sync({ dryRun: true }, key)).toMatchObject(warned);
+    expect(await fixture.listDeployments('mine')).toHaveLength(1);
+    expect(await repo.sync({}, key)).toMatchObject(warned);
+  });
+
   it('deploy a failing commit only once when it is approved by following again', async () => {
     const repo = await fixture.addRepository('once', { 'once.yml': plain });
     await repo.follow({ once: {} });
