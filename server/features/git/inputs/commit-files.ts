@@ -11,9 +11,9 @@ import { type LocalFile, normalizeRepositoryPath } from './source-options.ts';
 /** Stands for the root of the repository in the paths of attachments. It never becomes the source of a mount. */
 const virtualRoot = '/repository';
 
-const localFileHint = 'commit the file, or give it once: skep stack follow STACK --local-file PATH=FILE';
+const localFileHint = 'commit the file, or give it once: add --local-file PATH=FILE to skep stack follow';
 const sopsHint =
-  'Skep does not decrypt files; give the output of sops --decrypt once: skep stack follow STACK --local-file PATH=FILE';
+  'Skep does not decrypt files; give the output of sops --decrypt once: add --local-file PATH=FILE to skep stack follow';
 
 export type CommitFiles = ReturnType<typeof createCommitFiles>;
 
