@@ -64,6 +64,16 @@ describe.skipIf(browserSkipReason)(
       expect(await stored(page)).toBe('{}');
     });
 
+    it('has no ticket left after a link is pasted into the open sign-in page', async () => {
+      const { page } = await openBrowserSession(browser);
+      await page.goto(getConsoleUrl(system));
+      await page.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
+      const { payload } = await perform('createSignInLink', { reason: 'same tab' });
+      await page.evaluate(`location.hash = 'ticket=${payload.ticket}'`);
+      await page.getByRole('navigation', { name: 'Pages' }).waitFor();
+      expect(page.url() + (await stored(page))).not.toContain(payload.ticket);
+    });
+
     it('is cleared when another user signs in with a link', async () => {
       const { page } = await withDraft('replaced');
       const { payload } = await perform('createSignInLink', { reason: 'another user' });

@@ -7,7 +7,7 @@ import { lazyComponent } from './frame/lazy-component.tsx';
 import { RequestError, request } from './live/transport.ts';
 import { claimBrowserStorage, clearBrowserStorage } from './session/browser-storage.ts';
 import { takeSignInError } from './session/provider.ts';
-import { type SignInError, signIn, signOut, takeTicket } from './session/session.ts';
+import { reloadOnNewTicket, type SignInError, signIn, signOut, takeTicket } from './session/session.ts';
 import type { Viewer } from './session/viewer.tsx';
 import { showMessage } from './ui/message.tsx';
 import { ErrorList, Loading } from './ui/notice.tsx';
@@ -33,6 +33,7 @@ const ticket = takeTicket();
 const redirectRefusal = takeSignInError();
 let firstSignIn: Promise<SignInError | null> | null =
   ticket === null ? redirectRefusal && Promise.resolve(redirectRefusal) : signIn({ ticket });
+reloadOnNewTicket();
 
 export const App = () => {
   const [state, setState] = useState<AppState>({ status: 'start' });

@@ -67,3 +67,9 @@ export const takeFromUrlFragment = (name: string): string | null => {
 
 /** Takes the ticket of a sign-in link from the URL. */
 export const takeTicket = (): string | null => takeFromUrlFragment('ticket');
+
+/** A link that is pasted into an open console changes only the fragment, so the browser loads nothing. */
+export const reloadOnNewTicket = (): void =>
+  addEventListener('hashchange', () => {
+    if (new URLSearchParams(location.hash.slice(1)).has('ticket')) location.reload();
+  });
