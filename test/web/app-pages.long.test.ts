@@ -12,6 +12,7 @@ import {
   signIn,
 } from '../support/browser.ts';
 import { callDocker } from '../support/docker.ts';
+import { createEngineApi } from '../support/engine-api.ts';
 import { type StackSystem, service, startStackSystem } from '../support/stack-system.ts';
 
 describe.skipIf(browserSkipReason)(
@@ -82,6 +83,20 @@ describe.skipIf(browserSkipReason)(
       await region('Last deployment').getByText('web 1 → 2').waitFor();
       await page.getByRole('button', { name: 'What changed' }).click();
       await page.locator('[data-difference=shop_web]').getByText('bb:2').first().waitFor();
+    });
+
+    it('shows an update by docker that crashes above the last deployment', async () => {
+      await swarm.deploy('blog', { web: service('1') });
+      const engine = createEngineApi(at(swarm.system.members, 0).host);
+      const { ID, Spec, Version } = await engine.get('/services/blog_web');
+      Spec.TaskTemplate.ContainerSpec.Command = ['sh', '-c', 'exit 3'];
+      Spec.UpdateConfig = { FailureAction: 'pause', Monitor: 60e9 };
+      await engine.post(`/services/${ID}/update?version=${Version.Index}`, Spec);
+      await open('blog');
+      await region('Last deployment').getByText('An update of web is paused').waitFor();
+      await page.getByRole('link', { name: 'View changes' }).click();
+      await page.locator('summary', { hasText: 'Changed the service blog_web' }).waitFor();
+      await callDocker(at(swarm.system.members, 0).host, 'DELETE', `/services/${ID}`);
     });
 
     it('shows who drained a node after one click', async () => {

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { usePermission } from '../session/viewer.tsx';
 import { DeploymentLine } from '../stacks/deployment-line.tsx';
-import { getImageVersion, getNameInStack, getShortImage } from '../stacks/state.ts';
+import { getImageVersion, getNameInStack, getShortImage, type ListedService } from '../stacks/state.ts';
 import { useStackVersions } from '../stacks/use-versions.ts';
 import { Button } from '../ui/button.tsx';
 import { CommitSummary } from '../ui/commit.tsx';
@@ -15,6 +15,7 @@ import type { Version } from '../versions/version-table.tsx';
 import { Card, CardList } from './card.tsx';
 
 type StackProps = { cluster: string; stack: string };
+type ServicesProps = { services: readonly ListedService[] };
 
 /** Returns texts such as `web 1.4.0 → 1.5.0`. */
 const listImageChanges = (stack: string, previous: Version, { images }: Version): string[] =>
@@ -76,8 +77,36 @@ const VersionSummary = ({
   );
 };
 
+const unfinishedUpdateLabels: Readonly<Record<string, string>> = {
+  UPDATING: 'in progress',
+  PAUSED: 'paused',
+};
+
+/** An update outside a deployment becomes a version only once it runs, so no version shows one that crashes. */
+const UnfinishedUpdates = ({ services }: ServicesProps): ReactNode => {
+  const items = services.flatMap((service) => {
+    const label = unfinishedUpdateLabels[service.updateStatus?.state ?? ''];
+    if (!label || service.runStatus) return [];
+    return (
+      <li key={service.id}>
+        <span>
+          An update of {getNameInStack(service)} is {label}
+        </span>
+        <Link href={`/activity?target=${service.id}`}>View changes</Link>
+      </li>
+    );
+  });
+  return (
+    items.length > 0 && (
+      <div className="deployment">
+        <CardList items={items} />
+      </div>
+    )
+  );
+};
+
 /** A later change to single services, or by docker, is shown above Skep's last deployment. */
-export const DeploymentCard = ({ cluster, stack }: StackProps): ReactNode => {
+export const DeploymentCard = ({ cluster, stack, services }: StackProps & ServicesProps): ReactNode => {
   const { versions, errors, loading, reload } = useStackVersions(cluster, stack, { pollSeconds: 15 });
   const written = versions.find(({ cause }) => cause !== 'OBSERVED');
   const shown = versions.filter(
@@ -88,6 +117,7 @@ export const DeploymentCard = ({ cluster, stack }: StackProps): ReactNode => {
       <ErrorList errors={errors} onRetry={reload} />
       {loading && <Loading what="the last deployment" />}
       {!loading && errors.length + shown.length === 0 && <p className="quiet">Skep has no record of it.</p>}
+      {!loading && versions[0]?.outcome !== 'IN_PROGRESS' && <UnfinishedUpdates services={services} />}
       {shown.map((version) => (
         <VersionSummary
           key={version.number}

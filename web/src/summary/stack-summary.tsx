@@ -59,7 +59,7 @@ export const StackSummary = ({
     <>
       <ErrorList errors={errors} onRetry={reload} />
       <div className="summary-cards">
-        <DeploymentCard cluster={cluster} stack={stack} />
+        <DeploymentCard services={services} cluster={cluster} stack={stack} />
         {facts && <AddressesCard services={facts} />}
         {facts && <VolumesCard services={facts} />}
       </div>
