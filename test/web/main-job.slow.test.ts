@@ -116,6 +116,9 @@ describe.skipIf(browserSkipReason)(
       await dialog.getByText(`Better: promote ${names[3]} first`).waitFor();
       await confirmAction(dialog, 'Demote', 'do we need three?');
       await dialog.getByText('Confirm the warnings first.').waitFor();
+      await dialog.getByLabel('Reason').fill('');
+      for (const checkbox of await dialog.getByLabel('Do it anyway').all()) await checkbox.check();
+      await dialog.getByText('Enter a reason.').waitFor();
       await page.keyboard.press('Escape');
       await dialog.waitFor({ state: 'detached' });
     });
@@ -148,7 +151,7 @@ describe.skipIf(browserSkipReason)(
       await openPage(page, 'Activity');
       const row = page.locator('details').filter({ hasText: 'a new kernel' });
       await row.locator('summary').click();
-      await row.getByText('availability: DRAIN').waitFor();
+      await row.getByText('Availability: pause → drain').waitFor();
       await row.getByRole('button', { name: 'Undo this' }).click();
       const dialog = page.getByRole('dialog');
       await dialog.getByText('Comes back').waitFor();

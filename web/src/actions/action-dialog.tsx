@@ -94,8 +94,8 @@ export const ActionDialog = ({
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const [checkCount, setCheckCount] = useState(0);
   const [isBusy, setBusy] = useState(false);
-  /** Why the form could not be submitted. */
-  const [submitError, setSubmitError] = useState<string | null>(null);
+  /** After an incomplete submission, the footer names what is still missing. */
+  const [showsSubmitError, setShowsSubmitError] = useState(false);
   const idempotencyKey = useRef(createIdempotencyKey());
   const latestAction = useRef(action);
   latestAction.current = action;
@@ -152,7 +152,7 @@ export const ActionDialog = ({
   const alternative = displayedDryRun && getAlternative?.(displayedDryRun);
   const submit = async (): Promise<void> => {
     const submitError = findSubmitError();
-    setSubmitError(submitError);
+    setShowsSubmitError(submitError !== null);
     if (submitError !== null || isBusy || isChecking) return;
     setBusy(true);
     setErrors([]);
@@ -228,7 +228,7 @@ export const ActionDialog = ({
       footer={
         <>
           <span className="start error" role="alert">
-            {submitError}
+            {showsSubmitError && !isChecking && findSubmitError()}
           </span>
           <Button onClick={onClose}>Cancel</Button>
           {isRefused && <Button onClick={checkAgain}>Check again</Button>}

@@ -19,7 +19,11 @@ const formatChange = (before: number | null, after: number | null): string =>
 /** Returns at most three figures, the most important first. */
 const getFigures = (impact: Impact): Figure[] => {
   const { managersBefore, managersAfter, toleratesBefore, toleratesAfter } = impact;
-  const { tasksMoving, servicesWithGap, unplaceable } = impact;
+  const { tasksMoving, servicesWithGap, unplaceable, services } = impact;
+  // A service that is already down has a gap too, but the change does not cause it.
+  const interrupted = servicesWithGap?.filter(
+    (name) => !services?.some((service) => service.name === name && service.fate === 'UNAFFECTED'),
+  );
   const figures: (Figure | false)[] = [
     managersBefore !== managersAfter && {
       value: formatChange(managersBefore, managersAfter),
@@ -36,9 +40,9 @@ const getFigures = (impact: Impact): Figure[] => {
       isBad: true,
     },
     tasksMoving !== null && { value: tasksMoving, text: tasksMoving === 1 ? 'task moves' : 'tasks move' },
-    servicesWithGap !== null && {
-      value: servicesWithGap.length,
-      text: servicesWithGap.length === 1 ? 'service is interrupted' : 'services are interrupted',
+    interrupted !== undefined && {
+      value: interrupted.length,
+      text: interrupted.length === 1 ? 'service is interrupted' : 'services are interrupted',
     },
   ];
   return figures.filter((figure) => figure !== false).slice(0, 3);
