@@ -2,6 +2,7 @@
 import { formatList, plural } from '../wording.ts';
 import { summarizeValues, type Verbosity } from './summarize-values.ts';
 import { type CompletedAction, type FieldChange, type Target, toFieldChanges } from './target-changes.ts';
+import type { Change } from './value-changes.ts';
 import { describeAction, formatTargetNames } from './verbs.ts';
 
 /** Groups the targets whose changes have the same description. */
@@ -102,11 +103,25 @@ const describePrune = (
 const selfExplanatoryActions =
   /^(rotate|create|remove|add|delete)|(Added|Removed)$|^(pause|resume|unfollow)Stack$/;
 
+/** A graceful drain pauses its node first, which is a step of the drain and not a change of its own. */
+const mergeDrainSteps = (changes: CompletedAction['changes']): CompletedAction['changes'] => {
+  const merged: Change[] = [];
+  for (const change of changes) {
+    const isDrain = /(^|\.)availability$/.test(change.path) && change.new === 'DRAIN';
+    const index = isDrain ? merged.findLastIndex(({ path }) => path === change.path) : -1;
+    const previous = merged[index];
+    if (previous?.new === 'PAUSE') merged[index] = { ...change, old: previous.old };
+    else merged.push(change);
+  }
+  return merged;
+};
+
 /** Describes an action that succeeded. `values` has the old and new values that `text` does not state. */
 export const describeChanges = (
-  completed: CompletedAction,
+  recorded: CompletedAction,
   verbosity: Verbosity,
 ): { text: string; values: string } => {
+  const completed = { ...recorded, changes: mergeDrainSteps(recorded.changes) };
   const { action, targets, changes } = completed;
   const done = describeAction(action, targets, 'done');
   if (selfExplanatoryActions.test(action)) return { text: done, values: '' };

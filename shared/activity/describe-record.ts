@@ -10,6 +10,15 @@ export type DescribedRecord = CompletedAction & { phase: string };
 export const formatActor = ({ kind, name }: { kind: string; name: string }): string =>
   kind === 'EXTERNAL' ? 'Someone outside Skep' : name;
 
+/** A discovery is recorded as an outside change, but it is Skep that finds the cluster. */
+export const formatRecordActor = ({
+  action,
+  actor,
+}: {
+  action: string;
+  actor: { kind: string; name: string };
+}): string => (action === 'clusterDiscovered' ? 'Skep' : formatActor(actor));
+
 /** Signing in or out and preflight checks change nothing. */
 export const isChange = ({ action }: { action: string }): boolean =>
   !/^(sign(In|Out)|preflight)$/.test(action);

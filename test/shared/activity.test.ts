@@ -1,6 +1,10 @@
 // The sentences and lines that describe changes in the console and in `skep`.
 import { describe, expect, it } from 'vitest';
-import { type DescribedRecord, describeRecord } from '../../shared/activity/describe-record.ts';
+import {
+  type DescribedRecord,
+  describeRecord,
+  formatRecordActor,
+} from '../../shared/activity/describe-record.ts';
 import { type Change, formatValueChange, toValueChanges } from '../../shared/activity/value-changes.ts';
 import { hiddenValue, redactedValue } from '../../shared/redact.ts';
 
@@ -131,6 +135,26 @@ describe('the sentence of a record', () => {
       targets: targets.slice(0, 1),
     });
     expect(describeRecord(update)).toBe('scaled shop_web from 1 to 2 tasks (image 1 → 2)');
+  });
+
+  it('describes a graceful drain as one change for each node', () => {
+    const drain = toRecord(
+      [
+        change('a.availability', 'ACTIVE', 'PAUSE'),
+        change('b.availability', 'PAUSE', 'DRAIN'),
+        change('a.availability', 'PAUSE', 'DRAIN'),
+      ],
+      { action: 'drainNodes', targets: ['a', 'b'].map((id) => ({ kind: 'NODE', id, name: id })) },
+    );
+    expect(describeRecord(drain, 'full')).toBe(
+      'drained a and b (a availability active → drain; b availability pause → drain)',
+    );
+  });
+
+  it('attributes only the discovery of a cluster to Skep', () => {
+    const actor = { kind: 'EXTERNAL', name: 'external' };
+    expect(formatRecordActor({ action: 'clusterDiscovered', actor })).toBe('Skep');
+    expect(formatRecordActor({ action: 'nodeChanged', actor })).toBe('Someone outside Skep');
   });
 
   it('does not report a denial or an intent as done', () => {

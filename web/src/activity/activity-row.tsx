@@ -1,7 +1,12 @@
 // A row on the Activity page. It expands to show what changed and offers to undo it.
 
 import { Fragment, type ReactNode, useState } from 'react';
-import { describeRecord, formatActor, summarizeRecord } from '../../../shared/activity/describe-record.ts';
+import {
+  describeRecord,
+  formatActor,
+  formatRecordActor,
+  summarizeRecord,
+} from '../../../shared/activity/describe-record.ts';
 import { describeAction } from '../../../shared/activity/verbs.ts';
 import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
@@ -80,7 +85,7 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
       summary={capitalize(text)}
       values={values}
       reason={reason}
-      actorLabel={formatActor(actor)}
+      actorLabel={formatRecordActor(record)}
       state={<RecordState record={record} />}
     >
       {failure && (

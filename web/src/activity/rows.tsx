@@ -1,7 +1,7 @@
 // List rows that describe a change as a sentence with time, actor, action and reason.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
-import { describeRecord, formatActor } from '../../../shared/activity/describe-record.ts';
+import { describeRecord, formatActor, formatRecordActor } from '../../../shared/activity/describe-record.ts';
 import { describeAction } from '../../../shared/activity/verbs.ts';
 import type { AuditRecordPartsFragment, RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { State } from '../ui/state.tsx';
@@ -46,10 +46,10 @@ export const RunningRow = ({ running }: { running: RunningOperationPartsFragment
 };
 
 export const CompletedRow = ({ record }: { record: AuditRecordPartsFragment }) => {
-  const { seq, at, actor, reason, operationId } = record;
+  const { seq, at, reason, operationId } = record;
   return (
     <ChangeRow at={at} reason={reason} end={<Link href={`/activity/${operationId ?? seq}`}>Details</Link>}>
-      {formatActor(actor)} {describeRecord(record)}
+      {formatRecordActor(record)} {describeRecord(record)}
     </ChangeRow>
   );
 };

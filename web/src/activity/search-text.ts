@@ -1,5 +1,5 @@
 // The text in which Activity searches: all that an expanded row shows, not only its summary.
-import { describeRecord, formatActor } from '../../../shared/activity/describe-record.ts';
+import { describeRecord, formatRecordActor } from '../../../shared/activity/describe-record.ts';
 import { groupChangesByTarget } from '../../../shared/activity/target-changes.ts';
 import { formatValueChange } from '../../../shared/activity/value-changes.ts';
 import type { AuditRecord } from './use-audit-log.ts';
@@ -13,7 +13,7 @@ export const getSearchText = (record: AuditRecord): string => {
     [
       ...[
         record.actor.name,
-        formatActor(record.actor),
+        formatRecordActor(record),
         record.reason,
         record.action,
         record.failure?.message,
