@@ -153,6 +153,7 @@ describe.skipIf(browserSkipReason)(`grants for stacks in the console${browserSki
       await findButton('More actions').click();
       expect(await page.getByRole('menuitem', { disabled: true }).allTextContents()).toEqual([
         expect.stringContaining(reason),
+        expect.stringContaining('You need the permission repository:write'),
         expect.stringContaining(reason),
       ]);
       await page.keyboard.press('Escape');
