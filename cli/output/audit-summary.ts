@@ -1,5 +1,5 @@
 // `skep audit --summary`: selects the records that are changes, and formats each as a sentence.
-import { describeRecord, formatActor, isChange } from '../../shared/activity/describe-record.ts';
+import { describeRecord, formatRecordActor, isChange } from '../../shared/activity/describe-record.ts';
 import {
   type AuditFilter,
   AuditLogDocument,
@@ -34,10 +34,10 @@ export const readLastRecords = async (
 };
 
 export const formatSummary = (record: AuditRecordFieldsFragment): string => {
-  const { actor, reason, outcome, phase, failure } = record;
+  const { reason, outcome, phase, failure } = record;
   const hasFailed = phase === 'DENIED' || (outcome !== null && outcome !== 'SUCCEEDED');
   return [
-    `${formatActor(actor)} ${describeRecord(record, 'full')}`,
+    `${formatRecordActor(record)} ${describeRecord(record, 'full')}`,
     reason ? `: "${reason}"` : '',
     hasFailed ? ` [${[outcome ?? phase, failure?.code].filter(Boolean).join(' ')}]` : '',
   ].join('');
