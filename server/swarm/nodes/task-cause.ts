@@ -2,6 +2,7 @@
 // functions are pure. The start of an engine's error text varies with the versions of Docker, runc and
 // containerd, so only the end is compared. The texts were observed on engines 20.10 and 28.5.
 
+import { formatBytes } from '../../../shared/format-bytes.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
 import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
@@ -64,9 +65,8 @@ export const lacksAddress = (task: Task, now: Date): boolean =>
     ? now.getTime() - Date.parse(task.stateAt) >= allocationGraceMs
     : wasRejectedForAddress(task);
 
-const formatMegabytes = (bytes: number): string => `${Math.round(bytes / 1e5) / 10} MB`;
 export const describeMemoryLimitExceeded = (limitBytes: number): string =>
-  `it exceeded its memory limit of ${formatMegabytes(limitBytes)}`;
+  `it exceeded its memory limit of ${formatBytes(limitBytes)}`;
 
 const exitCodeMeanings: Readonly<Record<string, string>> = {
   '126': 'a program in its image must not be executed',

@@ -32,9 +32,9 @@ describe.runIf(findRealEngineBlocker() === null)('failures, on a real engine', (
     memory: [
       {
         command: ['sh', '-c', 'text=aaaaaaaa; while true; do text=$text$text; done'],
-        template: { ...once, Resources: { Limits: { MemoryBytes: 20_000_000 } } },
+        template: { ...once, Resources: { Limits: { MemoryBytes: 20 * 2 ** 20 } } },
       },
-      /^killed for lack of memory: it exceeded its memory limit of 20 MB$/,
+      /^killed for lack of memory: it exceeded its memory limit of 20 MiB$/,
     ],
     health: [
       {

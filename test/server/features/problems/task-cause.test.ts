@@ -114,7 +114,7 @@ it('reports where an assigned task waits, and nothing for one that runs or exite
   });
   expect(getTaskCause(killed, limited)).toEqual({
     summary: 'killed for lack of memory',
-    text: 'killed for lack of memory: it exceeded its memory limit of 50 MB',
+    text: 'killed for lack of memory: it exceeded its memory limit of 47.68 MiB',
     next: {
       text: 'Raise its memory limit',
       command: 'skep service update --limit-memory 96m web',

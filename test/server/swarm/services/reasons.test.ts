@@ -132,7 +132,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     };
     const { failure } = await perform('createService', service('killed', killed));
     expect(failure.message).toContain(
-      'non-zero exit (137): killed for lack of memory: it exceeded its memory limit of 50 MB',
+      'non-zero exit (137): killed for lack of memory: it exceeded its memory limit of 47.68 MiB',
     );
     const { services } = await system.graphql(
       'query($cluster: ID!) { services(cluster: $cluster) { edges { node { name tasks { error } } } } }',
