@@ -32,10 +32,11 @@ export const createHostIndex = (initialHosts: readonly Host[]) => {
     revokedAt === null ? (membership?.nodeId ?? null) : null,
   );
   const controllers = createKeyIndex(({ report }) => (report?.swarm?.controlAvailable ? 'controller' : null));
-  const indexes = [names, publicKeys, engines, nodes, memberships, controllers];
+  const clusters = createKeyIndex(({ membership }) => membership?.clusterId ?? null);
+  const indexes = [names, publicKeys, engines, nodes, memberships, clusters, controllers];
 
   const findAll = (index: KeyIndex, key: string): Host[] =>
-    [...index.find(key)].flatMap((id) => hosts.get(id) ?? []);
+    [...index.find(key)].map((id) => hosts.get(id)).filter((host) => host !== undefined);
   const findFirst = (index: KeyIndex, key: string): Host | null => findAll(index, key)[0] ?? null;
 
   const reindex = (before: Host | null, after: Host | null): void => {
@@ -79,6 +80,8 @@ export const createHostIndex = (initialHosts: readonly Host[]) => {
     },
     /** Finds a host by its last known membership. Revoked hosts have none. */
     findByMembership: (nodeId: string): Host | null => findFirst(memberships, nodeId),
+    /** Lists the hosts whose last known membership is in this cluster, including revoked ones. */
+    listMembers: (clusterId: string): readonly Host[] => findAll(clusters, clusterId),
     /** Lists the hosts whose engines report that they are managers. */
     listManagers: (): readonly Host[] => findAll(controllers, 'controller'),
   };

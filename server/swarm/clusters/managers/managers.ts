@@ -90,11 +90,7 @@ export const createManagers = ({
     requireFirst: (cluster: Cluster): Host => {
       const host = listConnected(cluster)[0];
       if (host) return host;
-      const connected = hosts
-        .list()
-        .filter(
-          ({ id, membership }) => membership?.clusterId === cluster.id && agentConnections.get(id) !== null,
-        );
+      const connected = hosts.listMembers(cluster.id).filter(({ id }) => agentConnections.get(id) !== null);
       const locked = connected.filter(({ report }) => report?.swarm?.localState === 'LOCKED');
       if (locked.length > 0)
         throw new Failure(
