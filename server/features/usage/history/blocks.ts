@@ -17,15 +17,35 @@ const slotsPerBlock = 12;
 const cellBytes = 12;
 
 export type Aggregate = { average: number; peak: number; count: number };
-/** The samples of one minute, in the order of the subject's metrics. */
-export type MinuteSummary = { minute: number; aggregates: (Aggregate | undefined)[] };
+/**
+ * The samples of one minute: the average, peak and count of each of the subject's metrics. With an object for each
+ * metric, the unwritten minutes of thousands of hosts would prolong every garbage collection.
+ */
+export type MinuteSummary = { minute: number; values: number[] };
+const valuesPerMetric = 3;
 
-export const addToAggregate = (before: Aggregate | undefined, value: number, peak: number): Aggregate => {
+const addToAggregate = (before: Aggregate | undefined, value: number, peak: number): Aggregate => {
   if (!before) return { average: value, peak, count: 1 };
   before.count += 1;
   before.average += (value - before.average) / before.count;
   before.peak = Math.max(before.peak, peak);
   return before;
+};
+
+export const createMinuteSummary = (minute: number, metricCount: number): MinuteSummary => ({
+  minute,
+  values: new Array<number>(metricCount * valuesPerMetric).fill(0),
+});
+
+const readAggregate = ({ values }: MinuteSummary, metric: number): Aggregate | undefined => {
+  const start = metric * valuesPerMetric;
+  const [average = 0, peak = 0, count = 0] = values.slice(start, start + valuesPerMetric);
+  return count === 0 ? undefined : { average, peak, count };
+};
+
+export const addSample = (summary: MinuteSummary, metric: number, value: number): void => {
+  const { average, peak, count } = addToAggregate(readAggregate(summary, metric), value, value);
+  summary.values.splice(metric * valuesPerMetric, valuesPerMetric, average, peak, count);
 };
 
 /** Returns the start of the oldest slot of a range whose newest slot contains `minute`. */
@@ -57,8 +77,10 @@ export const readCell = (block: Block, metric: number, minute: number): Aggregat
 };
 
 /** Every minute has the same weight, although agents report more often while someone looks. */
-export const addMinute = (block: Block, { minute, aggregates }: MinuteSummary): void => {
-  for (const [metric, added] of aggregates.entries()) {
+export const addMinute = (block: Block, summary: MinuteSummary): void => {
+  const { minute, values } = summary;
+  for (let metric = 0; metric < values.length / valuesPerMetric; metric += 1) {
+    const added = readAggregate(summary, metric);
     if (!added) continue;
     const cell = addToAggregate(readCell(block, metric, minute), added.average, added.peak);
     const offset = getOffset(block, metric, minute);

@@ -6,8 +6,9 @@ import type { Measurements } from '../series.ts';
 import { deleteInBatches, formatPlaceholders, writeInBatches } from './batches.ts';
 import {
   addMinute,
-  addToAggregate,
+  addSample,
   type Block,
+  createMinuteSummary,
   decodeBlock,
   encodeBlock,
   getBlockStart,
@@ -96,14 +97,13 @@ export const createSampleStore = (db: Database) => {
       const minute = toMinute(at);
       let summary = entry.minutes.at(-1);
       if (summary?.minute !== minute) {
-        summary = { minute, aggregates: subject.metrics.map(() => undefined) };
+        summary = createMinuteSummary(minute, subject.metrics.length);
         if (entry.minutes.push(summary) > maxPendingMinutes) entry.minutes.shift();
       }
       for (const [index, metric] of subject.metrics.entries()) {
         const value = values[metric];
         // A larger value could be stored as Infinity, which GraphQL cannot return.
-        if (value !== null && value <= Number.MAX_SAFE_INTEGER)
-          summary.aggregates[index] = addToAggregate(summary.aggregates[index], value, value);
+        if (value !== null && value <= Number.MAX_SAFE_INTEGER) addSample(summary, index, value);
       }
     },
     /** Writes the completed minutes of the subjects whose turn it is. */
