@@ -32,8 +32,8 @@ export const createHostIndex = (initialHosts: readonly Host[]) => {
     revokedAt === null ? (membership?.nodeId ?? null) : null,
   );
   const controllers = createKeyIndex(({ report }) => (report?.swarm?.controlAvailable ? 'controller' : null));
-  const clusters = createKeyIndex(({ membership }) => membership?.clusterId ?? null);
-  const indexes = [names, publicKeys, engines, nodes, memberships, clusters, controllers];
+  const localStates = createKeyIndex(({ report }) => report?.swarm?.localState ?? null);
+  const indexes = [names, publicKeys, engines, nodes, memberships, localStates, controllers];
 
   const findAll = (index: KeyIndex, key: string): Host[] =>
     [...index.find(key)].map((id) => hosts.get(id)).filter((host) => host !== undefined);
@@ -80,8 +80,8 @@ export const createHostIndex = (initialHosts: readonly Host[]) => {
     },
     /** Finds a host by its last known membership. Revoked hosts have none. */
     findByMembership: (nodeId: string): Host | null => findFirst(memberships, nodeId),
-    /** Lists the hosts whose last known membership is in this cluster, including revoked ones. */
-    listMembers: (clusterId: string): readonly Host[] => findAll(clusters, clusterId),
+    /** Lists the hosts whose engines report that they need the unlock key. */
+    listLocked: (): readonly Host[] => findAll(localStates, 'LOCKED'),
     /** Lists the hosts whose engines report that they are managers. */
     listManagers: (): readonly Host[] => findAll(controllers, 'controller'),
   };

@@ -232,7 +232,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
     /** Falls back to the last known membership if the engine does not currently report its node id. */
     findByMember: (nodeId: string): Host | null => hosts.findByNode(nodeId) ?? hosts.findByMembership(nodeId),
     /** Those whose engines say that they are managers. */
-    listMembers: hosts.listMembers,
+    listLocked: hosts.listLocked,
     listManagers: hosts.listManagers,
     add: async (tx: Transaction, emit: Emit, host: Host): Promise<void> => {
       if (host.engineId !== null) assertEngineUnclaimed(host.engineId, host.id);

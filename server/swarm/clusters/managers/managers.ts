@@ -90,8 +90,12 @@ export const createManagers = ({
     requireFirst: (cluster: Cluster): Host => {
       const host = listConnected(cluster)[0];
       if (host) return host;
-      const connected = hosts.listMembers(cluster.id).filter(({ id }) => agentConnections.get(id) !== null);
-      const locked = connected.filter(({ report }) => report?.swarm?.localState === 'LOCKED');
+      const isConnectedMember = ({ id, membership }: Host): boolean =>
+        membership?.clusterId === cluster.id && agentConnections.get(id) !== null;
+      const locked = hosts
+        .listLocked()
+        .filter(isConnectedMember)
+        .sort((a, b) => (a.id < b.id ? -1 : 1));
       if (locked.length > 0)
         throw new Failure(
           'SWARM_LOCKED',
@@ -103,7 +107,7 @@ export const createManagers = ({
         );
       throw new Failure(
         'CLUSTER_UNREACHABLE',
-        connected.length > 0
+        hosts.list().some(isConnectedMember)
           ? `no manager’s engine in ${cluster.name} answers its agent`
           : `no manager of ${cluster.name} has a connected agent`,
         'check the managers’ engines and agents, or wait until they are back',
