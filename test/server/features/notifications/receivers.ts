@@ -144,9 +144,10 @@ export const startMailServer = async (
     },
     onRcptTo: ({ address }, _, callback) => callback(findRefusal(address)),
     onData: async (stream, { envelope, secure }, callback) => {
-      const text = Buffer.concat(await stream.toArray())
-        .toString()
-        .replaceAll('=\r\n', '');
+      // A sender that stops in the middle of a message has delivered nothing.
+      const chunks = await stream.toArray().catch(() => null);
+      if (!chunks) return;
+      const text = Buffer.concat(chunks).toString().replaceAll('=\r\n', '');
       received.push({ text, to: envelope.rcptTo.map(({ address }) => address), isSecure: Boolean(secure) });
       callback();
     },
