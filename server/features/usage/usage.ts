@@ -3,8 +3,8 @@
 import type {
   HostAmounts,
   TaskAmounts,
-  Usage as ToldUsage,
   UnreadableDisk,
+  Usage as UsageReport,
 } from '../../../protocol/usage.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { getHostClusterId } from '../../hosts/host.ts';
@@ -37,6 +37,11 @@ const maxClockSamples = 3;
 /** A series takes 0.3 KB. */
 const taskSeries = createSeries(taskMetricNames, 3_600_000);
 
+type TaskRecord = ReportedTask & { amounts: TaskAmounts; day: RingBuffer };
+/**
+ * Records are updated in place. New objects would live until the next report, long enough to reach the old generation
+ * of the heap, whose collections pause the server.
+ */
 type HostRecord = {
   at: Date;
   receivedAtMs: number;
@@ -44,13 +49,26 @@ type HostRecord = {
   measurements: HostAmounts;
   unreadableDisk: UnreadableDisk | null;
   /** How far the host's clock was ahead, minus the message latency; newest last. */
-  clockOffsets: readonly number[];
-  tasks: Map<string, ReportedTask & { usage: TaskUsage; day: RingBuffer }>;
+  clockOffsets: number[];
+  tasks: Map<string, TaskRecord>;
 };
 /** A task whose container runs on a host, as its agent reports it. */
 export type ReportedTask = { service: string; serviceName: string; isPaused: boolean };
 
 type ServiceLabels = { cluster: string; service: string; name: string };
+
+const updateTasks = (tasks: HostRecord['tasks'], reported: UsageReport['tasks'], at: Date): void => {
+  for (const { id, service, serviceName, isPaused = false, ...amounts } of reported) {
+    const task = tasks.get(id);
+    const day = taskSeries.add(task?.day, amounts, at);
+    if (task) {
+      task.isPaused = isPaused;
+      Object.assign(task.amounts, amounts);
+    } else tasks.set(id, { service, serviceName, isPaused, amounts, day });
+  }
+  const ids = new Set(reported.map(({ id }) => id));
+  for (const id of tasks.keys()) if (!ids.has(id)) tasks.delete(id);
+};
 
 export type Usage = ReturnType<typeof createUsage>;
 
@@ -77,12 +95,12 @@ export const createUsage = ({
     const freshHost = isFresh(host) ? hosts.find(hostId) : null;
     const cluster = freshHost && getHostClusterId(freshHost);
     if (!cluster) return;
-    for (const { usage, service, serviceName: name } of host.tasks.values()) {
+    for (const { amounts, service, serviceName: name } of host.tasks.values()) {
       const key = toServiceKey(cluster, service);
       const total = byService.get(key);
       if (!total) {
         byService.set(key, {
-          usage: { ...usage, tasks: 1 },
+          usage: { at: host.at, tasks: 1, ...amounts },
           hosts: [hostId],
           labels: { cluster, service, name },
         });
@@ -90,11 +108,11 @@ export const createUsage = ({
       }
       total.hosts.push(hostId);
       total.usage = {
-        at: usage.at,
+        at: host.at,
         tasks: total.usage.tasks + 1,
-        cpuPercent: addAmounts(total.usage.cpuPercent, usage.cpuPercent),
-        memoryUsedBytes: addAmounts(total.usage.memoryUsedBytes, usage.memoryUsedBytes),
-        memoryLimitBytes: addLimits(total.usage.memoryLimitBytes, usage.memoryLimitBytes),
+        cpuPercent: addAmounts(total.usage.cpuPercent, amounts.cpuPercent),
+        memoryUsedBytes: addAmounts(total.usage.memoryUsedBytes, amounts.memoryUsedBytes),
+        memoryLimitBytes: addLimits(total.usage.memoryLimitBytes, amounts.memoryLimitBytes),
       };
     }
   };
@@ -125,32 +143,30 @@ export const createUsage = ({
      * Stores an agent's report.
      * @returns the milliseconds until its next report.
      */
-    record: (hostId: string, report: ToldUsage): number => {
-      const [at, heardMs, before] = [clock.now(), clock.monotonicMs(), records.get(hostId)];
+    record: (hostId: string, report: UsageReport): number => {
+      const [at, receivedAtMs, isFirst] = [clock.now(), clock.monotonicMs(), !records.has(hostId)];
       onHostSample(hostId, report.host, at);
-      const tasks: HostRecord['tasks'] = new Map();
-      for (const { id, service, serviceName, isPaused = false, ...amounts } of report.tasks) {
-        const previous = before?.tasks.get(id);
-        const usage = { at, ...amounts };
-        const taskRing = taskSeries.add(previous?.day, amounts, at);
-        // Reuse the previous strings, because they do not change and there are many.
-        tasks.set(id, { service, serviceName, ...previous, isPaused, usage, day: taskRing });
-      }
-      const lookedMs = before?.watchedAtMs ?? Number.NEGATIVE_INFINITY;
-      const clockOffset = report.clockMs === undefined ? [] : [report.clockMs - at.getTime()];
-      const clocks = [...(before?.clockOffsets ?? []), ...clockOffset].slice(-maxClockSamples);
-      const unreadableDisk = report.unreadableDisk ?? null;
-      records.set(hostId, {
+      const host: HostRecord = records.get(hostId) ?? {
         at,
-        receivedAtMs: heardMs,
-        watchedAtMs: lookedMs,
-        measurements: report.host,
-        unreadableDisk,
-        clockOffsets: clocks,
-        tasks,
-      });
+        receivedAtMs,
+        watchedAtMs: Number.NEGATIVE_INFINITY,
+        measurements: { ...report.host },
+        unreadableDisk: null,
+        clockOffsets: [],
+        tasks: new Map(),
+      };
+      records.set(hostId, host);
+      host.at = at;
+      host.receivedAtMs = receivedAtMs;
+      host.unreadableDisk = report.unreadableDisk ?? null;
+      Object.assign(host.measurements, report.host);
+      if (report.clockMs !== undefined) host.clockOffsets.push(report.clockMs - at.getTime());
+      if (host.clockOffsets.length > maxClockSamples) host.clockOffsets.shift();
+      updateTasks(host.tasks, report.tasks, at);
       // Rates need a second reading.
-      return !before || heardMs - lookedMs < watchedForMs ? watchedIntervalMs : defaultIntervalMs;
+      return isFirst || receivedAtMs - host.watchedAtMs < watchedForMs
+        ? watchedIntervalMs
+        : defaultIntervalMs;
     },
     /** Marks hosts as watched, so that their agents report more often for a while. */
     markWatched,
@@ -172,8 +188,11 @@ export const createUsage = ({
       const clocks = getFreshRecord(hostId)?.clockOffsets ?? [];
       return clocks.length < maxClockSamples ? null : Math.max(...clocks);
     },
-    getTaskUsage: (hostId: string, taskId: string): TaskUsage | null =>
-      getFreshRecord(hostId)?.tasks.get(taskId)?.usage ?? null,
+    getTaskUsage: (hostId: string, taskId: string): TaskUsage | null => {
+      const host = getFreshRecord(hostId);
+      const task = host?.tasks.get(taskId);
+      return host && task ? { at: host.at, ...task.amounts } : null;
+    },
     /** Returns the total of all the service's tasks that agents report. */
     getServiceUsage: (
       clusterId: string,

@@ -106,7 +106,7 @@ export const createSampleStore = (db: Database) => {
         if (value !== null && value <= Number.MAX_SAFE_INTEGER) addSample(summary, index, value);
       }
     },
-    /** Writes the completed minutes of the subjects whose turn it is. */
+    /** Writes the completed minutes of the subjects that have waited longest. */
     flush: (now: Date): Promise<void> =>
       write(Math.max(minSubjectsPerFlush, Math.ceil(pending.size / flushesPerCycle)), toMinute(now)),
     flushAll: (): Promise<void> => write(pending.size, null),
