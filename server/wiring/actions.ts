@@ -22,7 +22,7 @@ import { forgetFleetAction } from '../features/fleet/forget.ts';
 import type { FollowDeps } from '../features/git/follow/deps.ts';
 import { followStackAction } from '../features/git/follow/follow.ts';
 import { pauseStackAction, resumeStackAction, unfollowStackAction } from '../features/git/follow/pause.ts';
-import { withPause, withSyncChecks } from '../features/git/follow/stack-hooks.ts';
+import { withDriftWarning, withPause, withSyncChecks } from '../features/git/follow/stack-hooks.ts';
 import { syncRepositoryAction } from '../features/git/follow/sync-repository.ts';
 import {
   addRepositoryAction,
@@ -221,7 +221,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     saveRegistryCredentialsAction(deps),
     removeRegistryCredentialsAction(deps),
     createServiceAction(deps),
-    updateServiceAction(deps),
+    withDriftWarning(deps, updateServiceAction(deps)),
     scaleServiceAction(deps),
     withPause(deps, rollbackServiceAction(deps), 'a service was rolled back'),
     removeServiceAction(deps),

@@ -95,6 +95,12 @@ const buildChange = (
 const computeResultingSpec = ({ stored }: ServiceRead, edit: SpecEdit | null, change: Json): Json =>
   edit ? applySpecDifference(stored.spec, edit.from, change) : applySpecChange(stored.spec, change);
 
+export type UpdateRequest = { given: ServiceOptionsInput; edit: SpecEdit | null; envGiven: boolean };
+
+/** False for an update that only restarts the tasks or renews the registry credentials. */
+export const changesSettings = ({ given, edit, envGiven }: UpdateRequest): boolean =>
+  Boolean(edit) || envGiven || Object.values(given).some((value) => value !== null);
+
 export const updateServiceMutation = defineMutation('updateService', 'service:write', inputSchema);
 
 export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
@@ -113,11 +119,9 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       if (edit) assertSpecOnly(optionFields);
       const options = edit ? { ...specToOptions(edit.spec, edit.from), image } : { ...optionFields, image };
       const hasChange =
-        edit !== null ||
         forceUpdate ||
-        env !== null ||
         credentials !== null ||
-        Object.values(options).some((value) => value !== null);
+        changesSettings({ given: options, edit, envGiven: env !== null });
       if (!hasChange)
         throw new Failure(
           'BAD_USER_INPUT',

@@ -2,8 +2,9 @@
 
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { AnyAction, ValidationWithEffect } from '../../../operations/action.ts';
-import type { Operation } from '../../../operations/operation.ts';
+import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { changesSettings, type UpdateRequest } from '../../../swarm/services/update.ts';
 import { createPausedFailure, pauseSource } from './pause.ts';
 import type { GitSource } from './source.ts';
 import type { GitSources } from './store.ts';
@@ -46,6 +47,29 @@ export const withPause = (deps: Deps, action: AnyAction, reason: string): AnyAct
     },
   }) as AnyAction;
 
+const warnAboutRevert = (sources: readonly GitSource[], noun: string): Warning[] =>
+  sources
+    .filter(({ pause, isManual }) => pause === null && !isManual)
+    .map(({ stack }) => ({
+      code: 'STACK_FILE_OUTDATED',
+      message: `${stack} follows git, so its next commit reverts this ${noun}; to prevent that: ${sh`skep stack pause ${stack}`}`,
+      target: stack,
+    }));
+
+/** Warns that a change to a service of a followed stack does not last. */
+export const withDriftWarning = (deps: Deps, updateAction: AnyAction): AnyAction =>
+  ({
+    ...updateAction,
+    validate: async (plan, operation, transient) => {
+      const validation = await updateAction.validate?.(plan, operation, transient);
+      const sources = changesSettings(plan as UpdateRequest) ? listSources(deps, operation) : [];
+      return {
+        ...validation,
+        warnings: [...(validation?.warnings ?? []), ...warnAboutRevert(sources, 'change')],
+      };
+    },
+  }) as AnyAction;
+
 /** The warnings for which `skep` and the console would ask a user. Nobody reads those of an automatic sync. */
 const dataWarningCodes: ReadonlySet<string> = new Set(['LOCAL_DATA', 'ANONYMOUS_DATA', 'TWO_WRITERS']);
 
@@ -74,13 +98,7 @@ export const withSyncChecks = (deps: Deps, deployAction: AnyAction): AnyAction =
       if (source?.pause) throw createPausedFailure(source.stack);
       const validation = (await deployAction.validate?.(plan, operation, transient)) as ValidationWithEffect;
       if (source) assertDataIsSafe(source, operation, validation);
-      const warnings = listOverridden(operation)
-        .filter(({ pause, isManual }) => pause === null && !isManual)
-        .map(({ stack }) => ({
-          code: 'STACK_FILE_OUTDATED',
-          message: `${stack} follows git, so its next commit reverts this deployment; to prevent that: ${sh`skep stack pause ${stack}`}`,
-          target: stack,
-        }));
+      const warnings = warnAboutRevert(listOverridden(operation), 'deployment');
       return { ...validation, warnings: [...(validation.warnings ?? []), ...warnings] };
     },
     execute: async (run, plan, transient) => {

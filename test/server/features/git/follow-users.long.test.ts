@@ -61,6 +61,24 @@ describe('a followed stack', { timeout: 120_000 }, () => {
     expect([await readDrift(), await fixture.listReleases('drift_db')]).toEqual([[], ['1']]);
   });
 
+  it('warns that the next commit reverts an update, but not a restart or the update of a paused stack', async () => {
+    const repo = await fixture.addRepository('edited', { 'edited.yml': webFile('1') });
+    await repo.follow({ edited: {} });
+    const preview = async (fields: object) => {
+      const operation = await fixture.perform('updateService', {
+        service: 'edited_web',
+        dryRun: true,
+        ...fields,
+      });
+      expect(operation.failure).toBeNull();
+      return listWarningCodes(operation);
+    };
+    expect(await preview({ replicas: 2 })).toContain('STACK_FILE_OUTDATED');
+    expect(await preview({ forceUpdate: true })).not.toContain('STACK_FILE_OUTDATED');
+    await fixture.perform('pauseStack', { stack: 'edited' });
+    expect(await preview({ replicas: 2 })).not.toContain('STACK_FILE_OUTDATED');
+  });
+
   it('says so when a commit resets the replicas that a user has set', async () => {
     const repo = await fixture.addRepository('scaled', { 'scaled.yml': webFile('1') });
     await repo.follow({ scaled: {} });
