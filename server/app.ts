@@ -113,6 +113,7 @@ export const createApp = async ({
   });
   const features = await openFeatures({
     config,
+    wasRestored: isRestored,
     consoleUrl: () => urls().console,
     db,
     events,

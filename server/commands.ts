@@ -185,7 +185,7 @@ const formatNextSteps = (data: string, { madeAt }: Manifest): string => `
 Next:
   1. Make sure that the old server is stopped for good. Then start this one: SKEP_DATA_DIR=${data} skep-server
      Open operations end as UNRESOLVED and are not repeated. Old event cursors get CURSOR_TOO_OLD.
-     Stacks that follow git deploy their newest commit, even if you paused them or rolled them back after the backup.
+     Stacks that follow git wait for a confirmation if their files changed after the backup: see skep problems.
   2. Check the audit records restored and commandsOfLostTime, and run: skep audit verify
   3. Everything revoked after ${madeAt} is valid again: check API keys, hosts and enrolments.
   4. If hosts stay offline and the audit log has a record otherServer, start the server once with SKEP_TAKE_OVER set to

@@ -56,6 +56,7 @@ export const openFeatures = async ({
   apiKeys,
   identity,
   hashKeys,
+  wasRestored,
   rejectedAgents,
   dataPathFaults,
   consoleUrl,
@@ -87,6 +88,7 @@ export const openFeatures = async ({
     apiKeys: ApiKeys;
     identity: ServerIdentity;
     hashKeys: HashKeys;
+    wasRestored: boolean;
     serverVersion: string;
     /** The script of `skep-server`. */
     program: string;
@@ -159,6 +161,7 @@ export const openFeatures = async ({
     parseStack,
     collectSource,
     seal: { ...createSeal(identity.derive('git sources')), digest: (text) => hashGitInputs(hashKeys, text) },
+    wasRestored,
     db,
     events,
     clock,

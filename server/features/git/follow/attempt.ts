@@ -16,6 +16,7 @@ import {
 import { uuidv7 } from '../../../platform/ids.ts';
 import { isStuck } from '../../../swarm/services/rollout/stuck.ts';
 import { listStackQueue } from '../../stacks/queue.ts';
+import { findUnconfirmedRestore } from './after-restore.ts';
 import { type BlockerDeps, findBlocker, findMissingPermission, hashApprovals } from './blockers.ts';
 import type { HeadInputs, HeadInputsCache } from './head-inputs.ts';
 import { type AttemptIssue, closeAttempt, findOperationIssue, toAttemptIssue } from './outcome.ts';
@@ -195,6 +196,7 @@ const openAttempt = async (
   await deps.gitSources.updateStatus(source.id, (status) => ({
     attempt: { ...attempt, hasUnsentFiles: status.unsentFiles === source.status.unsentFiles },
     isOverridden: false,
+    ...(request?.isPending && { isRestored: false }),
     request:
       status.request && status.request.operationId === request?.operationId
         ? { ...status.request, isPending: false }
@@ -216,8 +218,8 @@ export const runAttempt = async (
     const inputs = source && selectInputs(source);
     if (!source || !inputs) return null;
     const attempt = await openAttempt(deps, source, inputs);
-    const missingPermission = findMissingPermission(deps, source, inputs);
-    if (missingPermission) return close(deps, source, missingPermission);
+    const blocker = findUnconfirmedRestore(deps, source) ?? findMissingPermission(deps, source, inputs);
+    if (blocker) return close(deps, source, blocker);
     const operation = await requestDeployment(deps, source, inputs, attempt).catch(catchFailure);
     if (operation instanceof Failure)
       return close(deps, source, toAttemptIssue(toFailureInfo(operation), attempt));

@@ -45,7 +45,7 @@ export const hashApprovals = (deps: RightsDeps, source: GitSource): string =>
       .join('\n'),
   );
 
-const waitForUser = (message: string, hint: string, command: string): AttemptIssue => ({
+export const waitForUser = (message: string, hint: string, command: string): AttemptIssue => ({
   kind: 'NEEDS_APPROVAL',
   failure: toFailureInfo(new Failure('FORBIDDEN', message, `${hint}: ${command}`)),
   command,

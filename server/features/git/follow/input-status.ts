@@ -6,6 +6,7 @@ import type { BlockedInputs } from '../inputs/inputs.ts';
 import { formatFollowCommand } from './blockers.ts';
 import type { RightsDeps } from './rights.ts';
 import { dropRequest, type GitSource, type SourceInputs, type SyncIssue, type SyncStatus } from './source.ts';
+import { isDeployed } from './sync-state.ts';
 import type { UnsentFiles } from './unsent-files.ts';
 
 type Deps = Pick<RightsDeps, 'repositories'> & { unsentFiles: UnsentFiles };
@@ -54,7 +55,11 @@ export const toInputStatus = (
   now: Date,
 ): Partial<SyncStatus> => {
   const issue = findInputIssue(deps, source, head.inputs);
-  if (!issue) return { inputHash: head.inputs?.hash ?? null, inputIssue: null };
+  if (!issue) {
+    const inputHash = head.inputs?.hash ?? null;
+    const isUnchanged = inputHash === source.status.inputHash && isDeployed(source);
+    return { inputHash, inputIssue: null, ...(isUnchanged && { isRestored: false }) };
+  }
   const previous = source.status.inputIssue;
   // The issue names the commit that caused it, and not each later one.
   const commit = previous?.failure.message === issue.failure.message ? previous.commit : head.commit;

@@ -1,5 +1,6 @@
 // Creates what makes stacks follow git. The sync loop starts once the operations exist.
 import type { Operations } from '../../../operations/operations.ts';
+import { markSourcesAsRestored } from './after-restore.ts';
 import type { FollowDeps } from './deps.ts';
 import { checkRepositoryChange, toSourcePrincipal } from './rights.ts';
 import { createGitSources } from './store.ts';
@@ -7,10 +8,11 @@ import { createSyncLoop, type SyncLoopDeps } from './sync-loop.ts';
 import { createUnsentFiles } from './unsent-files.ts';
 
 type Deps = Omit<SyncLoopDeps, 'gitSources' | 'unsentFiles' | 'operations'> &
-  Parameters<typeof createGitSources>[0];
+  Parameters<typeof createGitSources>[0] & { wasRestored: boolean };
 
 export const openGitSources = async (deps: Deps) => {
   const gitSources = await createGitSources(deps);
+  if (deps.wasRestored) await markSourcesAsRestored(gitSources);
   const unsentFiles = createUnsentFiles(gitSources);
   let operations: Operations | undefined;
   const syncLoop = createSyncLoop({

@@ -74,6 +74,8 @@ export type SyncStatus = {
   synced: { commit: DeployedCommit; at: string } | null;
   /** A user deployed the stack, rolled it back or removed it after that attempt. */
   isOverridden: boolean;
+  /** Set by a restore of the database, until a user requests a sync or the inputs turn out to be unchanged. */
+  isRestored?: boolean;
   request: SyncRequest | null;
   /** The local files that are held only in memory until a sync succeeds. */
   unsentFiles: string[];
