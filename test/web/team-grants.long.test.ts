@@ -197,7 +197,7 @@ describe.skipIf(browserSkipReason)(`grants for stacks in the console${browserSki
         expect(await page.locator('main').innerText()).not.toContain('zebra');
       }
       await session.goto('/services/production/shop_web');
-      await session.expectPage('Started');
+      await session.expectPage('Created');
       await session.goto(`/nodes?cluster=${fixture.cluster}`);
       await session.expectPage('Yours in production is limited to shop.');
       await session.goto(`/?cluster=${staging}`);

@@ -63,7 +63,7 @@ describe.skipIf(browserSkipReason)(`a person who has only stacks${browserSkipRea
     ['/deploy/production', 'Stack file'],
     ['/services', 'web'],
     ['/services?tab=tasks', 'shop_web.1'],
-    ['/services/production/shop_web', 'Started'],
+    ['/services/production/shop_web', 'Created'],
     ['/services/production/shop_web?tab=logs', 'Pause'],
     ['/services/production/shop_web?tab=configuration', 'shop_default'],
     ['/services/production/shop_web?tab=history', 'All of its history'],

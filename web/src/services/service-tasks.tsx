@@ -136,7 +136,7 @@ const columns: readonly Column<TaskRow>[] = [
       <span className="why">
         {task.state === 'RUNNING' ? (
           <>
-            Started <TimeSpan at={task.createdAt} /> ago
+            Created <TimeSpan at={task.createdAt} /> ago
             {findPreviousNode(task)
               ? `, moved from ${findPreviousNode(task)}`
               : task.past.length === 0 && ', no failures'}
