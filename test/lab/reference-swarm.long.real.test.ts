@@ -5,7 +5,9 @@ import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createProcessPrefix, getLabFolder } from '../../lab/engines/lab.ts';
 import { runCommand } from '../../lab/engines/run-command.ts';
+import { matchesOutput, parseConsoleBlock } from '../support/console-block.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
+import { readSnippets } from '../support/snippets.ts';
 import { until } from '../support/until.ts';
 
 type Shell = (line: string) => Promise<string>;
@@ -29,6 +31,8 @@ describe.skipIf(engines.kind !== 'real')(`npm run reference-swarm (${enginesLabe
     });
     await until(() => output.includes('Ctrl-C') || child.exitCode !== null, 'it runs', startTimeoutMs);
     const setPath = /export PATH=.*/.exec(output)?.[0] ?? expect.fail(output);
+    const [example] = parseConsoleBlock(readSnippets('docs/development/reference-swarm.md')[0]?.text ?? '');
+    expect(matchesOutput(`…\n${example?.output}\n…`, output, [/(?<=PATH=).*(?=\/bin:)/]), output).toBe(true);
     return (line) => runCommand('sh', ['-c', `${setPath}; ${line}`]);
   };
   const stopAll = (): Promise<unknown> => {

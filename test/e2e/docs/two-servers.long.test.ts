@@ -150,6 +150,7 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
   const [connect] = /skep context create .*/.exec(log) ?? [];
   expect(await type(`echo ${key} | ${connect}`)).toBe('main\n');
   await checkConsoleExamples('docs/install.md', manualShell);
+  await checkConsoleExamples('docs/tls.md', manualShell);
   await checkConsoleExamples('docs/operating.md', manualShell);
   const password = /(?<=sessions have ended\.\n).+/;
   await checkConsoleExamples('docs/sign-in.md', manualShell, { varying: [password] });

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { type OtlpReceiver, type ReceivedSpan, startOtlpReceiver } from '../../../support/otlp.ts';
 import { buildMutationDocument, createPerform, type Perform } from '../../../support/perform.ts';
+import { readSnippets } from '../../../support/snippets.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { connect, subscribe } from '../../../support/ws-subscriber.ts';
@@ -106,6 +107,11 @@ describe(`traces (${enginesLabel})`, () => {
       'POST /nodes/{id}/update',
       'GET /nodes/{id}',
     ]);
+    expect(readSnippets('docs/traces.md')[0]?.text).toBe(
+      [request, acting, target, step, command, calls[1]]
+        .map((span, depth) => `${'  '.repeat(depth)}${span?.name}\n`)
+        .join(''),
+    );
     for (const call of calls) {
       expect(call).toMatchObject({
         service: 'skep-agent',
@@ -155,7 +161,7 @@ describe(`traces (${enginesLabel})`, () => {
     await send('renameHost', { id: system.members[0]?.hostId, name: 'silent' }, silent);
     const before = receiver.spans.length;
     for (const traceparent of ['nonsense', `00-${'0'.repeat(32)}-${'1'.repeat(16)}-01`, 'ff-1-1-01'])
-      await send('renameHost', { id: system.members[0]?.hostId, name: 'told' }, { traceparent });
+      await send('renameHost', { id: system.members[0]?.hostId, name: 'reported' }, { traceparent });
     await until(
       () => receiver.spans.slice(before).filter(({ name }) => name === 'mutation renameHost').length === 3,
       'the others have come',
