@@ -272,7 +272,7 @@ describe.each([
   test.skipIf(isSkipped)('lists what is running without the inputs of its containers', async () => {
     const secret = 'hunter2-in-an-environment';
     const body = {
-      Name: 'told',
+      Name: 'reported',
       TaskTemplate: {
         ContainerSpec: { Image: 'none:1', Env: [`PASSWORD=${secret}`], Args: [secret] },
         Placement: { Constraints: ['node.labels.none == here'], MaxReplicas: 2 },
@@ -288,7 +288,7 @@ describe.each([
       expect(workload).toMatchObject({
         services: [
           {
-            name: 'told',
+            name: 'reported',
             modes: ['Replicated'],
             constraints: ['node.labels.none == here'],
             maxReplicas: 2,
@@ -301,7 +301,7 @@ describe.each([
       expect(JSON.stringify(workload)).not.toContain(secret);
       return true;
     }, 'the service and its task are listed');
-    await callEngine(manager, { method: 'DELETE', path: '/services/told' });
+    await callEngine(manager, { method: 'DELETE', path: '/services/reported' });
     await expect(run(1, { kind: 'ReadWorkload' })).rejects.toMatchObject({ code: 'NOT_MANAGER' });
     await expect(run(1, { kind: 'ReadContainers' })).resolves.toEqual({
       running: 0,

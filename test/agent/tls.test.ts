@@ -152,10 +152,10 @@ test('behind a TLS-terminating proxy the agent must be configured for it, and th
   // The proxy's certificate is signed by nobody that this host trusts.
   await start({ ...settings, SKEP_AGENT_BINDING: 'none' });
   await until(() => lines.some((line) => /self-signed certificate/.test(line)), 'the certificate is refused');
-  // Somebody who trusts it, and asks as an agent does that was told.
+  // A trusted client that asks for no channel binding, like an agent with that setting.
   const fakeAgent = await connectFakeAgent(agentUrl(proxy.port), createAgentKey(), { binding: 'none' });
   expect(fakeAgent.welcome.binding).toBe('none');
-  // An agent that was not told insists, whatever the server grants.
+  // An agent without that setting requires the binding, whatever the server allows.
   await start({ ...settings, SKEP_AGENT_STATE: join(folder, 'state-2') });
   await until(
     () => lines.some((line) => line.includes('something may intercept the connection')),

@@ -369,7 +369,7 @@ __skep_complete 2>/dev/null; printf '%s\\n' "\${COMPREPLY[@]}"`;
     expect(complete('skep node promote ')).toEqual(expect.arrayContaining([first, second, third]));
     expect(complete('skep swarm join --host ')).toEqual(expect.arrayContaining([first, second, third]));
     expect(complete('skep cluster show ')).toContain('test');
-    // bash runs what it is told may come next: nobody who names a thing may say what runs where Tab is pressed.
+    // bash expands completions, so a name must not be able to run a command when Tab is pressed.
     const ran = join(system.dir, 'ran');
     await rename(`$(echo>${ran})`);
     expect(complete('skep cluster show ')).not.toContain('test');

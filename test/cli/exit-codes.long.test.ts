@@ -161,7 +161,7 @@ describe('exit codes, on SIMULATED engines', () => {
       err += text;
     });
     const ended = new Promise((resolve) => child.once('close', resolve));
-    await until(() => err.includes('RUNNING'), 'its progress is told');
+    await until(() => err.includes('RUNNING'), 'its progress is reported');
     child.kill('SIGINT');
     expect(await ended).toBe(130);
     const id = await openDrain();
@@ -177,7 +177,7 @@ describe('exit codes, on SIMULATED engines', () => {
       err += text;
     });
     const ended = new Promise((resolve) => child.once('close', resolve));
-    await until(() => err.includes('RUNNING'), 'its progress is told');
+    await until(() => err.includes('RUNNING'), 'its progress is reported');
     await system.server.stop();
     await until(() => err.includes('reconnecting'), 'the break is noticed');
     await system.server.start();

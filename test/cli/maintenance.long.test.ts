@@ -98,7 +98,7 @@ describe('skep maintenance, on SIMULATED engines', () => {
         output += text;
       });
     const ended = new Promise((resolve) => child.once('close', resolve));
-    await until(() => output.includes('0 of 2 nodes, RUNNING'), 'its progress is told');
+    await until(() => output.includes('0 of 2 nodes, RUNNING'), 'its progress is reported');
     const one = await waiting();
     const page = await type('maintenance show');
     expect(page).toContain('Reason:\t\tkernel update\n');

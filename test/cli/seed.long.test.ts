@@ -18,7 +18,7 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
   const type = async (line: string, env: NodeJS.ProcessEnv = {}): Promise<string> => {
     const { code, out, err } = await skep(line, { env });
     const errors = err.split('\n').filter((each) => each !== '' && !each.startsWith('Warning: '));
-    expect({ line, code, complaints: errors }).toEqual({ line, code: 0, complaints: [] });
+    expect({ line, code, errors }).toEqual({ line, code: 0, errors: [] });
     return out;
   };
   /** `node ls` as rows by hostname. */

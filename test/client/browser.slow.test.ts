@@ -16,17 +16,17 @@ const built = fileURLToPath(new URL('../../dist/client', import.meta.url));
 const script = `
 import { createSkepClient } from './client.js';
 import * as documents from './documents.js';
-window.told = [];
+window.received = [];
 const { url, key, node } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
 const client = createSkepClient({ url, key });
-const onLine = (up) => window.told.push({ up });
+const onLine = (up) => window.received.push({ up });
 const { eventCursor: after } = await client.request(documents.eventCursor);
 const set = (value) => client.perform(documents.updateNodeLabels, {
   input: { nodes: [node], set: [{ key: 'page', value }] },
 });
 window.set = async (value) => (await set(value)).updateNodeLabels.state;
 for await (const { nodeChanged } of client.subscribe(documents.nodeChanged, {}, { after, onLine }))
-  window.told.push(nodeChanged.changes[0].new);
+  window.received.push(nodeChanged.changes[0].new);
 `;
 
 describe.skipIf(browserSkipReason !== null)('the package in a browser', () => {
@@ -76,18 +76,18 @@ describe.skipIf(browserSkipReason !== null)('the package in a browser', () => {
     await system?.stop();
   });
 
-  const readEvents = () => page.evaluate('window.told') as Promise<unknown[]>;
+  const readEvents = () => page.evaluate('window.received') as Promise<unknown[]>;
   const set = (value: string) => page.evaluate(`window.set(${JSON.stringify(value)})`);
 
   it('mutates, and keeps a subscription across a broken connection', async () => {
     await until(async () => (await readEvents()).length > 0, 'the page follows');
     expect(await set('first')).toBe('SUCCEEDED');
-    await until(async () => (await readEvents()).includes('first'), 'the first change is told');
+    await until(async () => (await readEvents()).includes('first'), 'the first change is reported');
     relay.cut();
     await until(async () => (await readEvents()).length === 3, 'the line is away');
     relay.heal();
     expect(await set('second')).toBe('SUCCEEDED');
-    await until(async () => (await readEvents()).includes('second'), 'the second change is told');
+    await until(async () => (await readEvents()).includes('second'), 'the second change is reported');
     expect(await readEvents()).toEqual([{ up: true }, 'first', { up: false }, { up: true }, 'second']);
     expect(faults).toEqual([]);
   });

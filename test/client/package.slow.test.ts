@@ -84,7 +84,7 @@ describe('the package in a plain Node program', () => {
       stderr += text;
     });
     const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
-    return { told: messages, ended, complaints: () => stderr };
+    return { messages, ended, stderr: () => stderr };
   };
 
   // Node 20 has its own socket behind a flag; newer ones have it without.
@@ -93,10 +93,10 @@ describe('the package in a plain Node program', () => {
     ['the socket of the package ws', isOld ? [] : ['--no-experimental-websocket']],
     ['Node’s own socket', isOld ? ['--experimental-websocket', '--no-warnings'] : []],
   ])('keeps a subscription across a broken connection, with %s, and exits by itself', async (_, flags) => {
-    const { told: messages, ended, complaints: stderr } = start(flags);
+    const { messages, ended, stderr } = start(flags);
     await until(() => messages.length >= 2 || stderr() !== '', 'the program listens');
     await label('first');
-    await until(() => messages.length >= 3 || stderr() !== '', 'the first label is told');
+    await until(() => messages.length >= 3 || stderr() !== '', 'the first label is reported');
     relay.cut();
     await label('second');
     relay.heal();
@@ -116,7 +116,7 @@ describe('the package in a plain Node program', () => {
 
   it('reports that ws is missing', async () => {
     rmSync(join(folder, 'node_modules/ws'), { recursive: true });
-    const { ended, complaints: stderr } = start(isOld ? [] : ['--no-experimental-websocket']);
+    const { ended, stderr } = start(isOld ? [] : ['--no-experimental-websocket']);
     expect(await ended).toBe(1);
     expect(stderr()).toContain('ws');
   });

@@ -339,7 +339,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
         id: cloud04.hostId,
       });
       return host.swarm.localState === 'INACTIVE';
-    }, 'the agent has told that its engine left');
+    }, 'the agent has reported that its engine left');
     expect((await manager.nodes())[name(cloud04)].Status.State).toBe('ready');
     const removing = script.perform(
       'removeNodes',

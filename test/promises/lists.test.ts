@@ -63,7 +63,7 @@ describe(`lists, on ${enginesLabel}`, () => {
         const response = await read();
         return response.clusters[0].watcher.stale ? response : null;
       },
-      'the cluster is told as stale',
+      'the cluster is reported as stale',
       30_000,
     );
     expect(blind.nodes).toEqual({ totalCount: 3, edges: Array(3).fill({ node: { stale: true } }) });

@@ -31,13 +31,13 @@ export const createObjectsWithEvents = async (
   await until(async () => {
     if (streams.every(({ received }) => received.length > 0)) return true;
     attempts += 1;
-    const input = { cluster, name: `told-${attempts}` };
+    const input = { cluster, name: `reported-${attempts}` };
     await perform('createSecret', { ...input, value: 'v' });
     await perform('createConfig', { ...input, value: 'v' });
     await perform('createNetwork', input);
     await perform('createService', { ...input, image: 'bb:1', replicas: 0, endpointMode: 'DNSRR' });
     return false;
-  }, 'each feed has told of something');
+  }, 'each feed has reported something');
   for (const stream of streams) stream.stop();
   await createManualSource(perform, cluster, 'followed');
 };

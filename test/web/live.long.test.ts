@@ -68,7 +68,7 @@ describe.skipIf(browserSkipReason)(
     it('reports a lost connection, greys out and dates the values, and delivers each missed change once', async () => {
       await page.getByRole('link', { name: 'Overview' }).click();
       relay.cut();
-      await until(async () => (await link()) === 'reconnecting', 'the break is told');
+      await until(async () => (await link()) === 'reconnecting', 'the break is reported');
       await label('during', 'a');
       await label('during', 'b');
       await label('during', 'c');
@@ -115,7 +115,7 @@ describe.skipIf(browserSkipReason)(
 
     it('resumes after a server restart', async () => {
       await system.server.stop();
-      await until(async () => (await link()) !== 'live', 'the break is told');
+      await until(async () => (await link()) !== 'live', 'the break is reported');
       await system.server.start();
       await until(async () => (await link()) === 'live', 'it is live again', 60_000);
       await label('after', 'restart');

@@ -63,7 +63,7 @@ export const checkResponses = (calls: readonly Call[], { operations, records }: 
       continue;
     }
     if (finalStates.has(operation.state) && stored.state !== operation.state)
-      faults.push(`${label} was told ${operation.state}, on record it is ${stored.state}`);
+      faults.push(`${label} received ${operation.state}, on record it is ${stored.state}`);
     if (stored.idempotencyKey !== input.idempotencyKey)
       faults.push(`${label} was answered with the operation of ${stored.idempotencyKey}`);
   }

@@ -159,7 +159,7 @@ describe('the chaos checks', () => {
     [
       'an answer that is no longer true',
       { calls: [{ ...call, operation: { id: 'o1', state: 'FAILED' } }] },
-      'was told FAILED',
+      'received FAILED',
     ],
     ['a call that was never answered', { calls: [{ ...call, operation: null }] }, 'was never answered'],
     [

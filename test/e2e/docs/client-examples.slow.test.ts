@@ -87,7 +87,7 @@ describe('the examples of docs/api.md', () => {
       stderr += text;
     });
     const change = new RegExp(`"new": ?"${example.value}"`);
-    await until(() => change.test(output) || stderr !== '', 'its change is told', 30_000).catch(
+    await until(() => change.test(output) || stderr !== '', 'its change is reported', 30_000).catch(
       () => undefined,
     );
     expect(stderr).toBe('');

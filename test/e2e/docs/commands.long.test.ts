@@ -52,7 +52,7 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     await system?.stop();
   });
 
-  type Shell = { ended: Promise<number | null>; told(): string };
+  type Shell = { ended: Promise<number | null>; output(): string };
   /** A shell that ends at the first line that fails. */
   const type = (code: string, env: NodeJS.ProcessEnv = {}, cwd = folder): Shell => {
     const child = spawn('bash', ['-e', '-c', `exec 2>&1\n${code}`], {
@@ -68,10 +68,10 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     const ended = new Promise<number | null>((resolve, reject) => {
       child.once('error', reject).once('close', resolve);
     });
-    return { ended, told: () => output };
+    return { ended, output: () => output };
   };
   const typed = async (code: string, env?: NodeJS.ProcessEnv, cwd?: string): Promise<string> => {
-    const { ended, told: output } = type(code, env, cwd);
+    const { ended, output } = type(code, env, cwd);
     expect(await ended, output()).toBe(0);
     return output();
   };
@@ -114,7 +114,7 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     const [box = ''] = readShellBlocks('docs/development/faults.md', '## Failpoints');
     const data = mkdtempSync(join(folder, 'faults-'));
     const port = String(await reservePort());
-    const { told: output, ended } = type(box, { SKEP_DATA_DIR: data, SKEP_PORT: port }, root);
+    const { output, ended } = type(box, { SKEP_DATA_DIR: data, SKEP_PORT: port }, root);
     await until(() => output().includes('"msg":"listening"'), 'the server listens', 60_000);
     expect(output()).toContain('audit.afterIntent');
     const key = findFirstAdminKey(output());

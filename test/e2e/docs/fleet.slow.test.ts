@@ -67,10 +67,10 @@ describe('docs/fleet.md, on SIMULATED engines', () => {
     drift = at(transports, 0).listen(system, snippet('docs/fleet.md', 'Drift'), { cluster: clusters[0].id });
     const difference = { kind: 'NODE', name: 'web-2', path: 'labels.disk' };
     await setDisk('hdd');
-    const [appeared] = (await drift.next((item) => item.appeared.length > 0, 'drift is told')).appeared;
+    const [appeared] = (await drift.next((item) => item.appeared.length > 0, 'drift is reported')).appeared;
     expect(appeared).toMatchObject({ ...difference, declared: 'ssd', actual: 'hdd' });
     await setDisk('ssd');
-    const [gone] = (await drift.next((item) => item.gone.length > 0, 'its end is told')).gone;
+    const [gone] = (await drift.next((item) => item.gone.length > 0, 'its end is reported')).gone;
     expect(gone).toMatchObject(difference);
     expect(drift.errors).toEqual([]);
   });

@@ -43,7 +43,7 @@ describe('docs/services.md, on SIMULATED engines', () => {
     });
     expect(service.history).toContainEqual({ action: 'rollbackService', reason: 'back to two' });
     for (const action of ['createService', 'updateService', 'scaleService', 'rollbackService'])
-      await followed.next(({ operation }) => operation?.action === action, `${action} is told`);
+      await followed.next(({ operation }) => operation?.action === action, `${action} is reported`);
     expect(followed.errors).toEqual([]);
   });
 

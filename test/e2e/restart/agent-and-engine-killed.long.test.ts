@@ -91,7 +91,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
   it('lets a subscriber resume from its cursor, also across server kills', async () => {
     const query =
       'subscription($after: String) { nodeChanged(after: $after) { cursor node { id } changes { path old new } } }';
-    // What is judged while an engine is still told to be away is refused, and nothing comes of it.
+    // A request is refused without any effect while an engine is still reported as unavailable.
     await until(async () => {
       const { hosts } = await system.graphql('{ hosts { edges { node { engine { id } } } } }');
       return hosts.edges.every(({ node }: Record<string, any>) => node.engine !== null);
@@ -122,7 +122,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
     );
     const whole = at(transports, 1).listen(system, query, { after: start });
     const all = (): Record<string, any>[] => [...received, ...rest.received];
-    await until(() => whole.received.length >= all().length, 'the whole is told again');
+    await until(() => whole.received.length >= all().length, 'the whole is reported again');
     const cursors = all().map(({ cursor }) => cursor);
     expect(whole.received.map(({ cursor }) => cursor).slice(0, cursors.length)).toEqual(cursors);
     for (const node of ids) {

@@ -48,7 +48,7 @@ describe('lost responses, on SIMULATED engines (which drop them on request)', ()
         set: [{ key: 'l', value }],
       })
     ).id;
-  /** What agents were told to do for this value, and what they know of it. */
+  /** Lists the commands that agents received for this value, with their recorded state. */
   const ofLabel = (value: string) =>
     listJournaledCommands(system.members).filter(({ args }) => args?.setLabels?.[0]?.value === value);
 

@@ -143,7 +143,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       const lost = await until(async () => {
         const records = await readAudit(system.graphql, { action: 'commandsOfLostTime' });
         return records.length > 0 ? records : null;
-      }, 'the agent has told what was carried out');
+      }, 'the agent has reported what was carried out');
       const commands = lost.flatMap(({ input }) => input.commands);
       expect(commands).toEqual(
         expect.arrayContaining([
@@ -154,7 +154,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
           }),
         ]),
       );
-      // What the backup knows of is not told as lost.
+      // Commands that the backup contains are not reported as lost.
       expect(JSON.stringify(commands)).not.toContain('"kept"');
       expect(await labels()).toMatchObject({ kept: 'yes', lost: 'yes', once: 'undone' });
       expect(listJournaledCommands(system.members)).toHaveLength(before);

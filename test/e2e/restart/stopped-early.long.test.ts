@@ -24,7 +24,7 @@ afterEach(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** @param reached it is where it is to be told. */
+/** @param reached whether the program is at the point where it should get the signal. */
 const signalDuringStart = async (signal: NodeJS.Signals, reached: () => boolean): Promise<ExitStatus> => {
   const starting = server.start().catch(() => undefined);
   await until(reached, 'the start is under way');

@@ -115,7 +115,7 @@ describeContract('events', (lab) => {
     await until(async () => expect((await manager.api.call('GET', '/nodes')).status).toBe(200));
     const afterRestart = await manager.api.watchNodes('since=1');
     await updateNodeSpec(manager, id, { Labels: {}, Availability: 'pause' });
-    // Not the last: other nodes come back to the restarted manager and are told of too.
+    // It need not be the last event, because other nodes reconnect to the restarted manager too.
     await until(() =>
       expect(attributesOf(afterRestart, id)).toContainEqual(
         expect.objectContaining({ 'availability.new': expect.any(String) }),

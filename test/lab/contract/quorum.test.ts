@@ -5,7 +5,7 @@ import { describeContract } from './describe-contract.ts';
 import { getNodeId, initSwarm, joinSwarm, until } from './swarm-steps.ts';
 
 const LIMIT_MS = 180_000;
-/** Less than a test has: what it waited for is then told. */
+/** This is shorter than the test timeout, so that a failure names what it waited for. */
 const PART_MS = 85_000;
 const NO_LEADER =
   "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few managers are online. Make sure more than half of the managers are online.";

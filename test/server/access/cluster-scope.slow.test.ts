@@ -233,7 +233,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       expect(response.code).toBeNull();
       expect(found(response.data)).toEqual([]);
       if (args) expect(response.data?.[name]).toEqual(name === 'scanHostKeys' ? [] : null);
-      // All that is hidden is there: otherwise this test would find nothing whatever it is told.
+      // The hidden objects must exist, or this test could not fail.
       const asAdmin = await overHttp(system.server, system.server.adminKey, document);
       const hidesNothing = [
         'viewer',

@@ -310,7 +310,7 @@ describe('a user', () => {
     const socket = await connected(await enter('olga'));
     socket.subscribe('s', 'subscription { auditRecorded { record { action } } }');
     await perform('createApiKey', { name: 'an event', role: 'VIEWER' });
-    await until(() => JSON.stringify(socket.messages).includes('createApiKey'), 'it is told');
+    await until(() => JSON.stringify(socket.messages).includes('createApiKey'), 'it is reported');
     const narrow = await connected(await enter('rita'));
     narrow.subscribe('s', 'subscription { auditRecorded { record { reason } } }');
     narrow.subscribe('q', '{ apiKeys { id } }');
@@ -318,7 +318,10 @@ describe('a user', () => {
     await perform('createSignInLink', { reason: 'of no cluster' });
     const kim = await enter('kim');
     await kim.perform('createSignInLink', { reason: 'of somewhere' });
-    await until(() => JSON.stringify(narrow.messages).includes('of somewhere'), 'it is told of its cluster');
+    await until(
+      () => JSON.stringify(narrow.messages).includes('of somewhere'),
+      'it receives the event of its cluster',
+    );
     expect(JSON.stringify(narrow.messages)).not.toContain('of no cluster');
   });
 
@@ -390,7 +393,7 @@ describe('a user’s session', () => {
       ['OUTCOME', 'a lost laptop'],
     ]);
     await perform('createSignInLink', {});
-    await until(() => open.messages.some(({ type }) => type === 'next'), 'the other is told on');
+    await until(() => open.messages.some(({ type }) => type === 'next'), 'the other still receives events');
   });
 
   it('ends the user’s permissions when it is the last one and an admin revokes it', async () => {

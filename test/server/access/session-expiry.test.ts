@@ -99,7 +99,7 @@ it('a session expires after its lifetime, used or not, and listeners are notifie
   }
   expect(sessions.authenticate(secret)).toBeNull();
   expect(ended).toBe(1);
-  // Who comes too late to listen is told, too.
+  // A listener that is added afterwards is notified too.
   await new Promise<void>((resolve) => void sessions.onEnd(session.id, resolve));
 });
 

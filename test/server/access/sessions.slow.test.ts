@@ -284,13 +284,13 @@ describe('a session', () => {
   });
 
   it('ends with a key that expires', async () => {
-    const { told: response, socket } = await clock.withFrozenClock(async () => {
+    const { response, socket } = await clock.withFrozenClock(async () => {
       const expiresAt = new Date(Date.now() + 1_000).toISOString();
       const { key } = await newKey('expires', { expiresAt });
       const reply = await requestSession(server, { body: { key } });
       expect(reply.body.expiresAt).toBe(expiresAt);
       const socket = await connected(reply.cookie ?? '');
-      return { told: reply, socket };
+      return { response: reply, socket };
     });
     expect(await socket.closed).toMatchObject({ code: 4403 });
     expect(await query(response.cookie ?? '')).toMatchObject({ codes: ['UNAUTHENTICATED'] });

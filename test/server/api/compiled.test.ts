@@ -46,7 +46,7 @@ const anyNode = fc.record({
   joinedAt: fc.constantFrom('2026-01-02T03:04:05.678901234Z', '2026-01-02T03:04:05Z'),
   updatedAt: fc.constantFrom('2026-01-02T03:04:05.000000001Z'),
   downSince: fc.constantFrom(null, '2026-01-02T03:04:05Z'),
-  // Beyond 32 bits: a field that cannot be told is for graphql to tell.
+  // The value exceeds 32 bits, so graphql must report the serialization error.
   version: fc.constantFrom(1, 7, 2 ** 31),
 });
 

@@ -28,7 +28,7 @@ beforeAll(() => {
   writeFileSync(join(web, 'assets/app-1a2b.js'), script);
   writeFileSync(join(web, 'assets/app-1a2b.js.br'), brotliCompressSync(script));
   writeFileSync(join(web, 'assets/app-1a2b.js.gz'), gzipSync(script));
-  writeFileSync(join(folder, 'outside.txt'), 'not to be told');
+  writeFileSync(join(folder, 'outside.txt'), 'not to be served');
 });
 afterAll(async () => {
   for (const app of running) await app.stop();

@@ -57,7 +57,7 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
       { server },
       `subscription { operationChanged(after: "${eventCursor}") { cursor operation { id } } }`,
     );
-    await until(() => listener.errors.length > 0, 'it is told');
+    await until(() => listener.errors.length > 0, 'it is reported');
     expect(listener.errors[0]).toMatchObject(expected);
     expect(JSON.stringify(listener.errors)).not.toMatch(/canary|JSON/);
     listener.stop();

@@ -68,7 +68,7 @@ describe('wrong keys', () => {
       });
     }
     expect((await tryKey(guess('guess999', 1), '203.0.113.8')).status).toBe(401);
-    // Without any key nothing is guessed: it is not counted, and told as ever.
+    // A request without a key is no guess, so it is not counted and gets the usual error.
     const without = await send(server, { body: typename, key: null, headers: from('203.0.113.7') });
     expect(without.codes).toEqual(['UNAUTHENTICATED']);
   });

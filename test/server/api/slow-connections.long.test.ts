@@ -176,7 +176,7 @@ describe('a response that is never read', () => {
       listen({ server }, 'subscription { nodeChanged { cursor } }'),
     );
     const busy = at(transports, 0).listen({ server }, thin);
-    // Longer than the two seconds that a peer is given, told by the clock of the server's own events.
+    // This outlasts the peer's two seconds, measured by the times of the server's own events.
     const begin = performance.now();
     await until(async () => {
       await graphql('mutation { cancelOperation(input: { id: "none" }) { state } }');

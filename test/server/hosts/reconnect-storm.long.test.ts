@@ -61,7 +61,7 @@ const statusesSince = async (cursor: string): Promise<Map<string, [unknown, unkn
     { after: cursor },
   );
   try {
-    await feed.next(({ name }) => name === last, 'the feed has told of all', 30_000);
+    await feed.next(({ name }) => name === last, 'the feed has reported all', 30_000);
     expect(feed.errors).toEqual([]);
   } finally {
     feed.stop();
@@ -74,7 +74,7 @@ const statusesSince = async (cursor: string): Promise<Map<string, [unknown, unkn
 };
 
 testFleet(
-  'all that dial at once after a restart come in, and each is told of once',
+  'all that dial at once after a restart come in, and each is reported once',
   async () => {
     links = fleet.map((host) => connectFleetHost(server.agentUrl, host));
     await Promise.all(links.map(({ ready }) => ready));

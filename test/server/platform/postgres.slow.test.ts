@@ -82,7 +82,7 @@ it('reports no outcome for a write when the connection is lost during its COMMIT
   );
   const waits = `SELECT 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND datname = 'doubt'`;
   await until(async () => (await postgres.query(waits)).length === 1, 'the COMMIT waits for the copy');
-  await until(() => db.problem() !== null, 'it is told that nothing is confirmed');
+  await until(() => db.problem() !== null, 'it is reported that nothing is confirmed');
   expect(db.problem()).toMatchObject({ why: expect.stringContaining('copy may be down'), canRead: true });
 
   relay.cut();

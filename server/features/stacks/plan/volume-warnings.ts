@@ -55,7 +55,7 @@ const readNodeVolumes = async (
   return { copies, isComplete };
 };
 
-/** Where the nodes do not show a volume's settings, those of the deployed service stand in for them. */
+/** Where the nodes do not show a volume's settings, those of the deployed service are used instead. */
 export const warnOfChangedVolumes = async (
   deps: ResourceDeps,
   cluster: Cluster,

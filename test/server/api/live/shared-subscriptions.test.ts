@@ -76,16 +76,16 @@ describe('subscribers of one document', () => {
     one.subscribe('an "id" \u2028 of é', thin, { after });
     other.subscribe('2', thin, { after });
     other.subscribe('live', thin);
-    await until(() => getResults(other, '2').length === 6, 'what was before is told');
+    await until(() => getResults(other, '2').length === 6, 'what was before is reported');
     await generateRecords(2);
     const last = await newest();
-    await until(() => getResults(other, 'live').length === 4, 'what came then is told');
+    await until(() => getResults(other, 'live').length === 4, 'what came then is reported');
     for (const [socket, id] of [
       [one, '1'],
       [one, 'an "id" \u2028 of é'],
       [other, '2'],
     ] as const) {
-      await until(() => getResults(socket, id).length === 10, 'all is told');
+      await until(() => getResults(socket, id).length === 10, 'all is reported');
       expectAllAfter(seqsOf(socket, id), began, last);
     }
     expectAllAfter(seqsOf(other, 'live'), last - 4, last);
@@ -107,8 +107,8 @@ describe('subscribers of one document', () => {
     await generateRecords(3);
     const [scoped, scopedToo] = [at(sockets, 0), at(sockets, 2)];
     for (const seesAll of [at(sockets, 1), at(sockets, 3)])
-      await until(() => getResults(seesAll, '1').length === 6, 'who may see it is told');
-    // The socket tells in order: what was to be told before this answer has been told.
+      await until(() => getResults(seesAll, '1').length === 6, 'an authorized subscriber receives it');
+    // Messages arrive in order, so all earlier events precede this response.
     for (const socket of [scoped, scopedToo]) {
       socket.subscribe('3', '{ __typename }');
       await until(() => getResults(socket, '3').length === 1, 'an answer');
@@ -175,7 +175,7 @@ describe('subscribers of one document', () => {
     leaves.subscribe('2', thin, { after });
     await generateRecords(2);
     for (const socket of [ends, leaves, stays])
-      await until(() => getResults(socket, '1').length === 4, 'all are told');
+      await until(() => getResults(socket, '1').length === 4, 'all are reported');
     let writing = true;
     const writers = (async () => {
       while (writing) await generateRecords(8);

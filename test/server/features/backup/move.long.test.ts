@@ -24,11 +24,11 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-type Ended = { code: number; told: string };
+type Ended = { code: number; output: string };
 const type = (...args: string[]): Promise<Ended> =>
   new Promise((resolve) =>
     execFile(process.execPath, [program, ...args], (error, out, err) =>
-      resolve({ code: Number(error?.code ?? 0), told: out + err }),
+      resolve({ code: Number(error?.code ?? 0), output: out + err }),
     ),
   );
 
@@ -59,14 +59,14 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   expect(await seal()).toMatchObject({ state: 'SUCCEEDED' });
   expect(await type('move', '--data', data, '--to', url)).toMatchObject({
     code: 2,
-    told: expect.stringContaining('Another Skep server uses the database'),
+    output: expect.stringContaining('Another Skep server uses the database'),
   });
   const first = await stateOf(graphql);
   await server.stop();
 
   expect(await type('move', '--data', data, '--to', url)).toMatchObject({
     code: 0,
-    told: expect.stringContaining('The audit log is valid on both sides'),
+    output: expect.stringContaining('The audit log is valid on both sides'),
   });
   await expect(server.start()).rejects.toThrow('was moved to PostgreSQL');
   env.SKEP_DATABASE = url;
@@ -80,10 +80,10 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   expect(await seal()).toMatchObject({ state: 'SUCCEEDED' });
 
   const backup = await type('backup', '--data', data, '--database', url, '--to', dir);
-  expect(backup).toMatchObject({ code: 0, told: expect.stringContaining('is saved and verified') });
+  expect(backup).toMatchObject({ code: 0, output: expect.stringContaining('is saved and verified') });
   expect(await type('move', '--data', data, '--from', url)).toMatchObject({
     code: 2,
-    told: expect.stringContaining('a server uses this PostgreSQL database'),
+    output: expect.stringContaining('a server uses this PostgreSQL database'),
   });
   const third = await stateOf(graphql);
   await server.stop();
@@ -104,7 +104,7 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   expect(await type('restore', '--from', join(dir, archive), '--to', restored)).toMatchObject({ code: 0 });
   expect(await type('move', '--data', restored, '--to', url)).toMatchObject({
     code: 2,
-    told: expect.stringContaining('create an empty one'),
+    output: expect.stringContaining('create an empty one'),
   });
   expect(existsSync(join(restored, 'skep.db'))).toBe(true);
   const other = await postgres.createDatabase('restored');

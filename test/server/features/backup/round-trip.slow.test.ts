@@ -123,7 +123,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       const lostTimeRecords = await until(async () => {
         const records = await readAudit(system.graphql, { action: 'commandsOfLostTime' });
         return records.length > 0 ? records : null;
-      }, 'the agent has told what was carried out');
+      }, 'the agent has reported what was carried out');
       expect(JSON.stringify(lostTimeRecords)).toContain('"lost"');
       expect(await labels()).toMatchObject({ kept: 'yes', once: 'yes', lost: 'yes' });
       expect(listJournaledCommands(system.members)).toHaveLength(before);

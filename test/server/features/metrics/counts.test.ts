@@ -95,7 +95,7 @@ describe(`counts (${enginesLabel})`, () => {
     );
     await until(
       async () => (await get()).value('skep_host_engine_up', { host: system.members[0]?.hostId ?? '' }) === 0,
-      'the agent has told that its engine is away',
+      'the agent has reported that its engine is away',
     );
     await system.members[0]?.host.start();
     await until(

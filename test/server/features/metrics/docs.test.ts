@@ -83,9 +83,9 @@ describe('the examples for Prometheus', () => {
         cwd: fileURLToPath(new URL('.', import.meta.url)),
         encoding: 'utf8',
       });
-      expect({ status, told: stdout + stderr }).toEqual({
+      expect({ status, output: stdout + stderr }).toEqual({
         status: 0,
-        told: expect.stringContaining('SUCCESS'),
+        output: expect.stringContaining('SUCCESS'),
       });
     },
   );

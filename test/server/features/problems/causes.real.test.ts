@@ -67,7 +67,7 @@ describe.runIf(findRealEngineBlocker() === null)('failures, on a real engine', (
       for (const { node } of services.edges) found[node.name] = node.tasks[0]?.cause?.text ?? '';
       return Object.entries(cases).every(([name, [, text]]) => text.test(found[name] ?? ''));
     };
-    await until(hasAllCauses, 'all causes are told', 50_000).catch(() => {
+    await until(hasAllCauses, 'all causes are reported', 50_000).catch(() => {
       for (const [name, [, text]] of Object.entries(cases)) expect(found[name], name).toMatch(text);
     });
   });

@@ -42,7 +42,7 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
       );
     await until(
       async () => (await readUsage()).service.usage?.cpuPercent > 0,
-      'the task has told its CPU',
+      'the task has reported its CPU',
       60_000,
     );
     const [{ Id }] = await callDocker<[{ Id: string }]>(host, 'GET', '/containers/json');
@@ -56,7 +56,7 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
         const next = await readUsage();
         return next.service.usage.cpuPercent === first ? undefined : next;
       },
-      'the agent has told it again',
+      'the agent has reported it again',
       30_000,
     );
     const after = await stats();

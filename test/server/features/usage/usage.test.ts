@@ -45,7 +45,7 @@ describe('usage on simulated engines', () => {
       roots[0]?.advance(10, { busyPercent: 25, receivedBytes: 50_000 });
       const usage = await usageOf(0);
       return usage?.cpuPercent ? usage : undefined;
-    }, 'the host has told its CPU');
+    }, 'the host has reported its CPU');
     expect(observed.cpuPercent).toBeCloseTo(25);
     expect(observed).toMatchObject({
       memoryUsedBytes: 2 * gib,
@@ -61,7 +61,7 @@ describe('usage on simulated engines', () => {
   });
 
   it('reports null, never 0, for what an agent cannot know', async () => {
-    const observed = await until(() => usageOf(2), 'the third host has told something');
+    const observed = await until(() => usageOf(2), 'the third host has reported something');
     expect(Object.values(observed)).toEqual(Object.values(observed).map(() => null));
   });
 
@@ -90,7 +90,7 @@ describe('usage on simulated engines', () => {
         { cluster, id: service },
       );
       return web.usage?.cpuPercent > 290 ? web : undefined;
-    }, 'two of three tasks have told their CPU');
+    }, 'two of three tasks have reported their CPU');
     const own = { cpuPercent: expect.closeTo(150), memoryUsedBytes: gib / 4, memoryLimitBytes: 2 * gib };
     expect(observed.tasks.filter(({ usage: known }: { usage: unknown }) => known)).toMatchObject([
       { usage: own },

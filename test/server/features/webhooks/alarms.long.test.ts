@@ -16,9 +16,9 @@ describe('alarms, on SIMULATED engines', () => {
   let perform: Perform;
   let cluster: string;
   let secret: string;
-  /** Is told of all. */
+  /** Receives all events. */
   let receiver: Receiver;
-  /** Is told of the cluster alone. */
+  /** Receives only the events of the cluster. */
   let ofCluster: Receiver;
 
   const host = (index: number) => at(system.members, index).host;

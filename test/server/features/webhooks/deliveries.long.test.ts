@@ -15,7 +15,7 @@ describe(`deliveries (${enginesLabel})`, () => {
   let perform: Perform;
   let receiver: Receiver;
   let other: Receiver;
-  /** Takes all that is told, whatever becomes of the others. */
+  /** Accepts every delivery, whatever happens to the other receivers. */
   let witness: Receiver;
   let id: string;
   let secret: string;

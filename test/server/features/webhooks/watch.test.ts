@@ -155,7 +155,7 @@ it('reports the current state when the events were deleted before they were read
     problem('CRASH_LOOP', 's'),
   );
   await watch();
-  await until(() => payload.length >= 4, 'all is told');
+  await until(() => payload.length >= 4, 'all is reported');
   expect(typesOf(payload)).toEqual(['fleet.drift c', 'node.down m3', 'node.down w1', 'quorum.at_risk c']);
   const position = await db.read.setting.findUniqueOrThrow({ where: { key: 'webhooks.position' } });
   expect(position.value).toBe('5');
@@ -170,7 +170,7 @@ it('skips an event that cannot be parsed, and reports the next', async () => {
   await db.write(async (tx) => void (await tx.$executeRawUnsafe(`UPDATE "Event" SET "afterJson" = 'x'`)));
   await fails('o2');
   await watch(await createEvents({ db, clock, generation: 'g' }));
-  await until(() => payload.length > 0, 'it is told');
+  await until(() => payload.length > 0, 'it is reported');
   expect(payload.map(({ type, payload: { operation } }) => [type, operation?.id])).toEqual([
     ['operation.failed', 'o2'],
   ]);
@@ -181,7 +181,7 @@ it('notifies within the grace period when the clock was set back by an hour', as
   await watch();
   setBack(hourMs);
   goesDown('w1');
-  await until(() => payload.length > 0, 'it is told', 5_000);
+  await until(() => payload.length > 0, 'it is reported', 5_000);
   expect(typesOf(payload)).toEqual(['node.down w1']);
 });
 
@@ -191,7 +191,7 @@ it('reports what started before the clock was set back', async () => {
   goesDown('w1');
   setBack(hourMs);
   await emit('NETWORK', null, {});
-  await until(() => payload.length > 0, 'it is told', 5_000);
+  await until(() => payload.length > 0, 'it is reported', 5_000);
   expect(payload[0]?.alarm?.since.getTime()).toBeLessThan(Date.now() - hourMs / 2);
 });
 
@@ -204,7 +204,7 @@ it('leaves an alarm of a later version unchanged, and reports the others', async
   );
   await watch();
   goesDown('w1');
-  await until(() => payload.length > 0, 'it is told', 5_000);
+  await until(() => payload.length > 0, 'it is reported', 5_000);
   expect(typesOf(payload)).toEqual(['node.down w1']);
   expect(await db.read.alarmCondition.count({ where: { kind: later.kind } })).toBe(1);
 });
@@ -226,12 +226,12 @@ it('writes a burst in many transactions, and each item once', async () => {
   };
   await watch();
   await all('DISCONNECTED', 'DOWN');
-  await until(() => payload.length >= 600, 'all are told');
+  await until(() => payload.length >= 600, 'all are reported');
   await all('CONNECTED', 'READY');
-  await until(() => payload.length >= 1_200, 'their ends are told');
-  // One more: what was told twice would be there by now.
+  await until(() => payload.length >= 1_200, 'their ends are reported');
+  // A duplicate would arrive before this last event.
   goesDown('w1');
-  await until(() => payload.some(({ payload: { node: of } }) => of?.id === 'w1'), 'the last is told');
+  await until(() => payload.some(({ payload: { node: of } }) => of?.id === 'w1'), 'the last is reported');
   const count = (type: string) => payload.filter((each) => each.type === type).length;
   expect(['node.down', 'node.up', 'agent.silent', 'agent.back'].map(count)).toEqual([301, 300, 300, 300]);
   expect(Math.max(...written.values())).toBeLessThanOrEqual(100);

@@ -43,7 +43,7 @@ const valuesShown = async (): Promise<Record<string, number>> => {
   );
 };
 
-/** Every value that each node was told to have, in the order of the events. */
+/** Lists the reported values of each node, in the order of the events. */
 const readPublishedValues = async (): Promise<Map<string, number[]>> => {
   const rows = await queryDatabase(
     folder,

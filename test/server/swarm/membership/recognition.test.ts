@@ -59,11 +59,11 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
       `1 of 3 managers are up (${name(0)}), and 2 are needed. Bring back 1`,
     );
     expect(lost.quorum.advice).toContain(`start the engine of ${name(1)}, ${name(2)}`);
-    // The query may be answered a moment before the event is told.
+    // The response to the query may arrive just before the event.
     const order = await until(() => {
       const states = subscriber.received.slice(before).map(({ state }) => state);
       return states.includes('QUORUM_LOST') ? states : null;
-    }, 'a lost quorum is told');
+    }, 'a lost quorum is reported');
     expect(order.lastIndexOf('NO_LEADER')).toBeGreaterThanOrEqual(0);
     expect(order.indexOf('QUORUM_LOST')).toBeGreaterThan(order.lastIndexOf('NO_LEADER'));
   });

@@ -70,7 +70,7 @@ test('the read proves success without another read, and the node is shown as it 
   const { auditLog } = await server.graphql(
     '{ auditLog(first: 2) { edges { node { phase outcome changes { path old new } actor { kind } } } } }',
   );
-  // Ours, and on record with its outcome: nothing is told as somebody else's.
+  // The change is recorded as that of Skep, with its outcome, and not as an external one.
   expect(auditLog.edges.map(({ node }: { node: unknown }) => node)).toEqual([
     {
       phase: 'OUTCOME',

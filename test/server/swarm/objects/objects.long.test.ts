@@ -253,7 +253,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     for (const [mutation, input, feed, kind] of ours) {
       const done = await perform(mutation, { cluster, ...input });
       expect([mutation, done.state, done.failure]).toEqual([mutation, 'SUCCEEDED', null]);
-      expect(await feed?.next(matchesEvent(kind, 'mine'), `${mutation} was told`)).toMatchObject({
+      expect(await feed?.next(matchesEvent(kind, 'mine'), `${mutation} was reported`)).toMatchObject({
         operation: { id: done.id },
       });
     }

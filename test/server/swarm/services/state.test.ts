@@ -15,7 +15,7 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
   let cluster: string;
 
   beforeAll(async () => {
-    // Nothing is read on a timer: what is seen was told.
+    // Polling is off, so every observed change came from an event.
     system = await startSystem({ engines, hosts: 3, env: { SKEP_OBJECTS_INTERVAL_MS: '600000' } });
     cluster = await system.formSwarm({ managers: 2 });
     await Promise.all(system.members.map(({ host }) => host.importImage?.()));
