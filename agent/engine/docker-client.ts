@@ -30,7 +30,13 @@ export type DockerResult =
 export type DockerClient = ReturnType<typeof createDockerClient>;
 
 // Without a server name Node compiles a long pattern to find out that a socket path is not an IP address.
-const agentOptions = (keepAlive: boolean) => ({ keepAlive, maxFreeSockets: 2, servername: '' });
+// Without a protocol agent-base looks for one in a stack trace, twice for each request.
+const agentOptions = (keepAlive: boolean) => ({
+  keepAlive,
+  maxFreeSockets: 2,
+  servername: '',
+  protocol: 'http:',
+});
 
 /** Exposes the HTTP request behind a dockerode call, then hands it to a connection pool. */
 class ObservingAgent extends Agent {
