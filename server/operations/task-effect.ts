@@ -38,8 +38,9 @@ export const maxDetailed = 10;
 
 export const getNames = (services: readonly ServiceImpact[]): string[] =>
   services.map(({ name }) => name).sort();
-export const hasGap = ({ mode, minRunning, tasksStopping }: ServiceImpact): boolean =>
-  !mode.startsWith('GLOBAL') && tasksStopping > 0 && minRunning === 0;
+/** A service that is already down has no gap, because the change does not cause it. */
+export const hasGap = ({ mode, fate, minRunning, tasksStopping }: ServiceImpact): boolean =>
+  !mode.startsWith('GLOBAL') && fate !== 'UNAFFECTED' && tasksStopping > 0 && minRunning === 0;
 export const isUnplaceable = ({ tasksUnplaced }: ServiceImpact): boolean => tasksUnplaced > 0;
 
 export const warnIfAny = (code: string, items: readonly unknown[], message: string): Warning[] =>

@@ -19,11 +19,7 @@ const formatChange = (before: number | null, after: number | null): string =>
 /** Returns at most three figures, the most important first. */
 const getFigures = (impact: Impact): Figure[] => {
   const { managersBefore, managersAfter, toleratesBefore, toleratesAfter } = impact;
-  const { tasksMoving, servicesWithGap, unplaceable, services } = impact;
-  // A service that is already down has a gap too, but the change does not cause it.
-  const interrupted = servicesWithGap?.filter(
-    (name) => !services?.some((service) => service.name === name && service.fate === 'UNAFFECTED'),
-  );
+  const { tasksMoving, servicesWithGap: interrupted, unplaceable } = impact;
   const figures: (Figure | false)[] = [
     managersBefore !== managersAfter && {
       value: formatChange(managersBefore, managersAfter),
@@ -40,7 +36,7 @@ const getFigures = (impact: Impact): Figure[] => {
       isBad: true,
     },
     tasksMoving !== null && { value: tasksMoving, text: tasksMoving === 1 ? 'task moves' : 'tasks move' },
-    interrupted !== undefined && {
+    interrupted != null && {
       value: interrupted.length,
       text: interrupted.length === 1 ? 'service is interrupted' : 'services are interrupted',
     },

@@ -296,6 +296,25 @@ describe(`the effect of service changes (${enginesLabel})`, () => {
     expect(await update({ labels: [{ key: 'team', value: 'a' }] })).toEqual(harmless);
   });
 
+  it('reports no downtime for a service that is already down', async () => {
+    const template = { RestartPolicy: { Condition: 'any', Delay: 3_600e9 } };
+    await createService(engine, { name: 'broken', command: ['sh', '-c', 'exit 1'], template });
+    await until(
+      async () =>
+        (await listTasks(engine)).some(
+          ({ DesiredState, Status }) => DesiredState === 'ready' && Status.State === 'ready',
+        ),
+      'its next task waits for the restart delay',
+    );
+    const { impact } = await perform('updateService', {
+      cluster,
+      service: 'broken',
+      forceUpdate: true,
+      dryRun: true,
+    });
+    expect(impact.servicesWithGap).toEqual([]);
+  });
+
   it('asks about a deployment that leaves no task', async () => {
     const toInput = (constraints: string[]) => {
       const web = {
