@@ -168,9 +168,9 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
   });
 };
 
-const countTasksByNode = (cluster: Cluster): Map<string | undefined, number> => {
+const countTasksByNode = (tasks: readonly Task[]): Map<string | undefined, number> => {
   const counts = new Map<string | undefined, number>();
-  for (const { nodeId, desiredState } of cluster.tasks.values())
+  for (const { nodeId, desiredState } of tasks)
     if (desiredState === 'running') counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
   return counts;
 };
@@ -199,11 +199,18 @@ const placeTask = (world: World, cluster: Cluster, service: Service, task: Task,
     setTaskState(world, cluster, task, 'new', 'created');
     return;
   }
-  const taskCounts = countTasksByNode(cluster);
+  const tasks = [...cluster.tasks.values()];
+  const totalCounts = countTasksByNode(tasks);
+  const replicaCounts = countTasksByNode(tasks.filter(({ serviceId }) => serviceId === service.id));
+  // The tasks of other services only break a tie (swarmkit scheduler/scheduler.go, `nodeLess`).
   const candidates = [...cluster.nodes.values()]
     .filter((node) => canStartOn(service, node))
-    .map((node) => ({ node, tasks: taskCounts.get(node.id) ?? 0 }))
-    .sort((a, b) => a.tasks - b.tasks || (a.node.id < b.node.id ? -1 : 1));
+    .map((node) => ({
+      node,
+      replicas: replicaCounts.get(node.id) ?? 0,
+      total: totalCounts.get(node.id) ?? 0,
+    }))
+    .sort((a, b) => a.replicas - b.replicas || a.total - b.total || (a.node.id < b.node.id ? -1 : 1));
   const [best] = candidates;
   if (best) startTask(world, cluster, task, best.node, delayMs);
   else if (task.error === '') {

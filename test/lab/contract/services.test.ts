@@ -48,6 +48,22 @@ describeContract('services', (lab) => {
     });
   });
 
+  test('spreads replicas also over a node that has more tasks of other services', async () => {
+    const { api } = lab.member(1);
+    const Placement = { Constraints: [`node.id==${await getNodeId(lab.member(2))}`] };
+    for (const spec of [
+      service('pinned', gracefulCommand, { Placement }),
+      service('pair', gracefulCommand),
+    ]) {
+      expect((await api.call('POST', '/services/create', spec)).status).toBe(201);
+      await until(async () => expect(await running({ service: [spec.Name] })).toHaveLength(2));
+    }
+    expect(new Set((await running({ service: ['pair'] })).map(({ NodeID }) => NodeID)).size).toBe(2);
+    for (const name of ['pinned', 'pair'])
+      expect((await api.call('DELETE', `/services/${name}`)).status).toBe(200);
+    await until(async () => expect(await tasksOf(lab.member(1), {})).toHaveLength(2));
+  });
+
   test('refuses a published port that another service has, and a name that differs only in case', async () => {
     const { api } = lab.member(1);
     const published = (name: string, ...ports: number[]) => ({
