@@ -51,7 +51,10 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
     await graphql('mutation { cancelOperation(input: { id: "none" }) { state } }');
     // Those that a server wrote itself it has in memory: another one reads them from the table.
     await server.stop();
-    await queryDatabase(dir, `UPDATE "Event" SET "afterJson" = '{ no JSON: canary'`);
+    await queryDatabase(
+      dir,
+      `UPDATE "Event" SET "afterJson" = '{ no JSON: canary' WHERE "topic" = 'OPERATION'`,
+    );
     await server.start();
     const listener = listen(
       { server },
