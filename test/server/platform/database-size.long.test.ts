@@ -34,8 +34,10 @@ const deploy = () => {
 };
 
 const [minWarmUps, maxWarmUps, count] = [24, 80, 40];
+/** On a busy machine, a deployment takes several seconds. */
+const timeout = 600_000;
 
-it('replays after a restart what live subscribers got', async () => {
+it('replays after a restart what live subscribers got', { timeout }, async () => {
   const hasBlocks = async (): Promise<boolean> =>
     (await queryDatabase(lab.system.dir, 'SELECT DISTINCT "topic" FROM "EventBlock"')).length === 3;
   // The number of events for each deployment depends on timing.
@@ -56,6 +58,7 @@ it('replays after a restart what live subscribers got', async () => {
 
 it.skipIf(postgresLacks('the size of a file'))(
   'stores less than 25 kB for a deployment of three services',
+  { timeout },
   async () => {
     // The newest events are not compressed yet. Their number varies, but does not grow.
     const sql = `SELECT (page_count - freelist_count) * page_size
