@@ -34,9 +34,7 @@ export const OwnerAccountBanner = () => {
       actions={
         <>
           <Button onClick={dismiss}>Not now</Button>
-          <Button variant="main" onClick={() => openDialog(renderDialog)}>
-            Set up your account
-          </Button>
+          <Button onClick={() => openDialog(renderDialog)}>Set up your account</Button>
         </>
       }
     >
