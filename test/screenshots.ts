@@ -112,6 +112,7 @@ const signInAs = async (page: Page, { server }: System, name: string): Promise<v
   const { payload } = await createPerform(server.url, server.adminKey)('createApiKey', {
     name,
     role: 'ADMIN',
+    permissions: ['repository:write', 'task:exec'],
   });
   await signIn(page, getConsoleUrl({ server }), payload.key);
 };
