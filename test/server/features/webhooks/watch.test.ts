@@ -157,8 +157,8 @@ it('reports the current state when the events were deleted before they were read
   await watch();
   await until(() => payload.length >= 4, 'all is reported');
   expect(typesOf(payload)).toEqual(['fleet.drift c', 'node.down m3', 'node.down w1', 'quorum.at_risk c']);
-  const position = await db.read.setting.findUniqueOrThrow({ where: { key: 'webhooks.position' } });
-  expect(position.value).toBe('5');
+  const readPosition = () => db.read.setting.findUniqueOrThrow({ where: { key: 'webhooks.position' } });
+  await until(async () => (await readPosition()).value === '5', 'the new position is committed');
 });
 
 it('skips an event that cannot be parsed, and reports the next', async () => {
