@@ -1,6 +1,6 @@
 // A system with one cluster, and the calls that tests of repositories share.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { readAudit } from '../audit-log.ts';
 import { createPerform } from '../perform.ts';
 import { startSystem } from '../system.ts';
@@ -44,15 +44,19 @@ export const startRepositoryFixture = async (options: Partial<Parameters<typeof 
       }, `${name} fails with ${kind}`),
     /** Returns the server's log, its data folder, and what the API reports about operations, as one text. */
     readStoredText: async (): Promise<string> => {
-      const files = readdirSync(dataDir, { recursive: true, encoding: 'utf8' })
-        .map((name) => join(dataDir, name))
-        .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
+      const files = await until(() => {
+        const names = readdirSync(dataDir, { recursive: true, encoding: 'utf8' });
+        // While git runs, its private folder has the deploy key for ssh.
+        if (names.some((name) => basename(name).startsWith('run-'))) return null;
+        return [system.server.logPath, ...names.map((name) => join(dataDir, name))]
+          .filter((path) => statSync(path).isFile())
+          .map((path) => readFileSync(path, 'latin1'));
+      }, 'no git command runs');
       const records = await system.graphql(
         `{ operations(first: 100) { edges { node { failure { message } warnings { message } } } }
            problems { what cause } repositories { ${repositoryFields} } }`,
       );
-      const contents = [system.server.logPath, ...files].map((path) => readFileSync(path, 'latin1'));
-      return [JSON.stringify([records, await readAudit(system.graphql)]), ...contents].join('\n');
+      return [JSON.stringify([records, await readAudit(system.graphql)]), ...files].join('\n');
     },
   };
 };
