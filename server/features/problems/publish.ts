@@ -1,4 +1,5 @@
 // Publishes changes of the list of problems as events, and loads the list from them after a restart.
+import { parseJson } from '../../../shared/json.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { Change } from '../../platform/events/event.ts';
@@ -26,9 +27,10 @@ export const loadPublishedProblems = async ({ read }: Database): Promise<Map<str
   return new Map(
     rows
       .filter(({ kind }) => kind !== 'REMOVED')
-      .map(({ subjectId, afterJson }) => {
-        const problem: Problem = JSON.parse(afterJson);
-        return [subjectId, { ...problem, since: new Date(problem.since) }];
+      .flatMap(({ subjectId, afterJson }) => {
+        // A damaged event must not stop the server. If its problem still exists, it is detected again.
+        const problem = parseJson(afterJson) as Problem | undefined;
+        return problem ? [[subjectId, { ...problem, since: new Date(problem.since) }]] : [];
       }),
   );
 };

@@ -51,10 +51,7 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
     await graphql('mutation { cancelOperation(input: { id: "none" }) { state } }');
     // Those that a server wrote itself it has in memory: another one reads them from the table.
     await server.stop();
-    await queryDatabase(
-      dir,
-      `UPDATE "Event" SET "afterJson" = '{ no JSON: canary' WHERE "topic" = 'OPERATION'`,
-    );
+    await queryDatabase(dir, `UPDATE "Event" SET "afterJson" = '{ no JSON: canary'`);
     await server.start();
     const listener = listen(
       { server },
