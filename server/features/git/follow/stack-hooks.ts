@@ -14,38 +14,42 @@ type Deps = { gitSources: GitSources };
 const listSources = ({ gitSources }: Deps, { clusterId, stacks }: Operation): GitSource[] =>
   stacks.flatMap((stack) => (clusterId && stack && gitSources.find(clusterId, stack)) || []);
 
-/**
- * Makes a rollback or removal pause its stack before its first change. An undo runs them as its steps.
- * @param reason is shown with the pause.
- */
-export const withPause = (deps: Deps, action: AnyAction, reason: string): AnyAction =>
+const withWarnings = (
+  action: AnyAction,
+  listWarnings: (operation: Operation, plan: unknown) => Warning[],
+): AnyAction =>
   ({
     ...action,
     validate: async (plan, operation, transient) => {
       const validation = await action.validate?.(plan, operation, transient);
-      const warnings = listSources(deps, operation)
-        .filter(({ pause }) => pause === null)
-        .map(({ stack }) => ({
-          code: 'SYNC_PAUSED',
-          message: `${stack} follows git, and this pauses its syncs; to resume them: ${sh`skep stack resume ${stack}`}`,
-          target: stack,
-        }));
-      return { ...validation, warnings: [...(validation?.warnings ?? []), ...warnings] };
-    },
-    execute: async (run, plan, transient) => {
-      for (const { id } of listSources(deps, run.operation)) {
-        await run.recorded;
-        await pauseSource(
-          deps.gitSources,
-          id,
-          run,
-          [reason, run.operation.reason].filter(Boolean).join(': '),
-        );
-        await deps.gitSources.updateStatus(id, () => ({ isOverridden: true }));
-      }
-      return action.execute(run, plan, transient);
+      return { ...validation, warnings: [...(validation?.warnings ?? []), ...listWarnings(operation, plan)] };
     },
   }) as AnyAction;
+
+const warnAboutPause = (sources: readonly GitSource[]): Warning[] =>
+  sources
+    .filter(({ pause }) => pause === null)
+    .map(({ stack }) => ({
+      code: 'SYNC_PAUSED',
+      message: `${stack} follows git, and this pauses its syncs; to resume them: ${sh`skep stack resume ${stack}`}`,
+      target: stack,
+    }));
+
+/**
+ * Makes a rollback or removal pause its stack before its first change. An undo runs them as its steps.
+ * @param reason is shown with the pause.
+ */
+export const withPause = (deps: Deps, action: AnyAction, reason: string): AnyAction => ({
+  ...withWarnings(action, (operation) => warnAboutPause(listSources(deps, operation))),
+  execute: async (run, plan, transient) => {
+    for (const { id } of listSources(deps, run.operation)) {
+      await run.recorded;
+      await pauseSource(deps.gitSources, id, run, [reason, run.operation.reason].filter(Boolean).join(': '));
+      await deps.gitSources.updateStatus(id, () => ({ isOverridden: true }));
+    }
+    return action.execute(run, plan, transient);
+  },
+});
 
 const warnAboutRevert = (sources: readonly GitSource[], noun: string): Warning[] =>
   sources
@@ -57,18 +61,11 @@ const warnAboutRevert = (sources: readonly GitSource[], noun: string): Warning[]
     }));
 
 /** Warns that a change to a service of a followed stack does not last. */
-export const withDriftWarning = (deps: Deps, updateAction: AnyAction): AnyAction =>
-  ({
-    ...updateAction,
-    validate: async (plan, operation, transient) => {
-      const validation = await updateAction.validate?.(plan, operation, transient);
-      const sources = changesSettings(plan as UpdateRequest) ? listSources(deps, operation) : [];
-      return {
-        ...validation,
-        warnings: [...(validation?.warnings ?? []), ...warnAboutRevert(sources, 'change')],
-      };
-    },
-  }) as AnyAction;
+export const withDriftWarning = (deps: Deps, action: AnyAction): AnyAction =>
+  withWarnings(action, (operation, plan) => {
+    const isRestart = action.name === 'updateService' && !changesSettings(plan as UpdateRequest);
+    return isRestart ? [] : warnAboutRevert(listSources(deps, operation), 'change');
+  });
 
 /** The warnings for which `skep` and the console would ask a user. Nobody reads those of an automatic sync. */
 const dataWarningCodes: ReadonlySet<string> = new Set(['LOCAL_DATA', 'ANONYMOUS_DATA', 'TWO_WRITERS']);
@@ -91,15 +88,14 @@ const assertDataIsSafe = (
 export const withSyncChecks = (deps: Deps, deployAction: AnyAction): AnyAction => {
   const listOverridden = (operation: Operation): GitSource[] =>
     listSources(deps, operation).filter(({ id }) => id !== operation.actor.id);
-  return {
+  const checkedAction = {
     ...deployAction,
     validate: async (plan, operation, transient) => {
       const source = deps.gitSources.get(operation.actor.id);
       if (source?.pause) throw createPausedFailure(source.stack);
       const validation = (await deployAction.validate?.(plan, operation, transient)) as ValidationWithEffect;
       if (source) assertDataIsSafe(source, operation, validation);
-      const warnings = warnAboutRevert(listOverridden(operation), 'deployment');
-      return { ...validation, warnings: [...(validation.warnings ?? []), ...warnings] };
+      return validation;
     },
     execute: async (run, plan, transient) => {
       for (const { id } of listOverridden(run.operation)) {
@@ -109,4 +105,5 @@ export const withSyncChecks = (deps: Deps, deployAction: AnyAction): AnyAction =
       return deployAction.execute(run, plan, transient);
     },
   } as AnyAction;
+  return withWarnings(checkedAction, (operation) => warnAboutRevert(listOverridden(operation), 'deployment'));
 };

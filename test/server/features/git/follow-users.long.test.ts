@@ -75,6 +75,13 @@ describe('a followed stack', { timeout: 120_000 }, () => {
     };
     expect(await preview({ replicas: 2 })).toContain('STACK_FILE_OUTDATED');
     expect(await preview({ forceUpdate: true })).not.toContain('STACK_FILE_OUTDATED');
+    for (const [mutation, input] of [
+      ['scaleService', { services: [{ service: 'edited_web', replicas: 2 }] }],
+      ['removeService', { service: 'edited_web' }],
+    ] as const)
+      expect(listWarningCodes(await fixture.perform(mutation, { ...input, dryRun: true }))).toContain(
+        'STACK_FILE_OUTDATED',
+      );
     await fixture.perform('pauseStack', { stack: 'edited' });
     expect(await preview({ replicas: 2 })).not.toContain('STACK_FILE_OUTDATED');
   });
