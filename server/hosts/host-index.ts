@@ -59,7 +59,7 @@ export const createHostIndex = (initialHosts: readonly Host[]) => {
       sortedIds ??= sortedBy([...hosts.values()], { getKey: ({ name }) => name, descending: false }).map(
         ({ id }) => id,
       );
-      return sortedIds.flatMap((id) => hosts.get(id) ?? []);
+      return sortedIds.map((id) => hosts.get(id)).filter((host) => host !== undefined);
     },
     /** Adds or replaces a host. */
     upsert,

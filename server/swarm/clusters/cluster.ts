@@ -1,6 +1,6 @@
 // The cached model of a cluster, and the values that are derived from it for events.
 
-import { computeQuorum, getCurrentQuorum, type Quorum } from './health/quorum.ts';
+import { computeQuorum, getCurrentQuorum, isRaftMember, type Quorum } from './health/quorum.ts';
 import type { NodeObservation, SwarmObservation } from './observe/observation.ts';
 import { isAutolocked } from './settings.ts';
 
@@ -152,7 +152,9 @@ export const hasLaterRead = ({ observedAt }: Cluster, began: Date, now: Date): b
 
 /** A locked manager does not count as reachable, whatever the other managers list. */
 export const getClusterQuorum = (cluster: Cluster): Quorum => {
-  const members = [...cluster.nodes.values()].filter((node) => !isFormerManager(cluster, node));
+  const members = [...cluster.nodes.values()].filter(
+    (node) => isRaftMember(node) && !isFormerManager(cluster, node),
+  );
   const locked = new Set(cluster.lockedManagers.map(({ nodeId }) => nodeId));
   const { managers } = getCurrentQuorum(members);
   return computeQuorum(managers, getCurrentQuorum(members.filter(({ id }) => !locked.has(id))).reachable);
@@ -160,6 +162,7 @@ export const getClusterQuorum = (cluster: Cluster): Quorum => {
 
 /** Whether so many managers are waiting for the unlock key that the others cannot elect a leader. */
 export const isLockedOut = (cluster: Cluster): boolean => {
+  if (cluster.lockedManagers.length === 0) return false;
   const { managers, needed } = getClusterQuorum(cluster);
   return managers > 0 && managers - cluster.lockedManagers.length < needed;
 };

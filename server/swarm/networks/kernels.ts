@@ -10,10 +10,10 @@ export const validateKernelSupport = (
   deps: { clusters: Clusters; hosts: Hosts },
   { cluster, encrypted }: { cluster: string; encrypted: boolean },
 ) => {
-  const esp = findKernelSupportGaps(deps, cluster, 'encryption');
+  const esp = encrypted ? findKernelSupportGaps(deps, cluster, 'encryption') : { missing: [], unknown: [] };
   const vxlan = findKernelSupportGaps(deps, cluster, 'overlay');
   const guards: Guard[] =
-    encrypted && esp.missing.length > 0
+    esp.missing.length > 0
       ? [
           {
             guard: 'KERNEL_LACKS_ESP',
@@ -22,7 +22,7 @@ export const validateKernelSupport = (
         ]
       : [];
   const warnings: Warning[] = [
-    ...(encrypted && esp.unknown.length > 0
+    ...(esp.unknown.length > 0
       ? [
           {
             code: 'KERNEL_ESP_UNKNOWN',

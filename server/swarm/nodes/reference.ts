@@ -59,13 +59,15 @@ export const createFindNodes = ({
   ): NodeMatch => {
     const visible = listClustersInScope(clusters, scopeOf(requester));
     const searched = clusterId === null ? visible : [findCluster(clusters, clusterId, scopeOf, requester)];
+    for (const cluster of searched) {
+      const node = cluster.nodes.get(ref);
+      if (node) return { cluster, node };
+    }
+    if (searched.length !== 1 && !acrossClusters && ref.length !== idLength)
+      throw new Failure('NOT_FOUND', `no node with the id ${ref}`, hints.nameCluster.api);
     const candidates = searched.flatMap((cluster) =>
       [...cluster.nodes.values()].map((node) => ({ cluster, node })),
     );
-    const byId = candidates.find(({ node }) => node.id === ref);
-    if (byId) return byId;
-    if (searched.length !== 1 && !acrossClusters && ref.length !== idLength)
-      throw new Failure('NOT_FOUND', `no node with the id ${ref}`, hints.nameCluster.api);
     const matchers: ((node: ObservedNode) => boolean)[] = [
       ({ hostname }) => hostname === ref,
       // These are tested together, because a short name may also be a prefix of another node's id, which is

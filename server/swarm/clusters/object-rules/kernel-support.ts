@@ -17,6 +17,9 @@ export const findKernelSupportGaps = (
     state: getKernelFeatureState(hosts.findByMember(id), feature),
   }));
   const hostnamesInState = (featureState: string): string[] =>
-    nodes.flatMap(({ hostname, state }) => (state === featureState ? [hostname] : [])).sort();
+    nodes
+      .filter(({ state }) => state === featureState)
+      .map(({ hostname }) => hostname)
+      .sort();
   return { missing: hostnamesInState('MISSING'), unknown: hostnamesInState('UNKNOWN') };
 };
