@@ -168,10 +168,11 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
   });
 };
 
-const countTasksByNode = (tasks: readonly Task[]): Map<string | undefined, number> => {
+const countTasksByNode = (cluster: Cluster, service?: Service): Map<string | undefined, number> => {
   const counts = new Map<string | undefined, number>();
-  for (const { nodeId, desiredState } of tasks)
-    if (desiredState === 'running') counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
+  for (const { nodeId, serviceId, desiredState } of cluster.tasks.values())
+    if (desiredState === 'running' && (!service || service.id === serviceId))
+      counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
   return counts;
 };
 
@@ -199,9 +200,8 @@ const placeTask = (world: World, cluster: Cluster, service: Service, task: Task,
     setTaskState(world, cluster, task, 'new', 'created');
     return;
   }
-  const tasks = [...cluster.tasks.values()];
-  const totalCounts = countTasksByNode(tasks);
-  const replicaCounts = countTasksByNode(tasks.filter(({ serviceId }) => serviceId === service.id));
+  const totalCounts = countTasksByNode(cluster);
+  const replicaCounts = countTasksByNode(cluster, service);
   // The tasks of other services only break a tie (swarmkit scheduler/scheduler.go, `nodeLess`).
   const candidates = [...cluster.nodes.values()]
     .filter((node) => canStartOn(service, node))
