@@ -16,6 +16,8 @@ const longestFiles = [
   'api/slow-connections.long',
   'restart/takeover.slow',
   'audit/denials.long',
+  'reference-swarm/alerts.long.real',
+  'notifications/outage.long.real',
   'packages/installed.long.real',
   'e2e/patching.real',
   'reference-swarm/readme.real',

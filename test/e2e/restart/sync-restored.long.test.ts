@@ -1,17 +1,14 @@
 // A restored server has forgotten rollbacks and pauses, so it must not deploy the commits since its backup by itself.
-import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { postgresLacks } from '../../support/database.ts';
 import { startFollowFixture, toStackFile } from '../../support/git/follow-fixture.ts';
 import { waitForAgents } from '../../support/operations.ts';
+import { runServerCommand } from '../../support/server-command.ts';
 import { service } from '../../support/stack-system.ts';
 import { until } from '../../support/until.ts';
 
 const webFile = (release: string): string => toStackFile({ web: service(release) });
-const runServerCommand = (...args: string[]) =>
-  promisify(execFile)(process.execPath, ['dist/server.cjs', ...args]);
 
 it.skipIf(postgresLacks('a restore into the data folder'))(
   'holds a commit that was rolled back after the backup, and keeps syncing unchanged stacks',
@@ -23,12 +20,12 @@ it.skipIf(postgresLacks('a restore into the data folder'))(
     const [data, backup] = [join(dir, 'data'), join(dir, 'backup.tar.gz')];
     const repo = await fixture.addRepository('infra', { 'shop.yml': webFile('1'), 'blog.yml': webFile('1') });
     await repo.follow({ shop: {}, blog: {} });
-    await runServerCommand('backup', '--data', data, '--to', backup);
+    expect((await runServerCommand(['backup', '--data', data, '--to', backup])).code).toBe(0);
     await fixture.waitForCommit('shop', await repo.push({ 'shop.yml': webFile('2') }));
     expect((await fixture.perform('rollbackStack', { stack: 'shop' })).state).toBe('SUCCEEDED');
 
     await server.stop();
-    await runServerCommand('restore', '--from', backup, '--to', data, '--force');
+    expect((await runServerCommand(['restore', '--from', backup, '--to', data, '--force'])).code).toBe(0);
     await server.start();
     await waitForAgents(graphql);
     await repo.sendWebhook();
