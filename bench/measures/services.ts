@@ -21,6 +21,8 @@ const dockerPath = join(getLabFolder(), 'roots/20.10/usr/bin/docker');
 const pageQuery =
   'query($cluster: ID!, $after: String) { services(cluster: $cluster, first: 50, after: $after) { totalCount stale edges { node { id name replicas runningTasks tasks { id nodeId state desiredState error } } } pageInfo { hasNextPage endCursor } } }';
 
+const getStackName = (serviceIndex: number): string => `stack-${serviceIndex % 100}`;
+
 const measureMs = async (work: () => Promise<unknown>): Promise<number> => {
   const startedAt = performance.now();
   await work();
@@ -47,8 +49,7 @@ const startSwarm = async (context: MeasureContext, count: number, replicas: numb
     () =>
       startSystem({
         processes: 'all',
-        syncClocks: false,
-        engines: { kind: 'simulated', version: '20.10', speed: 50 },
+        engines: { kind: 'simulated', version: '20.10', speed: 1 },
         hosts: 2,
         // Periodic polling must not be counted as the cost of a change.
         env: { SKEP_OBJECTS_INTERVAL_MS: '600000' },
@@ -63,7 +64,7 @@ const startSwarm = async (context: MeasureContext, count: number, replicas: numb
   for (let index = 0; index < count; index += 1)
     await callDocker(manager, 'POST', '/services/create', {
       Name: `service-${index}`,
-      Labels: { team: `team-${index % 20}`, 'com.docker.stack.namespace': `stack-${index % 100}` },
+      Labels: { team: `team-${index % 20}`, 'com.docker.stack.namespace': getStackName(index) },
       TaskTemplate: { ContainerSpec: { Image: `registry.example/team/app-${index}:1`, Env: ['MODE=live'] } },
       Mode: { Replicated: { Replicas: replicas } },
     });
@@ -108,7 +109,13 @@ export const services: Measure = {
       'difference',
       102_400,
     ),
-    createRow('servicesCalls', 'Engine calls for each service whose label changes', 'calls', 'ours', 1),
+    createRow(
+      'servicesCalls',
+      'Engine calls for each service whose label changes, until its stack has a new version',
+      'calls',
+      'ours',
+      1,
+    ),
     createRow(
       'servicesList',
       '`skep service ls` of 2,000 services, against `docker service ls`',
@@ -132,6 +139,22 @@ export const services: Measure = {
       120_000,
     );
     context.log('all of them are known');
+
+    /** The server records each stack that docker deploys or changes as a version, a few seconds later. */
+    const versionCounts = new Map<string, number>();
+    const waitForNewVersions = async (stacks: readonly string[]): Promise<void> => {
+      for (const stack of new Set(stacks)) {
+        const expected = (versionCounts.get(stack) ?? 0) + 1;
+        const query = 'query($stack: String!) { stackVersions(stack: $stack) { number } }';
+        await until(
+          async () => (await system.graphql(query, { stack })).stackVersions.length >= expected,
+          `${stack} has version ${expected}`,
+          300_000,
+        );
+        versionCounts.set(stack, expected);
+      }
+    };
+    await waitForNewVersions(Array.from({ length: count }, (_, index) => getStackName(index)));
 
     /** Counts the requests to list services or tasks that the engine receives during `work`. */
     const countListCalls = async (work: () => Promise<unknown>): Promise<number> => {
@@ -167,8 +190,10 @@ export const services: Measure = {
       reference: () => measureMedian(2, measureEnginePage),
     });
 
-    const changeLabel = async (changeNumber: number): Promise<void> => {
-      const name = `service-${(changeNumber * 7) % count}`;
+    /** @returns the stack of the changed service. */
+    const changeLabel = async (changeNumber: number): Promise<string> => {
+      const index = (changeNumber * 7) % count;
+      const name = `service-${index}`;
       const { ID, Version, Spec } = await callDocker<Service>(manager, 'GET', `/services/${name}`);
       const Labels = { ...Spec.Labels, changed: String(changeNumber) };
       await callDocker(manager, 'POST', `/services/${ID}/update?version=${Version.Index}`, {
@@ -182,12 +207,16 @@ export const services: Measure = {
         );
         return service.labels.some(({ value }: { value: string }) => value === String(changeNumber));
       }, 'the label is known');
+      return getStackName(index);
     };
     const servicesCalls: Sample[] = [];
     const changes = context.short ? 2 : 10;
     for (let round = 0; round < context.rounds; round += 1) {
       const calls = await countListCalls(async () => {
-        for (let offset = 1; offset <= changes; offset += 1) await changeLabel(round * changes + offset);
+        const stacks: string[] = [];
+        for (let offset = 1; offset <= changes; offset += 1)
+          stacks.push(await changeLabel(round * changes + offset));
+        await waitForNewVersions(stacks);
       });
       servicesCalls.push({ ours: calls / changes, reference: 0 });
     }
