@@ -9,6 +9,7 @@ import { createTestCa } from '../../../support/git/certificates.ts';
 import { type RepositoryFixture, startRepositoryFixture } from '../../../support/git/fixture.ts';
 import { toStackFile } from '../../../support/git/follow-fixture.ts';
 import { type GitServer, startGitServer } from '../../../support/git/http-server.ts';
+import { waitForAgents } from '../../../support/operations.ts';
 import { runServerCommand } from '../../../support/server-command.ts';
 import { service, toFiles } from '../../../support/stack-system.ts';
 import { until } from '../../../support/until.ts';
@@ -164,6 +165,10 @@ describe('repositories and their server', () => {
       );
       expect(existsSync(join(dataDir, 'git-cache'))).toBe(false);
       await system.server.start();
+      await fixture.waitForHead('restored', second);
+      await waitForAgents(system.graphql);
+      // After a restore, changed files wait for a confirmation.
+      expect((await perform('followStack', { repository: 'restored', stacks })).failure).toBeNull();
       await waitForRunningCommit(second);
 
       const third = await origin.commit({ 'shop.yml': toFile('3') });
