@@ -1,7 +1,7 @@
 // Splits long computations on the main thread into slices, so that other callers are served in between.
 import { setImmediate } from 'node:timers/promises';
 
-const sliceMs = 10;
+export const sliceMs = 10;
 
 /** Lets waiting requests be served. One immediate is not enough: after an I/O callback it runs before the next poll. */
 export const yieldToEventLoop = async (): Promise<void> => {

@@ -1,5 +1,6 @@
 // Event subscribers. Each reads at its own pace from its own position, and waits once it has caught up.
 import { setImmediate } from 'node:timers/promises';
+import { sliceMs } from '../time-slices.ts';
 import type { EventPage, EventSubscription, FollowOptions, StoredEvent, Topic } from './event.ts';
 
 export type Followers = {
@@ -29,6 +30,7 @@ export const createFollowers = ({
     let events: readonly StoredEvent[] = [];
     let index = 0;
     let isStopped = false;
+    let sliceEndMs = performance.now() + sliceMs;
     let wake = (): void => undefined;
 
     const setPage = (next: EventPage): void => {
@@ -75,14 +77,20 @@ export const createFollowers = ({
     return {
       next: async () => {
         while (!isStopped) {
+          // A subscriber that is catching up must not block the event loop. With many fields, one page takes seconds.
+          const isBehind = index < events.length || seq < head();
+          if (isBehind && performance.now() >= sliceEndMs) {
+            await setImmediate();
+            if (isStopped) break;
+            sliceEndMs = performance.now() + sliceMs;
+          }
           const event = nextMatch();
           index += 1;
           if (event) return event;
-          if (seq >= head()) await wait();
+          if (seq < head()) setPage(newestPage(topic, seq, head()) ?? (await page(topic, seq, head())));
           else {
-            setPage(newestPage(topic, seq, head()) ?? (await page(topic, seq, head())));
-            // A subscriber that is catching up on thousands of events must not block the event loop.
-            if (seq < head()) await setImmediate();
+            await wait();
+            sliceEndMs = performance.now() + sliceMs;
           }
         }
         return null;

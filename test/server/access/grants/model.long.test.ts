@@ -135,10 +135,13 @@ const compareSubscriptions = async (caller: Caller, subscriptions: Subscription[
   const { grants } = caller;
   const isComplete = ({ request, stream: { results } }: Subscription): boolean =>
     !isAllowed(grants, request) || findMissing(grants, markers, request, results).length === 0;
+  // Searching all results at each check would block the server, which runs in this process.
+  const waitForEvents = async (): Promise<void> => {
+    for (const subscription of subscriptions)
+      await until(() => isComplete(subscription), 'the events have arrived', 60_000);
+  };
   // After a timeout, the comparison reports what is missing.
-  await until(() => subscriptions.every(isComplete), 'the events have arrived', 60_000).catch(
-    () => undefined,
-  );
+  await waitForEvents().catch(() => undefined);
   const refused = subscriptions.filter(
     ({ request }) => !isAllowed(grants, request) && request.place === null,
   );
