@@ -1,6 +1,7 @@
 // Calls an engine directly through its socket, so that tests can compare Skep's view with the engine's.
 import { callEngine } from '../../lab/engines/engine-http.ts';
 import type { LabHost } from '../../lab/host.ts';
+import { until } from './until.ts';
 
 export type EngineApi = {
   get(path: string): Promise<any>;
@@ -34,3 +35,7 @@ export const readSwarmSettings = async ({ get }: EngineApi): Promise<unknown> =>
     swarm: { ID: swarm.ID, Spec: swarm.Spec, JoinTokens: swarm.JoinTokens },
   };
 };
+
+/** A leader that has lost its majority still answers reads for a while, also after Skep has reported NO_LEADER. */
+export const waitForStepDown = ({ nodes }: EngineApi): Promise<unknown> =>
+  until(async () => (await nodes().catch(() => null)) === null, 'the leader has stepped down', 90_000);

@@ -1,7 +1,7 @@
 // Tests the changes that endanger the quorum on four real managers: with one of them killed, then without a
 // leader.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
+import { createEngineApi, type EngineApi, waitForStepDown } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
@@ -119,6 +119,7 @@ describe(`quorum (${enginesLabel})`, () => {
       );
     });
     expect(state.watcher.stale).toBe(true);
+    await waitForStepDown(leader);
     for (const [mutation, input] of [
       ['updateNodeLabels', { nodes: names(first), set: [{ key: 'a' }] }],
       ['promoteNodes', { nodes: names(dead) }],

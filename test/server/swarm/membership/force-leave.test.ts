@@ -2,7 +2,7 @@
 // removed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { createEngineApi } from '../../../support/engine-api.ts';
+import { createEngineApi, waitForStepDown } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -79,6 +79,7 @@ describe(`leaving by force (${enginesLabel})`, () => {
     await system.withFrozenClock(async () => {
       await at(system.members, 1).host.kill9();
       await waitForClusterState(system.graphql, cluster, 'NO_LEADER', 120_000);
+      await waitForStepDown(api(0));
       await refused('NO_LEADER', { hosts: [host(0)], force: true });
     });
     await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST', 120_000);
