@@ -92,7 +92,7 @@ const promoteNode = async (
     run.warn({
       code: 'SLOW_PROMOTION',
       message:
-        'the raft group was slow; this takes up to 7 seconds after going from one manager to two, and 30 seconds after a recent demotion',
+        'the raft group was slow; this takes 30 seconds after a recent demotion, and on Engine 20.10 it can take a minute or more after going from one manager to two',
       target: nodeId,
     });
 };

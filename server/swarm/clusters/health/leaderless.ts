@@ -12,7 +12,7 @@ import { findOfflineMajority, listManagers } from './manager-states.ts';
  */
 export type LeaderlessGuard = <T>(clusterId: string, pendingRead: Promise<T>) => Promise<T>;
 
-/** Engines respond in milliseconds, but the first write with two managers takes up to 7 seconds. */
+/** Engines respond in milliseconds, but the first write with two managers often takes several seconds. */
 const slowReadMs = 8_000;
 const recheckMs = 1_000;
 

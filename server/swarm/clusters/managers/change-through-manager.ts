@@ -35,7 +35,7 @@ const retryIntervalMs = 500;
 /** Engines normally respond in milliseconds, so a slower response is reported with its likely causes. */
 const slowResponseMs = 2_000;
 const slowCauses =
-  'the first write after going from one manager to two takes up to 7 seconds, and writes wait while a leader is elected';
+  'the first write after going from one manager to two can take a minute or more on Engine 20.10, and writes wait while a leader is elected';
 
 export type ManagerChange<Name extends CommandName> = {
   /** Identifies the command within its operation. It must be the same when the operation runs again. */

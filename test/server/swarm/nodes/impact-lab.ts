@@ -1,7 +1,9 @@
 // Deploys random services on real engines, and requests changes together with their predictions.
+import { randomUUID } from 'node:crypto';
 import { expect } from 'vitest';
 import type { TaskSpec } from '../../../../shared/service-spec.ts';
 import { at } from '../../../support/at.ts';
+import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform } from '../../../support/perform.ts';
 import type { Random } from '../../../support/random.ts';
@@ -161,7 +163,16 @@ export const createImpactLab = async (system: System) => {
     return operation.impact?.services ?? [];
   };
 
+  /** With a long raft log, Engine 20.10 commits nothing for about a minute after it gets a second manager. */
+  const waitUntilWritable = (): Promise<unknown> =>
+    until(
+      () => callDocker(manager, 'POST', '/configs/create', { Name: randomUUID(), Data: btoa('probe') }),
+      'the swarm accepts changes',
+      180_000,
+    );
+
   return {
+    waitUntilWritable,
     engine: createEngineApi(manager),
     nodes,
     readTasks,

@@ -121,6 +121,7 @@ const changeRole: Scenario = async (lab, index, random) => {
     override: ['NO_FAULT_TOLERANCE'],
     reason: 'comparison',
   });
+  await lab.waitUntilWritable();
   const boundIds = deployment.services.filter((service) => service.role === role).map(({ id }) => id);
   return observeEviction(
     deployment,
