@@ -100,6 +100,7 @@ const inRealTime = [
   'server/operations/save-operation.ts',
   'server/platform/database/apply-migrations.ts',
   'server/platform/time-sliced-queue.ts',
+  'server/platform/events/followers.ts',
   'server/platform/database/database.ts',
   'server/platform/batcher.ts',
   'server/platform/keep-alive.ts',
