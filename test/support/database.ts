@@ -3,14 +3,42 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 import { prepareDatabaseEnv } from '../../lab/test-database.ts';
-import { openSqlite, type Sqlite, type SqliteValue } from '../../server/platform/database/open-sqlite.ts';
+import {
+  getSqliteCode,
+  openSqlite,
+  type Sqlite,
+  type SqliteValue,
+} from '../../server/platform/database/open-sqlite.ts';
 import { numberPlaceholders, types } from '../../server/platform/database/postgres/statements.ts';
+import { until } from './until.ts';
 
 /**
  * A condition for `skipIf`.
  * @param _feature documents the SQLite feature that the test needs.
  */
 export const postgresLacks = (_feature: string): boolean => process.env.SKEP_TEST_DATABASE === 'postgres';
+
+const openServerSqlite = (dir: string): Sqlite => openSqlite(join(dir, 'data', 'skep.db'), { timeoutMs: 0 });
+
+/** SQLite's own wait blocks the event loop, so a server in this process could not release its lock. */
+const whenUnlocked = async <T>(statement: () => T): Promise<T> => {
+  const result = await until(() => {
+    try {
+      return { value: statement() };
+    } catch (error) {
+      return getSqliteCode(error) === 'SQLITE_BUSY' ? null : { error };
+    }
+  }, 'the database is not locked');
+  if ('error' in result) throw result.error;
+  return result.value;
+};
+
+/** Returns a connection that holds the write lock of the server's SQLite file until it is closed. */
+export const lockSqlite = async (dir: string): Promise<Sqlite> => {
+  const db = openServerSqlite(dir);
+  await whenUnlocked(() => db.exec('BEGIN IMMEDIATE'));
+  return db;
+};
 
 /**
  * Drops the triggers and disables foreign keys.
@@ -55,11 +83,16 @@ export const withDatabase = async <T>(
         .rows as never;
     return work(query).finally(() => client.end());
   }
-  const db = openSqlite(join(dir, 'data', 'skep.db'));
-  const query: Query = async (sql, ...values) => db.prepare<never>(sql).all(...values);
-  const restoreTriggers = protect ? () => undefined : dropTriggers(db);
+  const db = openServerSqlite(dir);
+  const query: Query = (sql, ...values) => whenUnlocked(() => db.prepare<never>(sql).all(...values));
+  if (protect) return work(query).finally(() => db.close());
+  // This pragma has no effect inside a transaction.
+  await query('PRAGMA foreign_keys = OFF');
+  await query('BEGIN IMMEDIATE');
+  const restoreTriggers = dropTriggers(db);
   return work(query).finally(() => {
     restoreTriggers();
+    db.exec('COMMIT');
     db.close();
   });
 };
@@ -89,12 +122,8 @@ export const blockAuditWrites = async (dir: string): Promise<() => Promise<unkno
     );
     return () => queryDatabase(dir, 'DROP FUNCTION "full" CASCADE');
   }
-  const db = openSqlite(join(dir, 'data', 'skep.db'));
-  db.exec('BEGIN IMMEDIATE');
-  return async () => {
-    db.exec('ROLLBACK');
-    db.close();
-  };
+  const db = await lockSqlite(dir);
+  return async () => db.close();
 };
 
 /**

@@ -5,8 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openSqlite } from '../../../../server/platform/database/open-sqlite.ts';
-import { postgresLacks, queryDatabase } from '../../../support/database.ts';
+import { lockSqlite, postgresLacks, queryDatabase } from '../../../support/database.ts';
 import {
   attachManager,
   clusterId,
@@ -130,9 +129,8 @@ test.skipIf(postgresLacks('a lock on the database file'))(
     };
     await until(async () => Object.keys(await answerReads()).length === nodeIds.length, 'the first list');
     const value = swarm.write('node1');
-    const otherProgram = openSqlite(join(folder, 'data', 'skep.db'));
+    const otherProgram = await lockSqlite(folder);
     try {
-      otherProgram.exec('BEGIN IMMEDIATE');
       // The server responds only after its write has failed, so the lock is held for exactly long enough.
       await expect(sendNotice(agent, { nodes: ['node1'], seen: [swarm.node('node1')] })).resolves.toEqual({});
       expect((await valuesShown()).node1).not.toBe(value);
