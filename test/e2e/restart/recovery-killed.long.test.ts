@@ -77,6 +77,8 @@ describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
       await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST', 120_000);
       const { agent } = at(system.members, 0);
       await agent.stop();
+      // Otherwise, the next wait could still see the QUORUM_LOST that the stopped agent reported.
+      await waitForClusterState(system.graphql, cluster, 'UNREACHABLE');
       agentEnv.SKEP_AGENT_FAILPOINTS = 'command.executed=kill@1';
       await agent.start();
       delete agentEnv.SKEP_AGENT_FAILPOINTS;
