@@ -278,7 +278,9 @@ const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: read
     const history = tasks.filter((task) => task.slot === slot);
     const [running, surplus] = history.filter((task) => task.desiredState === 'running');
     if (running && surplus && !isDisplaced(cluster, service, running)) stopTask(world, cluster, surplus);
-    if (running?.state === 'pending' || running?.state === 'new') placeTask(world, cluster, service, running);
+    for (const task of [running, surplus])
+      if (task?.desiredState === 'running' && ['pending', 'new'].includes(task.state))
+        placeTask(world, cluster, service, task);
     // The replacement starts only after the old task has stopped, unless its node is lost.
     if (running || history.some((task) => isStopping(cluster, task))) continue;
     const delayMs = getRestartDelayMs(service, history);

@@ -64,6 +64,33 @@ describeContract('services', (lab) => {
     await until(async () => expect(await tasksOf(lab.member(1), {})).toHaveLength(2));
   });
 
+  test('starts a pending start-first replacement once a node can take it', async () => {
+    const manager = lab.member(1);
+    const { api } = manager;
+    const [from, to] = [await getNodeId(lab.member(2)), await getNodeId(lab.member(3))];
+    const specOn = (nodeId: string) => ({
+      ...service('moving', gracefulCommand, { Placement: { Constraints: [`node.id==${nodeId}`] } }),
+      Mode: { Replicated: { Replicas: 1 } },
+      UpdateConfig: { Parallelism: 1, Order: 'start-first', Monitor: 1e9 },
+    });
+    const filters = { service: ['moving'] };
+    expect((await api.call('POST', '/services/create', specOn(from))).status).toBe(201);
+    await until(async () => expect(await running(filters)).toMatchObject([{ NodeID: from }]));
+    // The old task keeps running only if its node is paused too.
+    for (const id of [from, to]) await updateNodeSpec(manager, id, { Availability: 'pause' });
+    const { Version } = JSON.parse((await api.call('GET', '/services/moving')).text);
+    const updated = await api.call('POST', `/services/moving/update?version=${Version.Index}`, specOn(to));
+    expect(updated.status).toBe(200);
+    await until(async () =>
+      expect(JSON.stringify(await tasksOf(manager, filters))).toContain('no suitable node'),
+    );
+    await updateNodeSpec(manager, to, { Availability: 'active' });
+    await until(async () => expect(await running(filters)).toMatchObject([{ NodeID: to }]));
+    await updateNodeSpec(manager, from, { Availability: 'active' });
+    expect((await api.call('DELETE', '/services/moving')).status).toBe(200);
+    await until(async () => expect(await tasksOf(manager, {})).toHaveLength(2));
+  });
+
   test('refuses a published port that another service has, and a name that differs only in case', async () => {
     const { api } = lab.member(1);
     const published = (name: string, ...ports: number[]) => ({
