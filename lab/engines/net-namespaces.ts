@@ -1,5 +1,5 @@
 // Creates named network namespaces, and deletes them together with every process in them.
-import { access, mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, open, rm, stat, writeFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isRunning, listNetnsProcesses, type ProcessIdentity } from './processes.ts';
 import { runCommand } from './run-command.ts';
@@ -35,12 +35,16 @@ export async function addNetns(name: string): Promise<void> {
  */
 export async function deleteNetns(name: string, timeoutMs = 10_000): Promise<void> {
   const path = getNetnsPath(name);
-  const exists = await access(path).then(
-    () => true,
-    () => false,
-  );
-  if (!exists) return;
-  await killNetnsProcesses((await stat(path)).ino, timeoutMs);
+  // The open file reserves the inode number, even if another process deletes the namespace meanwhile.
+  const file = await open(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+  });
+  if (!file) return;
+  try {
+    await killNetnsProcesses((await file.stat()).ino, timeoutMs);
+  } finally {
+    await file.close();
+  }
   // After a crash in the middle of `addNetns`, the file is not mounted but must still be removed.
   await runCommand('umount', ['--lazy', path]).catch(() => {});
   await rm(path, { force: true });

@@ -27,6 +27,7 @@ export async function isRunning({ pid, startedTicks }: ProcessIdentity): Promise
 
 /**
  * Lists the processes whose network namespace has this inode number, regardless of their other namespaces.
+ * The namespace must still exist, because the kernel reuses the numbers of deleted ones.
  */
 export async function listNetnsProcesses(inode: number): Promise<ProcessIdentity[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);

@@ -1,11 +1,11 @@
 // The lab of real engines: three start, survive typical machine failures, and leave nothing behind.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { findRealEngineBlocker } from '../../lab/engines/can-run.ts';
 import { callEngine } from '../../lab/engines/engine-http.ts';
@@ -31,6 +31,16 @@ const infoSchema = z.object({
 
 async function readInfo(host: LabHost) {
   return infoSchema.parse(JSON.parse((await callEngine(host.socketPath, { path: '/info' })).text));
+}
+
+/**
+ * Keeps a network namespace open until the test ends, and returns its inode number. The kernel would otherwise
+ * reuse the number for a namespace of a parallel test.
+ */
+function holdNetns(path: string) {
+  const descriptor = openSync(path, 'r');
+  onTestFinished(() => closeSync(descriptor));
+  return fstatSync(descriptor).ino;
 }
 
 /** What of a lab is on this machine now. */
@@ -163,7 +173,7 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
   });
 
   it('leaves no process, namespace, mount, control group or folder', async () => {
-    const networks = [lab.netns, ...hosts.map((host) => host.netns)].map((path) => statSync(path).ino);
+    const networks = [lab.netns, ...hosts.map((host) => host.netns)].map(holdNetns);
     expect(traces(prefix, networks).processes.length).toBeGreaterThanOrEqual(3);
     await lab.down();
     expect(traces(prefix, networks)).toEqual(nothing);
@@ -182,7 +192,7 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
     });
     try {
       await once(createInterface(run.stdout), 'line');
-      const networks = [`${doomed}sw`, `${doomed}1`].map((name) => statSync(`/run/netns/${name}`).ino);
+      const networks = [`${doomed}sw`, `${doomed}1`].map((name) => holdNetns(`/run/netns/${name}`));
       expect(await removeAbandonedLabs({ dir })).not.toContain(doomed);
       run.kill('SIGKILL');
       await once(run, 'exit');
