@@ -223,6 +223,16 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     ],
   ],
   [
+    endsWithPattern('error creating vxlan interface: file exists'),
+    (_, { node }) => [
+      `a leftover VXLAN interface on ${node} blocks one of its networks`,
+      nextStep(
+        `Restart the engine on ${node}, which stops the tasks there. If the error stays, reboot the machine`,
+        'systemctl restart docker',
+      ),
+    ],
+  ],
+  [
     endsWithPattern('failed to mount local volume: (.+?)'),
     ([reason], context) => [
       `a volume could not be mounted on ${context.node}`,

@@ -38,6 +38,11 @@ it.each([
     'one of its networks has no free IP address',
     'network with a larger subnet',
   ],
+  [
+    'network sandbox join failed: subnet sandbox join failed for "10.0.3.0/24": error creating vxlan interface: file exists',
+    'a leftover VXLAN interface on w-1 blocks one of its networks',
+    'systemctl restart docker',
+  ],
   ['mkdir /var/lib/docker/x: no space left on device', 'the disk of w-1 is full', 'skep host prune w-1'],
   [
     'Range of CPUs is from 0.01 to 2.00, as there are only 2 CPUs available',
