@@ -183,11 +183,12 @@ export const commands = {
     'registryAuth',
   ]),
   ReadJoinToken: defineCommand('read', 'secrets', { role: roleSchema }),
-  /** Reports which of these volumes, bind sources and images the host has. */
+  /** Reports which of these volumes, bind sources, images and swarm networks (by id) the host has. */
   ReadLocalResources: defineCommand('read', 'disk', {
     volumes: resourceListSchema,
     paths: resourceListSchema,
     images: resourceListSchema,
+    networks: z.nullish(resourceListSchema),
   }),
   /** Estimates the sizes of the containers' logs, which can take a minute. */
   ReadLogSizes: defineCommand('read', 'disk', {}),

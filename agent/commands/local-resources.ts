@@ -1,4 +1,4 @@
-// Reports which of the requested volumes, bind sources and images this host has. It reads no file contents.
+// Reports which of the requested volumes, bind sources, images and networks this host has. It reads no file contents.
 import { existsSync, readFileSync } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -98,6 +98,12 @@ async function findImages(engine: Engine, names: readonly string[]): Promise<Res
   });
 }
 
+async function findNetworks(engine: Engine, ids: readonly string[]): Promise<string[]> {
+  if (ids.length === 0) return [];
+  const existing = new Set((await engine.swarmNetworks()).map(({ Id }) => Id));
+  return ids.filter((id) => existing.has(id));
+}
+
 /** @param hostRoot - the folder at which the agent sees the host's files */
 export async function readLocalResources(
   engine: Engine,
@@ -122,5 +128,10 @@ export async function readLocalResources(
       (boundPath !== null && (await inspect(boundPath)) === 'SHARED');
     volumes.push({ name: Name, isShared, driver: Driver, optionsDigest: hashVolumeOptions(Options) });
   }
-  return { volumes, paths, images: await findImages(engine, body.images) };
+  return {
+    volumes,
+    paths,
+    images: await findImages(engine, body.images),
+    networks: await findNetworks(engine, body.networks ?? []),
+  };
 }

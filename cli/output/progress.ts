@@ -25,7 +25,7 @@ const formatWaitReason = ({ steps, targets }: OperationFieldsFragment): string =
     if (['await empty', 'move tasks', 'await services'].includes(name)) return detail;
     // While a node is in maintenance, it is the reason why the next one waits.
     if (name === 'await turn') return isAnyTargetRunning ? [] : toCliWording(detail);
-    return name === 'go-ahead' || name === 'back' ? toCliWording(detail) : [];
+    return name === 'go-ahead' || name === 'back' ? toCliWording(detail) : (waitReason ?? []);
   });
   return reasons.length > 0 ? `: ${reasons.join('; ')}` : '';
 };

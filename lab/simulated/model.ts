@@ -217,6 +217,8 @@ export type Engine = {
   reachableFromMs: number;
   /** The id of the default bridge network, which each start replaces. */
   bridgeId: string;
+  /** Networks that the engine failed to remove. They stay until it restarts. */
+  leakedNetworks: SwarmNetwork[];
   /** Incremented whenever the process stops, so that pending requests are aborted with it. */
   epoch: number;
   membership: Membership | undefined;

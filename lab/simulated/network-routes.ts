@@ -187,7 +187,7 @@ export const inspectNetwork = async (world: World, engine: Engine, ref: string):
 
 /**
  * GET /networks. Without the filter `type=builtin`, only swarm-scoped networks are listed, so a worker or an engine
- * outside a swarm has none.
+ * outside a swarm has only leaked ones.
  */
 export const listNetworks = async (
   world: World,
@@ -198,8 +198,10 @@ export const listNetworks = async (
   const filters = parseFilters(engine.profile, query, validFilters);
   if (filters.get('type')?.includes('builtin'))
     return [{ Name: 'bridge', Id: engine.bridgeId, Scope: 'local', Driver: 'bridge' }];
-  if (!engine.membership?.controlAvailable) return [];
-  return (await listVisibleNetworks(world, engine))
+  const networks = engine.membership?.controlAvailable
+    ? await listVisibleNetworks(world, engine)
+    : engine.leakedNetworks;
+  return networks
     .filter(({ name }) => (filters.get('name') ?? ['']).some((part) => name.includes(part)))
     .map((network) => toNetworkJson(engine, network));
 };

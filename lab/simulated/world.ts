@@ -45,6 +45,8 @@ export type SimulatedEngine = LabHost & {
   dropEvents(shouldDrop: boolean): void;
   /** Emits `count` events at once that carry no change. They are updates of the engine's own node. */
   emitEventStorm(count: number): void;
+  /** Makes a worker keep this network of its swarm after it leaves, as real engines sometimes do. */
+  leakNetwork(name: string): void;
   /** Runs a container that belongs to no task, as `docker run` does. */
   runContainer(name: string): void;
   /** The contents of the machine's disk, which a test may modify. */
@@ -116,6 +118,7 @@ const createEngine = (options: EngineOptions, index: number, version: EngineVers
   changedAtMs: 0,
   reachableFromMs: 0,
   bridgeId: generateId(),
+  leakedNetworks: [],
   epoch: 0,
   membership: undefined,
   droppedMembership: undefined,
@@ -175,6 +178,7 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
     start: async () => {
       if (engine.process !== 'stopped') return;
       engine.bridgeId = generateId();
+      engine.leakedNetworks = [];
       await server.listen();
       engine.process = 'running';
       engine.powered = true;
@@ -239,6 +243,10 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
       if (!node || engine.process !== 'running') return;
       const event = { type: 'node', action: 'update', id: node.id, attributes: { name: node.hostname } };
       for (let n = 0; n < count; n += 1) engine.feed.push({ ...event, timeNano: world.nano() });
+    },
+    leakNetwork: (name) => {
+      const networks = [...(engine.membership?.cluster.networks.values() ?? [])];
+      engine.leakedNetworks.push(...networks.filter((network) => network.name === name));
     },
     runContainer: (name) => void engine.containers.add(name),
     disk: engine.disk,

@@ -110,4 +110,6 @@ export const readLocalResourcesResult = z.object({
   paths: z.array(z.object({ path: z.string(), state: z.enum(['MISSING', 'LOCAL', 'SHARED', 'SPECIAL']) })),
   /** `isFromRegistry`: it was pulled or pushed. Null if the engine does not report it. */
   images: z.array(z.object({ name: z.string(), isFromRegistry: z.nullable(z.boolean()) })),
+  /** The requested ids that the engine lists. Agents up to 0.2.0 omit this. */
+  networks: z.nullish(z.array(z.string())),
 });

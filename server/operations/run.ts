@@ -143,10 +143,11 @@ export const createRun = ({
       save();
       const updateStep: UpdateStep = (text, { stalledSince, waitReason, childOperationId } = {}) => {
         if (step.endedAt !== null) return;
+        const isUnchanged = step.detail === text && step.waitReason === waitReason;
         step.stalledSince = stalledSince?.toISOString();
         step.waitReason = waitReason;
         step.childOperationId = childOperationId;
-        if (step.detail === text) return;
+        if (isUnchanged) return;
         step.detail = text;
         save();
       };

@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
-import type { Run } from '../../operations/action.ts';
+import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { GuardName, Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
@@ -102,14 +102,35 @@ export const startChild = async (operations: Operations, run: Run, step: ChildSt
   }
 };
 
-/** Waits until the child reaches a final state. Cancels the child if its parent is cancelled. */
-export const waitForChild = async (operations: Operations, run: Run, id: string): Promise<Operation> => {
+const getWaitReason = ({ steps, targets }: Operation): string | undefined => {
+  const reasons = steps.flatMap(({ target, waitReason }) => {
+    if (!waitReason) return [];
+    const name = targets.find(({ id }) => id === target)?.name;
+    return name ? `${name}: ${waitReason}` : waitReason;
+  });
+  return reasons.join('; ') || undefined;
+};
+
+/**
+ * Waits until the child reaches a final state, and shows in the parent's step what the child waits for. Cancels the
+ * child if its parent is cancelled.
+ */
+export const waitForChild = async (
+  operations: Operations,
+  run: Run,
+  id: string,
+  updateStep: UpdateStep,
+): Promise<Operation> => {
+  const report = (waitReason?: string): void =>
+    updateStep(`operation ${id}`, { childOperationId: id, waitReason });
+  report();
   let cancelRequested = false;
   const finished = await waitFor(
     run,
     async () => {
       const child = await operations.find(id);
       if (!child || isFinal(child.state)) return child;
+      report(getWaitReason(child));
       if (run.cancel.aborted && !cancelRequested) {
         cancelRequested = true;
         await operations.cancel(id).catch((error: unknown) => {

@@ -140,8 +140,7 @@ export const executeStep = async (
   }
   child.begun.id = child.id;
   await run.step(key, target.id, async (report) => {
-    report(`operation ${child.id}`, { childOperationId: child.id });
-    const finished = await waitForChild(deps.operations(), run, child.id);
+    const finished = await waitForChild(deps.operations(), run, child.id, report);
     const failure = toChildFailure(finished);
     if (!failure) return;
     if (run.cancel.aborted && finished.state === 'CANCELLED') {

@@ -10,9 +10,10 @@ import {
   toChildFailure,
   waitForChild,
 } from '../child-operations/child-operation.ts';
-import { type RebuildContext, readContext } from './context.ts';
+import { readContext } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
 import { parseFileValues, type RebuildOptions } from './input.ts';
+import { checkOldTasksEnded, waitForOldNetworksRemoved } from './leftovers.ts';
 import { joinRefusals, planRebuild, type RebuildPlan } from './plan.ts';
 import { readRebuildRecord, saveRebuildRecord } from './record.ts';
 import { listServicesToCreate } from './service-steps.ts';
@@ -25,31 +26,6 @@ type StoredStep = Pick<RebuildStep, 'stage' | 'key' | 'mutation'>;
 export type StoredPlan = { options: RebuildOptions; steps: StoredStep[] };
 
 const maxConcurrentStarts = 4;
-
-/** An engine reports that it has left before it has removed its containers. */
-const checkOldTasksEnded = async (
-  { commands }: RebuildDeps,
-  { machines, lost }: RebuildContext,
-): Promise<void> => {
-  const oldIds = new Set<string | null>(lost.services.map(({ id }) => id));
-  const checks = machines.map(async ({ host, name, state }) => {
-    const refuse = (detail: string): Failure =>
-      new Failure(
-        'BUSY',
-        `${name} ${detail}, so services would run twice`,
-        'stop it there, then run the command again',
-      );
-    if (state === 'MEMBER') throw refuse('is still in the old swarm');
-    if (state === 'SILENT' || host?.status !== 'CONNECTED' || !host.report?.allow.includes('ReadVolumes'))
-      return;
-    const { volumes } = await commands.read(host.id, { kind: 'ReadVolumes' });
-    const container = volumes
-      .flatMap(({ containers }) => containers)
-      .find(({ serviceId, isRunning }) => isRunning && oldIds.has(serviceId));
-    if (container) throw refuse(`still runs the container ${container.name}`);
-  });
-  await Promise.all(checks);
-};
 
 const planStage = async (
   deps: RebuildDeps,
@@ -64,6 +40,7 @@ const planStage = async (
   if (plan.steps.some((step) => step.stage === 'leave' || step.stage === 'join'))
     throw interrupted('a host of the old swarm came back during the rebuild');
   await checkOldTasksEnded(deps, plan.context);
+  await waitForOldNetworksRemoved(deps, run, plan.context);
   return plan;
 };
 
@@ -85,8 +62,7 @@ const executeStep = async (
     const child = existing ?? (await limit(start));
     if (!child) return run.skip(key, null, 'nothing to do');
     const isDone = await run.step(key, null, async (report) => {
-      report(`operation ${child.id}`, { childOperationId: child.id });
-      const failure = toChildFailure(await waitForChild(operations, run, child.id));
+      const failure = toChildFailure(await waitForChild(operations, run, child.id, report));
       if (failure && !(existing && failure.code === 'INTERRUPTED')) throw failure;
       return failure === null;
     });

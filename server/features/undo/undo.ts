@@ -80,8 +80,7 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
       restore.mutation,
       restore.things.length === 1 ? (restore.things[0]?.id ?? null) : null,
       async (report) => {
-        report(`operation ${id}`, { childOperationId: id });
-        const finished = await waitForChild(operations(), run, id);
+        const finished = await waitForChild(operations(), run, id, report);
         const failure = toChildFailure(finished);
         if (failure) throw failure;
         if (finished.observedAt) run.observed(finished.observedAt);

@@ -16,6 +16,11 @@ const oneShots = ['shop_backup', 'shop_migrate'];
 
 type ContainerEvent = { host: string; action: string; id: string; atNs: bigint };
 
+const listOverlayIds = async (host: LabHost): Promise<string[]> =>
+  (await host.exec(['docker', 'network', 'ls', '--quiet', '--filter', 'driver=overlay']))
+    .split('\n')
+    .filter(Boolean);
+
 describe.skipIf(engines.kind !== 'real')(
   `a rebuild of the reference swarm (${enginesLabel})`,
   { timeout: timeoutMs },
@@ -27,6 +32,7 @@ describe.skipIf(engines.kind !== 'real')(
     let oldDatabase: { id: string; host: LabHost };
     let rowsBefore: string;
     let lostAt: number;
+    let oldNetworkIds: string[];
     const run = async (line: string): Promise<string> => {
       const { out, err } = await installation.run(line);
       return out + err;
@@ -49,6 +55,16 @@ describe.skipIf(engines.kind !== 'real')(
           events.push({ host: host.hostname, action, id, atNs: BigInt(atNs) });
         }
       return events.sort((a, b) => Number(a.atNs - b.atNs));
+    };
+    /** Follows the hint of STALE_NETWORK. A race in the engine causes it, so the named hosts must have such a network. */
+    const restartEnginesWithStaleNetworks = async (error: Error): Promise<void> => {
+      const hostnames = /restart Docker on (.+?) \(/.exec(error.message)?.[1]?.split(', ');
+      if (!hostnames) throw error;
+      for (const host of installation.swarm.hosts.filter(({ hostname }) => hostnames.includes(hostname))) {
+        expect((await listOverlayIds(host)).filter((id) => oldNetworkIds.includes(id))).not.toEqual([]);
+        await host.stop();
+        await host.start();
+      }
     };
 
     beforeAll(async () => {
@@ -76,6 +92,7 @@ describe.skipIf(engines.kind !== 'real')(
           120_000,
         );
       before = await readSwarmDefinition(swarm.manager);
+      oldNetworkIds = await listOverlayIds(swarm.manager);
       oldDatabase = await findDatabase();
     }, startTimeoutMs);
     afterAll(async () => {
@@ -126,7 +143,11 @@ describe.skipIf(engines.kind !== 'real')(
       expect(await run(`${complete} --dry-run`)).toContain('create service shop_db');
       expect(await listDatabaseEvents()).toEqual([]);
 
-      const output = await run(complete);
+      const output = await run(complete).catch(async (error) => {
+        await restartEnginesWithStaleNetworks(error);
+        await until(() => run(`${complete} --dry-run`), 'the hosts are back', 120_000);
+        return run(complete);
+      });
       expect(output).toContain(`shop_db gets the constraint node.hostname==${oldDatabase.host.hostname}`);
       expect(output.match(/\S+(?= gets the constraint)/g)).toEqual(['shop_db']);
       expect(output.match(/\S+(?= is not created)/g)).toEqual(oneShots);

@@ -763,7 +763,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
 /** The codes that other files test, such as quorum.test.ts, operations/ and access/. */
 export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // test/server/features/rebuild/
-  rebuildCluster: ['CLUSTER_NOT_EMPTY', 'LOCAL_DATA'],
+  rebuildCluster: ['CLUSTER_NOT_EMPTY', 'LOCAL_DATA', 'STALE_NETWORK'],
   // stacks/deploy.slow.test.ts; STACK_FILE is a warning.
   deployStack: [
     'BAD_USER_INPUT',

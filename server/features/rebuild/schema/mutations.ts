@@ -22,7 +22,7 @@ const RebuildPlacementInput = builder.inputType('RebuildPlacementInput', {
 
 operationMutation(rebuildClusterMutation, {
   description:
-    'Restores a cluster whose managers are all lost in a new, empty one. Only for owners. It creates the settings, secrets, configs and networks, moves the remaining hosts, which stops their tasks, and creates the services on the hosts that have their data. One-shots are not created. Each step is an operation of its own. Finally, the new cluster takes over the name, versions, grants, approvals, channels and repositories. The targets list the steps, and the warnings what is not restored. Run it again to continue. Guard: LOCAL_DATA, for anonymous volumes. Codes: NOT_CONFIRMED, HAS_QUORUM, CLUSTER_NOT_EMPTY; NOT_FOUND for a missing value; LOCAL_DATA for a service that would start without its data.',
+    'Restores a cluster whose managers are all lost in a new, empty one. Only for owners. It creates the settings, secrets, configs and networks, moves the remaining hosts, which stops their tasks, and creates the services on the hosts that have their data. One-shots are not created. Each step is an operation of its own. Finally, the new cluster takes over the name, versions, grants, approvals, channels and repositories. The targets list the steps, and the warnings what is not restored. Run it again to continue. Guard: LOCAL_DATA, for anonymous volumes. Codes: NOT_CONFIRMED, HAS_QUORUM, CLUSTER_NOT_EMPTY; NOT_FOUND for a missing value; LOCAL_DATA for a service that would start without its data; STALE_NETWORK if a host has kept a network of the old swarm.',
   fields: (t) => ({
     cluster: t.id({ required: true, description: 'The lost cluster.' }),
     into: t.id({ required: true, description: 'The new cluster.' }),

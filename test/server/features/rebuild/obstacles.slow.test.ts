@@ -1,0 +1,72 @@
+// A rebuild names what keeps its services from starting. The tests run in order.
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { callDocker } from '../../../support/docker.ts';
+import { createService } from '../../../support/services.ts';
+import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
+import { type Member, type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+import { waitForProblem } from '../../../support/wait-for-problem.ts';
+
+describe('the obstacles of a rebuild, on simulated engines', () => {
+  let system: System;
+  let skep: CliRunner;
+  let spare: Member;
+  let rebuild: string;
+  const getWorker = () => at(system.machines.world?.engines() ?? [], 1);
+
+  beforeAll(async () => {
+    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 3 });
+    await system.formSwarm();
+    skep = createAdminCli(system);
+    const { host: manager, agent } = at(system.members, 0);
+    expect(await skep('network create public')).toMatchObject({ code: 0 });
+    await createService(manager, { name: 'web' });
+    await createService(manager, { name: 'broken', command: ['sh', '-c', 'exit 3'] });
+    await until(
+      async () =>
+        (await system.graphql('{ services { edges { node { id } } } }')).services.edges.length === 2,
+      'the services are known',
+    );
+    getWorker().leakNetwork('public');
+    await system.server.stop();
+    await agent.stop();
+    await manager.powerOff();
+    await system.server.start();
+    await waitForProblem(system, 'CLUSTER_UNREACHABLE');
+    spare = await system.enrol(await system.machines.addHost());
+    const { hostname, address } = spare.host;
+    expect(await skep(`swarm init --host ${hostname} --name next --advertise-addr ${address}`)).toMatchObject(
+      { code: 0 },
+    );
+    rebuild = `cluster rebuild test --into next --confirm test --powered-off ${manager.hostname}`;
+    await until(async () => (await skep(`${rebuild} --dry-run`)).code === 0, 'the agents are back');
+  });
+  afterAll(() => system?.stop());
+
+  it('creates no service while a host has a network of the old swarm', async () => {
+    const { code, err } = await skep(rebuild);
+    const { hostname } = getWorker();
+    expect(code).toBe(1);
+    expect(err).toContain('STALE_NETWORK');
+    expect(err).toContain(`would block new tasks: public on ${hostname}\n`);
+    expect(err).toContain(`restart Docker on ${hostname} (systemctl restart docker)`);
+    expect(await callDocker(spare.host, 'GET', '/services')).toEqual([]);
+  });
+
+  it('continues after a restart of the engine, and prints why a service does not run', async () => {
+    await getWorker().stop();
+    await getWorker().start();
+    await until(async () => (await skep(`${rebuild} --dry-run`)).code === 0, 'the worker is back');
+    const child = skep.start(rebuild);
+    onTestFinished(() => void child.kill('SIGKILL'));
+    let progress = '';
+    child.stderr?.on('data', (text) => {
+      progress += text;
+    });
+    await until(
+      () => progress.includes('steps, RUNNING: broken: task: non-zero exit (3)') || expect.fail(progress),
+      'it prints the reason',
+    );
+  });
+});
