@@ -33,6 +33,8 @@ describe.skipIf(engines.kind !== 'real')(
     let rowsBefore: string;
     let lostAt: number;
     let oldNetworkIds: string[];
+    /** An engine forgets its events when it restarts. */
+    let eventsBeforeRestart: ContainerEvent[] = [];
     const run = async (line: string): Promise<string> => {
       const { out, err } = await installation.run(line);
       return out + err;
@@ -48,7 +50,7 @@ describe.skipIf(engines.kind !== 'real')(
     const listDatabaseEvents = async (): Promise<ContainerEvent[]> => {
       const format = '{{.Action}} {{.Actor.ID}} {{.TimeNano}}';
       const script = `docker events --since ${lostAt / 1_000} --until $(date +%s.%N) --filter event=start --filter event=die --filter label=com.docker.swarm.service.name=shop_db --format '${format}'`;
-      const events: ContainerEvent[] = [];
+      const events = [...eventsBeforeRestart];
       for (const host of [manager, ...installation.swarm.hosts.slice(1)])
         for (const line of (await host.exec(['sh', '-c', script])).split('\n').filter(Boolean)) {
           const [action = '', id = '', atNs = ''] = line.split(' ');
@@ -60,6 +62,7 @@ describe.skipIf(engines.kind !== 'real')(
     const restartEnginesWithStaleNetworks = async (error: Error): Promise<void> => {
       const hostnames = /restart Docker on (.+?) \(/.exec(error.message)?.[1]?.split(', ');
       if (!hostnames) throw error;
+      eventsBeforeRestart = (await listDatabaseEvents()).filter(({ host }) => hostnames.includes(host));
       for (const host of installation.swarm.hosts.filter(({ hostname }) => hostnames.includes(hostname))) {
         expect((await listOverlayIds(host)).filter((id) => oldNetworkIds.includes(id))).not.toEqual([]);
         await host.stop();
