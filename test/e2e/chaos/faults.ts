@@ -1,11 +1,10 @@
 // The faults that chaos picks from. Each lasts a moment and then heals itself, so nothing is broken twice at
 // once.
 
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LabHost } from '../../../lab/host.ts';
 import type { FaultRule } from '../../../lab/simulated/faults.ts';
-import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
+import { lockSqlite } from '../../support/database.ts';
 import type { FaultProxy, MessageFault } from '../../support/fault-proxy.ts';
 import type { Member } from '../../support/system.ts';
 import type { Arena } from './arena.ts';
@@ -121,11 +120,9 @@ const throwingFailpoints = [
 
 /** Simulates another program that holds the database lock. */
 const lockDatabase: Fault['play'] = async (arena) => {
-  const db = openSqlite(join(arena.system.dir, 'data', 'skep.db'), { timeoutMs: 5_000 });
+  const db = await lockSqlite(arena.system.dir);
   try {
-    db.exec('BEGIN IMMEDIATE');
     await delay(randomMs(arena, 100, 4_000));
-    db.exec('ROLLBACK');
   } finally {
     db.close();
   }

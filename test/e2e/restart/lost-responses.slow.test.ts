@@ -1,15 +1,13 @@
 // An engine accepts a call but its response is lost, or the agent dies before receiving it. The reported
 // outcome is the observed one.
 
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FaultRule } from '../../../lab/simulated/faults.ts';
-import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/agent-journal.ts';
 import { at } from '../../support/at.ts';
 import { findAuditFaults, readExternalChanges } from '../../support/audit-log.ts';
-import { postgresLacks } from '../../support/database.ts';
+import { lockSqlite, postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
 import { readOperation, startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -112,13 +110,12 @@ describe('lost responses, on SIMULATED engines (which drop them on request)', ()
   it.skipIf(postgresLacks('a file that another program can lock'))(
     'keeps observing after another program held the database lock',
     async () => {
-      const db = openSqlite(join(system.dir, 'data', 'skep.db'), { timeoutMs: 5_000 });
+      fault({ kind: 'hold', when: 'before' });
+      const operation = await label('observed');
+      await until(() => ofLabel('observed')[0]?.outcome === 'NONE', 'the agent has begun');
+      // Before the engine takes the change: nobody can have seen it, nor keep what he sees.
+      const db = await lockSqlite(system.dir);
       try {
-        fault({ kind: 'hold', when: 'before' });
-        const operation = await label('observed');
-        await until(() => ofLabel('observed')[0]?.outcome === 'NONE', 'the agent has begun');
-        // Before the engine takes the change: nobody can have seen it, nor keep what he sees.
-        db.exec('BEGIN IMMEDIATE');
         engine().clearFaults();
         await until(() => ofLabel('observed')[0]?.outcome === 'DONE', 'the agent has its answer');
         // A write waits two seconds for the lock, and a few stand before the one that keeps what the agent saw.
