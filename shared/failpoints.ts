@@ -1,7 +1,7 @@
 // Failpoints are named places where tests can make the server or an agent fail on purpose, as in gofail
 // (https://github.com/etcd-io/gofail). They are off unless an environment variable arms them, and then cost
 // one comparison each.
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from 'pino';
 
@@ -55,7 +55,14 @@ export const createFailpoints = <Name extends string>(variable: string, names: r
     armedSpec = spec;
   };
 
-  const readFile = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+  const readFile = (path: string): string => {
+    try {
+      return readFileSync(path, 'utf8');
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
+      throw error;
+    }
+  };
 
   const waitForChange = async (path: string, spec: string): Promise<void> => {
     while (readFile(path) === spec) await delay(20);
