@@ -113,7 +113,7 @@ describe('lost responses, on SIMULATED engines (which drop them on request)', ()
       fault({ kind: 'hold', when: 'before' });
       const operation = await label('observed');
       await until(() => ofLabel('observed')[0]?.outcome === 'NONE', 'the agent has begun');
-      // Before the engine takes the change: nobody can have seen it, nor keep what he sees.
+      // Lock before the engine applies the change, so that the server cannot store its observation.
       const db = await lockSqlite(system.dir);
       try {
         engine().clearFaults();
