@@ -1,7 +1,7 @@
 // Runs the pages about maintenance, impact and data on simulated engines, and compares their output.
 import { expect, it } from 'vitest';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
-import { prepare, readBashExamples, startManualSwarm } from '../../support/manual-shell.ts';
+import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
 import type { System } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -39,15 +39,31 @@ it('docs/maintenance.md and docs/engine-upgrades.md', async () => {
   await until(async () => (await readMaintenance(system)).state === 'SUCCEEDED', 'the maintenance succeeds');
   expect(await listDrained(system)).toEqual([]);
 
-  for (const [, example] of readBashExamples('docs/maintenance.md')) {
-    await prepare(shell, example);
-    expect(await listDrained(system)).toEqual([]);
-  }
-
   // test/e2e/reference-swarm/engine-upgrade.long.real.test.ts runs these commands to the end, with real upgrades.
   await checkConsoleExamples('docs/engine-upgrades.md', shell, {
     varying: openStates,
     before: { 'skep maintenance proceed': () => waitForTurn(system, 'web-1') },
+  });
+});
+
+it('docs/graceful-drains.md and docs/rebalance.md', async () => {
+  const { system, shell } = await startManualSwarm();
+  await prepare(shell, 'skep service create --name web --replicas 3 --health-cmd true nginx:1.27-alpine');
+  await checkConsoleExamples('docs/graceful-drains.md', shell);
+  expect(await listDrained(system)).toEqual([]);
+  await checkConsoleExamples('docs/rebalance.md', shell, { varying: [/web-[12]: [12]/] });
+});
+
+// test/e2e/mesh/load-balancer.long.real.test.ts runs this maintenance to the end, with real traffic.
+it('docs/load-balancers.md', async () => {
+  const { system, shell } = await startManualSwarm();
+  await prepare(shell, 'skep node promote web-2 web-3');
+  // Either follower may come first.
+  const waitForFirstNode = async () =>
+    waitForTurn(system, await until(async () => (await listDrained(system))[0], 'a node is drained'));
+  await checkConsoleExamples('docs/load-balancers.md', shell, {
+    varying: [...openStates, /web-[23]/],
+    before: { 'skep maintenance show': waitForFirstNode },
   });
 });
 

@@ -15,9 +15,9 @@ import { startMachines } from '../../../lab/machines.ts';
 import { startPostgres } from '../../../lab/postgres.ts';
 import { createAgentEnv, reservePort } from '../../../lab/processes.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
-import { readShellBlocks } from '../../support/doc-commands.ts';
+import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
 import { listNodes } from '../../support/docker.ts';
-import { withReplacements } from '../../support/manual-shell.ts';
+import { type ManualShell, withReplacements } from '../../support/manual-shell.ts';
 import { skepFile } from '../../support/skep.ts';
 import { until } from '../../support/until.ts';
 
@@ -38,6 +38,7 @@ const functions = (dir: string): string => `
       ) ;;
     esac
   }
+  journalctl() { cat $at/log; }
   ssh() { (at=${dir}/$1; shift; eval "\${*//-xzP/-xzP --transform s,^${dir}/first,${dir}/second,}"); }
   at=${dir}/first
 `;
@@ -150,6 +151,7 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
   const [connect] = /skep context create .*/.exec(log) ?? [];
   expect(await type(`echo ${key} | ${connect}`)).toBe('main\n');
   await checkConsoleExamples('docs/install.md', manualShell);
+  await checkConsoleExamples('docs/hosts.md', manualShell);
   await checkConsoleExamples('docs/tls.md', manualShell);
   await checkConsoleExamples('docs/operating.md', manualShell);
   const password = /(?<=sessions have ended\.\n).+/;
@@ -160,22 +162,24 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
 
   const [setUp = '', , addAddresses = ''] = readShellBlocks('docs/two-servers.md', '# Two servers');
   expect(setUp.trim().split('\n').length).toBeLessThanOrEqual(6);
-  const moved = await type(
-    localise(setUp)
-      .replace(/postgres:\/\/\S+/, database)
-      // The real `systemctl start` of the first is over long before the second one starts.
-      .replace(
-        'tar -c',
-        `until curl -fsk https://${addresses.first}:${port}/readyz; do sleep 0.1; done; tar -c`,
-      ),
-  );
-  expect(moved).toContain('The audit log is valid on both sides');
-  const waiting = await until(
-    async () => /.*the active server is.*/s.exec(await get(addresses.second, '/readyz'))?.[0],
-    'the second server waits',
-  );
-  expect(waiting).toBe(`standby: the active server is https://${addresses.first}:${port}\n503`);
-  await checkConsoleExamples('docs/two-servers.md', manualShell);
+  // Each command gets a new shell, so it repeats the page's `export`.
+  const exports = findCommands(setUp, 'export ')
+    .join('\n')
+    .replace(/postgres:\/\/\S+/, database);
+  const setUpShell: ManualShell = {
+    ...manualShell,
+    paste: (command) => manualShell.paste(`${exports}\n{ ${localise(command)}; }`),
+  };
+  const waitForReadiness = (address: string, text: string): Promise<boolean> =>
+    until(async () => (await get(address, '/readyz')).includes(text), `${address} responds with ${text}`);
+  await checkConsoleExamples('docs/two-servers.md', setUpShell, {
+    varying: [/\d+ rows|record \d+/],
+    before: {
+      tar: () => waitForReadiness(addresses.first, '\n200'),
+      curl: () => waitForReadiness(addresses.second, 'the active server is'),
+    },
+  });
+  expect(await get(addresses.second, '/readyz')).toMatch(/\n503$/);
   expect(await get(addresses.second, '/healthz')).toBe('ok\n200');
   expect(await get(addresses.second, '/nodes')).toBe('307');
   const line = await type(localise(addAddresses));

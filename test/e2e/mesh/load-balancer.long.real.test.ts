@@ -22,9 +22,11 @@ const timeoutMs = 900_000;
 /** The settle time in the manual's command. */
 const settleMs = 10_000;
 
-/** Returns the first command under a heading of the manual, without the name of its program. */
+/** Returns the first command under a heading of the manual, without its program name and comment. */
 const readArguments = (heading: string): string =>
-  at(readShellBlocks(page, heading), 0).trim().replace(/^\S+ /, '');
+  at(readShellBlocks(page, heading), 0)
+    .replace(/(?: #|\n).*/s, '')
+    .replace(/^\S+ /, '');
 
 /** Polls slowly, because each call takes time from the emulated CPU. */
 const untilDocker = (host: MeshHost, line: string, expected: RegExp): Promise<boolean> =>
@@ -99,7 +101,7 @@ describe.skipIf(engines.kind !== 'real')('three managers behind HAProxy', { time
 
   /** Reboots each host as soon as the maintenance waits for that. */
   const rollWithSkep = async (): Promise<void> => {
-    const started = await skep(`${readArguments('# Load balancers')} --no-wait`);
+    const started = await skep(readArguments('# Load balancers'));
     const { operations } = await graphql('{ operations(first: 1) { edges { node { id } } } }');
     const rebooted = new Set<string>();
     const operation = await until(

@@ -26,9 +26,9 @@ import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-const [addOne = '', addMany = ''] = readShellBlocks('docs/install.md', '## Add hosts');
-const [uninstall = '', uninstallContainer = ''] = readShellBlocks('docs/install.md', '## Uninstall');
-const [addUpdate = ''] = readShellBlocks('docs/install.md', '### Update agents');
+const [addOne = '', addMany = ''] = readShellBlocks('docs/hosts.md', '# Add hosts');
+const [uninstall = '', uninstallContainer = ''] = readShellBlocks('docs/hosts.md', '## Uninstall');
+const [addUpdate = ''] = readShellBlocks('docs/hosts.md', '## Update agents');
 
 describe.skipIf(getSystemdSkipReason() !== null)('the install command, on real engines 20.10', () => {
   let lab: Lab;

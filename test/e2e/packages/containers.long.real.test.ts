@@ -1,4 +1,4 @@
-// Runs the container examples of docs/install.md and docs/backup.md verbatim and in order, on one host
+// Runs the container examples of the install, hosts and backup pages verbatim and in order, on one host
 // that has a Docker Engine and the checkout.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
@@ -18,7 +18,7 @@ const [startServer = '', ...moreOfInstalling] = readShellBlocks(
   'docs/install.md',
   '## Server in a container',
 );
-const [, startAgent = ''] = readShellBlocks('docs/install.md', '## Agents without the line');
+const [, startAgent = ''] = readShellBlocks('docs/hosts.md', '## Agents without the line');
 const isBuild = (line: string): boolean => line.startsWith('docker build');
 const linesOf = (box: string, predicate: (line: string) => boolean): string =>
   box.split('\n').filter(predicate).join('\n');

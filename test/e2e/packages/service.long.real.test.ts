@@ -23,14 +23,15 @@ import { until } from '../../support/until.ts';
 
 const page = 'docs/install.md';
 const [serverBox = ''] = readShellBlocks(page, '## Server in a container');
-const [, agentBox = ''] = readShellBlocks(page, '## Agents without the line');
+const [, agentBox = ''] = readShellBlocks('docs/hosts.md', '## Agents without the line');
 const build = serverBox + agentBox;
 const [service = ''] = readShellBlocks(page, '## The server as a service of its own swarm');
 
 /** The one command of a box that begins so. */
 const commandOf = (box: string, start: string): string => {
   const [command, ...more] = findCommands(box, start);
-  if (command === undefined || more.length > 0) throw new Error(`${page} has not one ${start}`);
+  if (command === undefined || more.length > 0)
+    throw new Error(`Expected exactly one "${start}" in:\n${box}`);
   return command;
 };
 

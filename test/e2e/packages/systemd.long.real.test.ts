@@ -13,11 +13,11 @@ import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const [install = '', server = '', connect = '', ownKey = ''] = readShellBlocks(
+const [install = '', server = '', readJournal = '', connect = '', ownKey = ''] = readShellBlocks(
   'docs/install.md',
   '## Server with systemd',
 );
-const [agent = ''] = readShellBlocks('docs/install.md', '## Agents without the line');
+const [agent = ''] = readShellBlocks('docs/hosts.md', '## Agents without the line');
 const [installAgent = ''] = agent.split('\n');
 
 describe.skipIf(getSystemdSkipReason() !== null)(
@@ -81,7 +81,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
     });
 
     it('the server starts as an unprivileged user, and its first key is retained', async () => {
-      const key = findFirstAdminKey(await type(server));
+      const key = findFirstAdminKey(await type(`${server}${readJournal}`));
       writeFileSync(join(machine.folder, 'admin.key'), key, { mode: 0o600 });
       await type(connect);
       expect(await type(ownKey)).toContain('first admin');

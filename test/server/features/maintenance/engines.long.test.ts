@@ -93,7 +93,7 @@ describe.each(everyEngine)(
       return open.map((node: any) => node.id);
     };
     const downSince = new Map<string, number>();
-    /** Does what docs/maintenance.md says of a node that stays Down though its engine answers: starts that once more. */
+    /** Restarts the engine of a node that stays Down, as the step `back` advises. */
     const startStuckOnes = async (): Promise<void> => {
       const views = await Promise.all(system.members.map(({ host }) => listNodes(host).catch(() => null)));
       const nodes = views.find((view) => view !== null) ?? [];
