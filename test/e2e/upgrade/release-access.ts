@@ -37,9 +37,9 @@ export const testReleaseAccess = (name: string, getServer: () => ServerProcess):
     const { apiKeys } = await graphql('{ apiKeys { id role isOwner clusters stacks permissions { name } } }');
     const oldKeys = readRecordedField(name, 'apiKeys');
     expect(apiKeys).toHaveLength(oldKeys.length);
-    for (const { id, role, clusters, stacks = null, permissions } of oldKeys) {
+    for (const { id, role, isOwner = false, clusters, stacks = null, permissions } of oldKeys) {
       const key = apiKeys.find((other: { id: string }) => other.id === id);
-      expect(key).toMatchObject({ role, isOwner: false, clusters, stacks });
+      expect(key).toMatchObject({ role, isOwner, clusters, stacks });
       const allowed = [
         ...listNames(permissions),
         ...(stacks ? [] : listRolePermissions(releasedSince, role)),
@@ -57,6 +57,8 @@ export const testReleaseAccess = (name: string, getServer: () => ServerProcess):
     expect(readRecordedField(name, 'hosts')).toMatchObject(hosts);
   });
 
+  const hasOwner = readRecordedField(name, 'apiKeys').some((key: { isOwner?: boolean }) => key.isOwner);
+  if (hasOwner) return;
   it('gets an owner only through the command that its refusals name', async () => {
     const server = getServer();
     const { failure } = await createPerform(server.url, adminKey)('createApiKey', {

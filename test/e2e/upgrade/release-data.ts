@@ -8,10 +8,12 @@ import { createRequester, type GraphQLRequester, postGraphQL } from '../../../la
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { version } from '../../../server/version.ts';
 import { waitForFleetComparison } from '../../fixtures/query-all.ts';
+import { readUsageHistory } from '../../fixtures/read-usage.ts';
 import { send } from '../../server/api/raw.ts';
 import { startReceiver } from '../../server/features/webhooks/receiver.ts';
 import { readAudit } from '../../support/audit-log.ts';
 import { getOrigin, signIn } from '../../support/console-session.ts';
+import { createAgentKey, enrolFakeAgent } from '../../support/fake-agent.ts';
 import { readOperation, startOperation, waitForOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
 import {
@@ -24,6 +26,7 @@ import { runServerCommand } from '../../support/server-command.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { until } from '../../support/until.ts';
 import { testReleaseAccess } from './release-access.ts';
+import { testReleaseTeam } from './release-team.ts';
 
 /** Checks that the audit log verifies and still contains the last signed record of the release. */
 export const expectAuditLogIntact = async (graphql: GraphQLRequester, name: string): Promise<void> => {
@@ -59,6 +62,8 @@ const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>):
     JSON.stringify(value, (name, inner) => {
       if (name === 'permissions' && Array.isArray(inner))
         return inner.filter((permission) => releasePermissions.has(permission.name ?? permission));
+      // The server's port is not stored data.
+      if (name === 'webhookUrl') return new URL(inner).pathname;
       // Values of driver options are masked now; masking.slow.test.ts checks that.
       if (name === 'Options') return Object.keys(inner ?? {});
       if (/\.Options\./.test(inner?.path)) return inner.path;
@@ -197,7 +202,27 @@ export const testReleaseData = (
       });
     });
 
+  const { usage } = release;
+  if (usage)
+    it('has the usage history', async () => {
+      expect(usage.history.memoryPeaks).not.toEqual({});
+      expect(await readUsageHistory(graphql, usage)).toEqual(usage.history);
+    });
+
+  testReleaseTeam(name, () => server);
   testReleaseAccess(name, () => server);
+
+  const { enrolment } = release;
+  if (enrolment)
+    it('enrols a host with an unused install line', async () => {
+      const { host } = await enrolFakeAgent(server.agentUrl, createAgentKey(), enrolment.secret);
+      const { enrolments } = await graphql('{ enrolments { id hostsLeft host { id name } } }');
+      expect(enrolments).toContainEqual({
+        id: enrolment.id,
+        hostsLeft: 2,
+        host: { id: host, name: 'to-come' },
+      });
+    });
 
   it('resumes from a cursor', async () => {
     const events = subscribeSse(
