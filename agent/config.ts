@@ -1,4 +1,5 @@
 // Reads the agent's configuration from environment variables and flags. The enrolment secret has no flag.
+
 import { readFileSync, readSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { parseArgs } from 'node:util';
@@ -15,14 +16,13 @@ import {
 import type { HostAddress } from '../protocol/report.ts';
 import { withAgentPath } from '../shared/agent-address.ts';
 import { getErrorMessage } from '../shared/error-message.ts';
+import { isLoopbackHost } from '../shared/loopback.ts';
 import type { Enrolment } from './link/connection-loop.ts';
 import type { ServerAddress } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
 
 /** The configuration is invalid. The message names the setting and the reason, but never a secret value. */
 export class ConfigError extends Error {}
-
-const loopbackPattern = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 
 const settingsShape = z.object({
   /** `wss://server:4000/agent`, or `ws+unix:/path/to.sock:/agent`. Several, separated by commas, are tried in turn. Required. */
@@ -191,7 +191,7 @@ function readServerUrl(text: string, allowsPlaintext: boolean): string {
   if (url.hash !== '' || url.username !== '' || url.password !== '') {
     throw new ConfigError('SKEP_AGENT_SERVER: remove the user, password and fragment from the URL');
   }
-  if (url.protocol === 'ws:' && !loopbackPattern.test(url.hostname) && !allowsPlaintext) {
+  if (url.protocol === 'ws:' && !isLoopbackHost(url.hostname) && !allowsPlaintext) {
     throw new ConfigError(
       'SKEP_AGENT_SERVER: use wss://, or SKEP_AGENT_PLAINTEXT=yes for ws:// to another machine',
     );

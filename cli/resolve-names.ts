@@ -1,5 +1,6 @@
 // Resolves the names that users type to the objects and ids that the API expects.
 
+import { isLoopbackHost } from '../shared/loopback.ts';
 import { isSameMachine } from '../shared/similar-names.ts';
 import { CliError, notFoundError, usageError } from './cli-error.ts';
 import {
@@ -172,7 +173,7 @@ export const getSelectedClusterId = async (session: Session): Promise<string | u
 export const getHostAddress = ({ swarm, addresses }: HostFieldsFragment): string | null =>
   swarm?.nodeAddress ??
   addresses.find(
-    ({ address, interface: name }) => !/^(docker|br-|veth)/.test(name) && !/^(127\.|::1$)/.test(address),
+    ({ address, interface: name }) => !/^(docker|br-|veth)/.test(name) && !isLoopbackHost(address),
   )?.address ??
   null;
 

@@ -1,4 +1,5 @@
 // Resolves the server, the API key, the cluster and the host that `self` refers to.
+import { isLoopbackHost } from '../shared/loopback.ts';
 import { CliError, usageError } from './cli-error.ts';
 import { type Context, getContext, readContexts } from './contexts.ts';
 import { parsePins, requireTlsForPins } from './pins.ts';
@@ -64,10 +65,7 @@ export const getPlaintextWarning = (urls: string): string | null => {
   const insecureUrl = urls
     .split(',')
     .map((url) => new URL(url))
-    .find(
-      ({ protocol, hostname }) =>
-        protocol === 'http:' && !/^(127(\.\d+){3}|localhost|\[::1\])$/.test(hostname),
-    );
+    .find(({ protocol, hostname }) => protocol === 'http:' && !isLoopbackHost(hostname));
   return insecureUrl
     ? `Warning: The connection to ${insecureUrl.host} has no TLS. Others on the network can read the key (NOT_ENCRYPTED)`
     : null;

@@ -1,6 +1,8 @@
 // Chooses the proxy for a URL from HTTPS_PROXY, HTTP_PROXY and NO_PROXY, by the rules of curl and Docker.
 // The package proxy-from-env is not used: it knows neither subnets nor the subdomains of `example.org` in NO_PROXY.
+
 import { BlockList, isIP } from 'node:net';
+import { isLoopbackHost } from './loopback.ts';
 
 /** No tunnel was opened, so the target has received nothing. The message never contains the proxy's password. */
 export class ProxyError extends Error {
@@ -27,9 +29,9 @@ const isInSubnet = (host: string, subnet: string): boolean => {
   return list.check(host, isIP(host) === 4 ? 'ipv4' : 'ipv6');
 };
 
-const isLoopback = (host: string): boolean =>
-  /(^|\.)localhost$/.test(host) ||
-  ['127.0.0.0/8', '::1', '0.0.0.0', '::'].some((subnet) => isInSubnet(host, subnet));
+/** A proxy would take these hosts for itself. */
+const isLocalTarget = (host: string): boolean =>
+  isLoopbackHost(host) || host.endsWith('.localhost') || host === '0.0.0.0' || host === '::';
 
 const matchesEntry = (host: string, port: string, entry: string): boolean => {
   if (entry === '*') return true;
@@ -58,7 +60,7 @@ export const findProxy = (url: URL, env: NodeJS.ProcessEnv = process.env): URL |
     .toLowerCase()
     .split(/[\s,]+/)
     .filter((entry) => entry !== '');
-  if (isLoopback(host) && !exceptions.includes(proxyLoopback)) return null;
+  if (isLocalTarget(host) && !exceptions.includes(proxyLoopback)) return null;
   if (exceptions.some((entry) => matchesEntry(host, port, entry))) return null;
 
   const proxy = URL.parse(value.includes('://') ? value : `http://${value}`);

@@ -1,6 +1,8 @@
 // `skep host`: manages the machines that run an agent, whether or not they are in a swarm.
+
 import type { Command } from 'commander';
 import { fullAccessNotice, restrictedRefusals } from '../../shared/allow-presets.ts';
+import { isLoopbackHost } from '../../shared/loopback.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption } from '../command.ts';
 import {
   AddHostsDocument,
@@ -50,7 +52,7 @@ const parseServerUrl = (command: string | null | undefined): string =>
 
 /** Whether the install command points to a loopback address, on which a server listens by default. */
 const isLocalOnly = (line: string | null | undefined): boolean =>
-  /\bhttps?:\/\/(127\.|localhost\b|\[::1\])/.test(line ?? '');
+  isLoopbackHost(/\bhttps?:\/\/(\[.*?\]|[\w.-]+)/.exec(line ?? '')?.[1] ?? '');
 
 export const addHost = (runtime: CliRuntime, program: Command): void => {
   const host = addGroup(program, 'host', 'Manage hosts');

@@ -1,6 +1,8 @@
 // Validates the OpenID Connect settings as a group, and reads their files at startup.
+
 import { readFileSync } from 'node:fs';
 import { getErrorMessage } from '../../shared/error-message.ts';
+import { isLoopbackHost } from '../../shared/loopback.ts';
 import { type GroupRule, readGroupRules } from './oidc-groups.ts';
 import type { OidcClient } from './oidc-provider.ts';
 
@@ -23,15 +25,13 @@ export type OidcSettings = {
   SKEP_OIDC_NAME?: string | undefined;
 };
 
-const loopbackHosts = ['127.0.0.1', '[::1]', 'localhost'];
-
 /** @throws Error if the text is not a valid issuer URL. */
 const parseIssuer = (text: string): URL => {
   const url = URL.parse(text);
   const isSafe =
     url !== null &&
     `${url.username}${url.password}${url.search}${url.hash}` === '' &&
-    (url.protocol === 'https:' || (url.protocol === 'http:' && loopbackHosts.includes(url.hostname)));
+    (url.protocol === 'https:' || (url.protocol === 'http:' && isLoopbackHost(url.hostname)));
   if (!url || !isSafe)
     throw new Error(
       'SKEP_OIDC_ISSUER: must be an https address without user, query and fragment; http only for this machine',

@@ -1,6 +1,8 @@
 // The server's configuration: environment variables, checked at start.
+
 import { resolve } from 'node:path';
 import * as z from 'zod';
+import { isLoopbackHost } from '../../shared/loopback.ts';
 import { type OidcConfig, parseOidcConfig } from '../access/oidc-config.ts';
 import { recipientListSchema } from '../features/backup/recipients.ts';
 import { validateAddress } from '../platform/database/postgres/addresses.ts';
@@ -259,9 +261,6 @@ const parseCertificateSource = (data: Settings): CertificateSource => {
   return { kind: 'files', cert: resolve(cert), key: resolve(key) };
 };
 
-const isLoopback = (host: string): boolean =>
-  host === 'localhost' || host === '::1' || host.startsWith('127.');
-
 /** @throws Error with a message for the operator. */
 export const readConfig = (env: NodeJS.ProcessEnv): Config => {
   const parsed = environment.safeParse(env);
@@ -271,13 +270,13 @@ export const readConfig = (env: NodeJS.ProcessEnv): Config => {
   }
   const { data } = parsed;
   const tls = parseCertificateSource(data);
-  if (!isLoopback(data.SKEP_HOST) && !data.SKEP_BEHIND_PROXY && tls === null)
+  if (!isLoopbackHost(data.SKEP_HOST) && !data.SKEP_BEHIND_PROXY && tls === null)
     throw new Error(
       'SKEP_HOST: without TLS, the server listens only on 127.0.0.1. Set SKEP_TLS=self-signed, or SKEP_TLS_CERT and SKEP_TLS_KEY, or SKEP_BEHIND_PROXY=yes if a proxy terminates TLS',
     );
   // The OpenID provider redirects browsers to the console's address, which must match exactly.
   const isReachedElsewhere =
-    data.SKEP_CONSOLE_URL === undefined && (data.SKEP_BEHIND_PROXY || !isLoopback(data.SKEP_HOST));
+    data.SKEP_CONSOLE_URL === undefined && (data.SKEP_BEHIND_PROXY || !isLoopbackHost(data.SKEP_HOST));
   const named = toNamedSettings(data);
   const agentUrls = data.SKEP_AGENT_URL ?? [];
   return {

@@ -1,6 +1,8 @@
 // Determines the address at which others reach a host: from user input, or as the only candidate.
+
 import { isIP } from 'node:net';
 import type { HostReport } from '../../protocol/report.ts';
+import { isLoopbackHost } from '../../shared/loopback.ts';
 
 type Address = HostReport['addresses'][number];
 
@@ -14,7 +16,7 @@ export const stripPort = (text: string): string =>
 export const listCandidateAddresses = ({ addresses }: HostReport): Address[] =>
   addresses.filter(
     ({ address, interface: name }) =>
-      address.includes('.') && !address.startsWith('127.') && !/^(docker|br-|veth)/.test(name),
+      address.includes('.') && !isLoopbackHost(address) && !/^(docker|br-|veth)/.test(name),
   );
 
 /**
@@ -42,7 +44,7 @@ export const resolveHostAddress = (report: HostReport, input: string): string | 
 
 /** Whether the address identifies no single host: unspecified, loopback or link-local. */
 export const isUnusableAddress = (address: string): boolean =>
-  /^(0\.0\.0\.0|::|::1|127\..*|169\.254\..*|fe[89ab].*)$/i.test(address);
+  isLoopbackHost(address) || /^(0\.0\.0\.0|::|169\.254\..*|fe[89ab].*)$/i.test(address);
 
 const ipv4ToNumber = (address: string): number =>
   address.split('.').reduce((bits, part) => bits * 256 + Number(part), 0);

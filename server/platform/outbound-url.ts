@@ -1,6 +1,8 @@
 // Validates the URLs that this server posts to: HTTPS to any host, plain HTTP only to this machine, and no
 // credentials in the URL.
+
 import { BlockList, isIP } from 'node:net';
+import { isLoopbackHost } from '../../shared/loopback.ts';
 
 /**
  * Cloud metadata services use link-local addresses, and give the machine's credentials to any program on it.
@@ -14,9 +16,6 @@ export const isLinkLocal = (address: string): boolean => {
   return version !== 0 && linkLocal.check(address, version === 4 ? 'ipv4' : 'ipv6');
 };
 
-export const isLoopbackUrl = ({ hostname }: URL): boolean =>
-  ['127.0.0.1', '[::1]', 'localhost'].includes(hostname);
-
 /**
  * Returns null if the URL is invalid or not allowed. It may contain a secret, so callers must not repeat it
  * in an error.
@@ -27,6 +26,6 @@ export const parseOutboundUrl = (text: string): URL | null => {
     url !== null &&
     url.username === '' &&
     url.password === '' &&
-    (url.protocol === 'https:' || (url.protocol === 'http:' && isLoopbackUrl(url)));
+    (url.protocol === 'https:' || (url.protocol === 'http:' && isLoopbackHost(url.hostname)));
   return isSafe ? url : null;
 };

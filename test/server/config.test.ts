@@ -34,3 +34,33 @@ it('a mistyped name is not silently ignored, and settings of other programs are 
     findSettingTypos({ SKEP_HSOT: '0.0.0.0', SKEP_HOST: '::1', SKEP_SERVER: 'x', SKEP_KEY: 'x' }),
   ).toEqual(['SKEP_HSOT is not a setting and was ignored. Did you mean SKEP_HOST?']);
 });
+
+it.each([
+  '127.example.org',
+  '127.0.0.1.example.org',
+  '127.0.0.1.',
+  '127.0.0.256',
+  '0127.0.0.1',
+  '128.0.0.1',
+  'localhost.example.org',
+  'skep.localhost',
+  '0.0.0.0',
+  '::',
+  '::ffff:10.0.0.1',
+  '::ffff:7f:1',
+])('SKEP_HOST=%s needs TLS', (host) => {
+  expect(() => readConfig({ SKEP_HOST: host })).toThrow('SKEP_HOST: without TLS');
+});
+
+it.each([
+  '127.0.0.1',
+  '127.8.9.10',
+  '127.1',
+  'localhost',
+  'LocalHost',
+  '::1',
+  '0:0:0:0:0:0:0:1',
+  '::ffff:127.0.0.1',
+])('SKEP_HOST=%s is this machine, and needs no TLS', (host) => {
+  expect(readConfig({ SKEP_HOST: host })).toMatchObject({ host, tls: null });
+});

@@ -1,9 +1,11 @@
 // Validates the settings of a notification channel. Its URL and credentials are secrets, so no message repeats
 // them.
+
 import * as z from 'zod';
+import { isLoopbackHost } from '../../../shared/loopback.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isLinkLocal, isLoopbackUrl, parseOutboundUrl } from '../../platform/outbound-url.ts';
+import { isLinkLocal, parseOutboundUrl } from '../../platform/outbound-url.ts';
 import { stackNameSchema } from '../stacks/source.ts';
 import type { ChannelSettings, ChannelType } from '../webhooks/channel.ts';
 import { webhookClustersSchema } from '../webhooks/input.ts';
@@ -101,7 +103,7 @@ export const parseChannelUrl = (
   if (type === 'NTFY' && !parseNtfyUrl(url.href))
     throw inputError('url', 'must end with the topic: up to 64 letters, digits, - and _');
   // An engine on the server's own machine may listen without authentication.
-  if (isLimited && (url.protocol === 'http:' || (url.protocol === 'smtp:' && isLoopbackUrl(url))))
+  if (isLimited && (url.protocol === 'http:' || (url.protocol === 'smtp:' && isLoopbackHost(url.hostname))))
     throw new Failure(
       'FORBIDDEN',
       'your key is limited to some clusters, so it may not send to the server’s own machine',

@@ -1,8 +1,10 @@
 // Sends one e-mail over SMTP. Of the server's replies only the status is kept, because they may contain anything.
+
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { domainToASCII } from 'node:url';
-import { isLinkLocal, isLoopbackUrl } from '../../platform/outbound-url.ts';
+import { isLoopbackHost } from '../../../shared/loopback.ts';
+import { isLinkLocal } from '../../platform/outbound-url.ts';
 import type { ChannelSettings } from '../webhooks/channel.ts';
 import {
   lookupAllowed,
@@ -20,7 +22,7 @@ const acceptedStatus = 250;
 
 /** Mail is encrypted, unless it stays on this machine and needs no password. */
 const isUnencryptedSmtp = (url: URL, { username }: ChannelSettings['credentials']): boolean =>
-  url.protocol === 'smtp:' && isLoopbackUrl(url) && username === null;
+  url.protocol === 'smtp:' && isLoopbackHost(url.hostname) && username === null;
 
 /** nodemailer lists them in its result, or in its error if no recipient was accepted. */
 const listRefusedRecipients = (result: unknown): RefusedRecipient[] => {

@@ -1,6 +1,8 @@
 // Binds an agent's proof to its TLS channel, so that a man in the middle cannot relay it.
+
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { isLoopbackHost } from '../../../shared/loopback.ts';
 
 /**
  * `tls-exporter` is RFC 9266 with TLS 1.3. `none` means that there is no TLS, or that a reverse proxy
@@ -11,11 +13,9 @@ export type ChannelBindingType = 'tls-exporter' | 'none';
 /** The value that both sides sign: the exporter's 32 bytes in base64url, or `none`. */
 export type ChannelBinding = { binding: ChannelBindingType; value: string };
 
-const isLoopback = (address: string): boolean => /^(?:::ffff:)?127\.|^::1$/.test(address);
-
 /** A unix socket has no address. */
 const isLocal = ({ remoteAddress }: Socket): boolean =>
-  remoteAddress === undefined || isLoopback(remoteAddress);
+  remoteAddress === undefined || isLoopbackHost(remoteAddress);
 
 /**
  * @param requested the binding that the agent requests. `none` is only granted where binding is impossible:

@@ -1,4 +1,5 @@
 // Derives a host's display state and usable addresses.
+import { isLoopbackHost } from '../../../shared/loopback.ts';
 import type { HostSummaryFragment } from '../../generated/documents.ts';
 import type { StateName } from '../ui/state.tsx';
 
@@ -27,6 +28,6 @@ export const isAvailableToJoin = ({ status, swarm }: HostSummary): boolean =>
 export const getReachableAddresses = ({ addresses }: HostSummary): HostSummary['addresses'] => {
   const isDockerInterface = (name: string) => /^(docker|br-|veth)/.test(name);
   return addresses
-    .filter(({ address }) => !/^(127\.|169\.254\.|::1$|fe[89ab])/i.test(address))
+    .filter(({ address }) => !isLoopbackHost(address) && !/^(169\.254\.|fe[89ab])/i.test(address))
     .toSorted((a, b) => Number(isDockerInterface(a.interface)) - Number(isDockerInterface(b.interface)));
 };

@@ -1,6 +1,7 @@
 // Validates the URL of a repository and the names of its refs, before any of them reaches git.
+import { isLoopbackHost } from '../../../../shared/loopback.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { isLinkLocal, isLoopbackUrl } from '../../../platform/outbound-url.ts';
+import { isLinkLocal } from '../../../platform/outbound-url.ts';
 
 export type RepositoryUrl = {
   /** The URL that is stored and passed to git. */
@@ -48,7 +49,7 @@ export const parseRepositoryUrl = (input: string): RepositoryUrl => {
   if (/[?#]/.test(text) || url.pathname.length < 2 || url.pathname.startsWith('/-'))
     throw invalidUrl('must end with the path of the repository');
   const host = parseHost(url);
-  if (protocol === 'http' && !isLoopbackUrl(url))
+  if (protocol === 'http' && !isLoopbackHost(url.hostname))
     throw invalidUrl('uses plain HTTP, which is allowed only for this machine', 'use HTTPS or SSH');
   const port = url.port === '' ? defaultPorts[protocol] : Number(url.port);
   return { href: authority ? text : url.href, protocol, host, port };

@@ -200,9 +200,12 @@ it('refuses settings that cannot work, or that would hand a secret to another se
     .payload;
   const limited = createPerform(system.server.url, key);
   expect((await create({ url, type: 'SLACK', clusters: [cluster] }, limited)).code).toBe('FORBIDDEN');
-  expect((await create({ url: mail.plain.url, ...addresses, clusters: [cluster] }, limited)).code).toBe(
-    'FORBIDDEN',
-  );
+  for (const host of ['127.0.0.1', '127.0.0.2', '127.1', 'LOCALHOST']) {
+    const local = `smtp://${host}:${new URL(mail.plain.url).port}`;
+    expect((await create({ url: local, ...addresses, clusters: [cluster] }, limited))?.code, host).toBe(
+      'FORBIDDEN',
+    );
+  }
 });
 
 it('sends one start with cause, next step and link, and one end, also across a crash of the server', async () => {
