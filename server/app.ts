@@ -254,9 +254,9 @@ export const createApp = async ({
     },
     close: async () => {
       stopLocalCommands();
-      swarm.stop();
-      // Stop operations first but await them last: pending commands settle only after the agent connections close.
-      const stopped = Promise.all([operations.stop(), stopFeatures(), heartbeat.stop()]);
+      // Stop watchers and operations first but await them last: pending commands settle only after the agent
+      // connections close.
+      const stopped = Promise.all([swarm.stop(), operations.stop(), stopFeatures(), heartbeat.stop()]);
       await Promise.all([api.close(), agentEndpoint.close()]);
       await stopped;
       await closeListener();

@@ -281,6 +281,17 @@ describe('the layout', () => {
     expect(own.toSorted()).toEqual(inRealTime.toSorted());
   });
 
+  it('runs the background loops of the server with createLoop', () => {
+    expect(server.filter(({ hasOwnLoop }) => hasOwnLoop).map(({ path }) => path)).toEqual([
+      // This timer runs only during one fetch.
+      'server/features/git/repository/cache.ts',
+      // This timer only deletes entries of a map.
+      'server/features/usage/usage.ts',
+      // This timer runs only while one operation is queued.
+      'server/operations/interrupt.ts',
+    ]);
+  });
+
   it('has no file longer than 400 lines', () => {
     const long = [...server, ...agent, ...web, ...client, ...cli, ...stackFile]
       .filter(({ lineCount }) => lineCount > 400)

@@ -1,4 +1,4 @@
-// Scans the source text for imports and for direct reads of the time.
+// Scans the source text for imports, direct reads of the time and loops.
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,11 +19,14 @@ export type Source = {
   imports: readonly Import[];
   /** Whether the file uses timers or the system time directly instead of an injected clock. */
   readsTime: boolean;
+  /** Whether the file repeats work on a timer or until it is stopped, without `createLoop`. */
+  hasOwnLoop: boolean;
 };
 
 const importPattern = /^(import|export)\s+(type\s+)?(?:[^'";]*?\sfrom\s+)?'([^']+)'/gm;
 const directTimePattern =
   /(?<![.\w])(setTimeout|setInterval)\b|\bperformance\.now|\bDate\.now|\bnew Date\(\)|\bAbortSignal\.timeout|\bhrtime\b/;
+const ownLoopPattern = /\bclock\.every\(|\bwhile \(!stopping\b/;
 const dynamicImportPattern = /\bimport\(\s*'([^']+)'/g;
 
 const readImports = (path: string, text: string): Import[] => {
@@ -56,5 +59,6 @@ export const readSources = (folder: string): Source[] =>
         lineCount: text.split('\n').length - 1,
         imports: readImports(path, text),
         readsTime: directTimePattern.test(text),
+        hasOwnLoop: ownLoopPattern.test(text),
       };
     });

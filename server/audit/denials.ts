@@ -2,6 +2,7 @@
 // audit log.
 
 import { type Failure, toFailureInfo } from '../platform/failure.ts';
+import { createLoop } from '../platform/loop.ts';
 import type { Actor } from './actor.ts';
 import type { AuditDeps } from './deps.ts';
 
@@ -106,7 +107,13 @@ export const createDenials = ({
       });
     }
   };
-  const cancel = clock.every(intervalMs, () => void writeSummaries());
+  const loop = createLoop({
+    intervalMs,
+    isFixedRate: true,
+    onError: (err) => log.error({ err }, 'denials could not be summarized'),
+    clock,
+  });
+  loop.start(writeSummaries, { delayMs: intervalMs });
 
   const count = (group: DenialGroup): void => {
     const now = clock.now();
@@ -140,7 +147,7 @@ export const createDenials = ({
       ),
     /** Records the pending counts and stops the timer. */
     stop: async (): Promise<void> => {
-      cancel();
+      await loop.stop();
       await writeSummaries();
     },
   };

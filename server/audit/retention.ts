@@ -1,6 +1,7 @@
 // Periodically seals the audit records that are older than the retention period.
 import type { Clock } from '../../shared/clock.ts';
 import type { Log } from '../platform/log.ts';
+import { createLoop } from '../platform/loop.ts';
 import type { AuditSealer } from './sealer.ts';
 
 const intervalMs = 6 * 3_600_000;
@@ -21,24 +22,17 @@ export const startRetention = ({
   clock: Clock;
   log: Log;
 }): { stop(): Promise<void> } => {
-  const applyRetention = async (): Promise<void> => {
-    try {
-      await sealHistory.deleteSealed();
-      const before = days === null ? null : new Date(clock.now().getTime() - days * dayMs);
-      const last = before && (await sealHistory.findLastBefore(before));
-      if (last) await sealHistory.sealUpTo(last);
-    } catch (error) {
-      log.error({ err: error }, 'the history could not be sealed');
-    }
-  };
-  let running = applyRetention();
-  const cancel = clock.every(intervalMs, () => {
-    running = running.then(applyRetention);
+  const loop = createLoop({
+    intervalMs,
+    isFixedRate: true,
+    onError: (err) => log.error({ err }, 'the history could not be sealed'),
+    clock,
   });
-  return {
-    stop: async () => {
-      cancel();
-      await running;
-    },
-  };
+  loop.start(async () => {
+    await sealHistory.deleteSealed();
+    const before = days === null ? null : new Date(clock.now().getTime() - days * dayMs);
+    const last = before && (await sealHistory.findLastBefore(before));
+    if (last) await sealHistory.sealUpTo(last);
+  });
+  return loop;
 };

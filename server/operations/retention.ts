@@ -1,5 +1,6 @@
 // Periodically deletes operations that ended before the retention period. Their audit records stay.
 import type { Transaction } from '../platform/database/database.ts';
+import { createLoop } from '../platform/loop.ts';
 import type { Platform } from '../platform/platform.ts';
 
 const intervalMs = 3_600_000;
@@ -29,29 +30,20 @@ export const startOperationRetention = ({
   clock,
   log,
 }: Pick<Platform, 'db' | 'clock' | 'log'> & { days: number | null }): { stop(): Promise<void> } => {
-  const stopping = new AbortController();
+  const loop = createLoop({
+    intervalMs,
+    onError: (err) => log.error({ err }, 'old operations could not be deleted'),
+    clock,
+  });
   const deleteBefore = async (cutoff: Date): Promise<void> => {
     let lastId: string | undefined = '';
-    while (lastId !== undefined && !stopping.signal.aborted) {
+    while (lastId !== undefined && !loop.signal.aborted) {
       const rows: { id: string }[] = await db.sql.all(selectExpiredSql, [lastId, cutoff, batchSize]);
       const ids = rows.map(({ id }) => id);
       if (ids.length > 0) await db.write((tx) => deleteOperations(tx, ids));
       lastId = ids.at(-1);
     }
   };
-  const run = async (retentionMs: number): Promise<void> => {
-    while (!stopping.signal.aborted) {
-      await deleteBefore(new Date(clock.now().getTime() - retentionMs)).catch((err: unknown) =>
-        log.error({ err }, 'old operations could not be deleted'),
-      );
-      await clock.delay(intervalMs, stopping.signal);
-    }
-  };
-  const loop = days === null ? null : run(days * dayMs);
-  return {
-    stop: async () => {
-      stopping.abort();
-      await loop;
-    },
-  };
+  if (days !== null) loop.start(() => deleteBefore(new Date(clock.now().getTime() - days * dayMs)));
+  return loop;
 };

@@ -2,25 +2,6 @@
 // in it.
 import { type Clock, createClock } from '../../shared/clock.ts';
 
-/**
- * A wake signal for polling loops. It remembers a wake-up that arrives during a poll, so the next `wait`
- * returns at once.
- */
-export const createLatchedWakeSignal = (clock: Clock) => {
-  const signal = createWakeSignal(clock);
-  let isPending = false;
-  return {
-    wake: (): void => {
-      isPending = true;
-      signal.wake();
-    },
-    wait: async (timeoutMs: number, stopping: AbortSignal): Promise<void> => {
-      if (!isPending) await signal.wait(timeoutMs, stopping);
-      isPending = false;
-    },
-  };
-};
-
 export type WakeSignal = ReturnType<typeof createWakeSignal>;
 
 const systemClock = createClock();

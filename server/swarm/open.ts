@@ -212,12 +212,10 @@ export const openSwarm = async ({
       const cluster = clusterId === null ? null : clusters.find(clusterId);
       if (cluster) await managers.whenReconnected(cluster);
     },
-    stop: (): void => {
+    stop: async (): Promise<void> => {
       reconnects.stop();
       stopVersionPruning();
-      watch.stop();
-      watchObjects.stop();
-      watchSplit.stop();
+      await Promise.all([watch.stop(), watchObjects.stop(), watchSplit.stop()]);
     },
   };
 };

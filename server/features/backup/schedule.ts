@@ -2,6 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getErrorMessage } from '../../../shared/error-message.ts';
+import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { toBackupError } from './backup-error.ts';
 import { runBackupProcess } from './backup-process.ts';
@@ -45,7 +46,6 @@ export const createBackupSchedule = ({
   const recipients = settings.backupRecipient ?? [];
   const intervalMs = settings.backupHours * 3_600_000;
   const destination = [backupDir, publicKey, ...recipients].join(' ');
-  const stopping = new AbortController();
   const logUnrecorded = (err: unknown): void => log.error({ err }, 'a backup could not be recorded');
 
   /** A backup is also due at once with another folder, recipient or server key, and after the clock was set back. */
@@ -61,43 +61,36 @@ export const createBackupSchedule = ({
     const name = formatBackupName(at, recipients.length > 0, serverId);
     const file = join(folder, name);
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    const report = await runBackupProcess({ program, dataDir, database, file, recipients }, stopping.signal);
+    const report = await runBackupProcess({ program, dataDir, database, file, recipients }, loop.signal);
     await deleteOldBackups(folder, { serverId, newest: name, maxCount: maxBackups });
     log.info({ file }, 'a backup is saved and verified');
     await history.recordSuccess(report, { at, destination }).catch(logUnrecorded);
   };
 
-  const run = async (folder: string): Promise<void> => {
-    let retryMs = minRetryMs;
-    while (!stopping.signal.aborted) {
-      try {
-        if (isDue()) await backUp(folder);
-        retryMs = minRetryMs;
-        await clock.delay(pollIntervalMs, stopping.signal);
-      } catch (cause) {
-        if (stopping.signal.aborted) return;
-        const error = toBackupError(cause, folder);
-        const reason = getErrorMessage(error);
-        log.error({ reason }, 'a backup failed');
-        await history.recordFailure(reason).catch(logUnrecorded);
-        await clock.delay(Math.min(retryMs, intervalMs), stopping.signal);
-        retryMs = Math.min(2 * retryMs, maxRetryMs);
-      }
-    }
+  let retryMs = minRetryMs;
+  /** @returns the milliseconds until the next attempt. */
+  const recordFailure = async (cause: unknown): Promise<number> => {
+    const reason = getErrorMessage(toBackupError(cause, backupDir ?? ''));
+    log.error({ reason }, 'a backup failed');
+    await history.recordFailure(reason).catch(logUnrecorded);
+    const delayMs = Math.min(retryMs, intervalMs);
+    retryMs = Math.min(2 * retryMs, maxRetryMs);
+    return delayMs;
   };
+  const loop = createLoop({ intervalMs: pollIntervalMs, onError: recordFailure, clock });
 
-  let loop = Promise.resolve();
   return {
     /** Null if no backups are scheduled. */
     folder: backupDir,
     isDue,
     getStatus: history.getStatus,
     start: (): void => {
-      if (backupDir !== null) loop = run(backupDir);
+      if (backupDir === null) return;
+      loop.start(async () => {
+        if (isDue()) await backUp(backupDir);
+        retryMs = minRetryMs;
+      });
     },
-    stop: async (): Promise<void> => {
-      stopping.abort();
-      await loop;
-    },
+    stop: loop.stop,
   };
 };

@@ -4,7 +4,7 @@
 import { systemActor } from '../../audit/actor.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
-import { createWakeSignal, type WakeSignal } from '../../platform/wake-signal.ts';
+import { createLoop, type Loop } from '../../platform/loop.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { Declarations } from './declarations.ts';
@@ -44,10 +44,9 @@ export const createDriftWatcher = ({
   onObjects: (listener: (clusterId: string) => void) => void;
   intervalMs: number;
 }): DriftWatcher => {
-  const stopping = new AbortController();
-  const wakeSignals = new Map<string, WakeSignal>();
+  let isStopped = false;
+  const loops = new Map<string, Loop>();
   const lastObserved = new Map<string, Cluster>();
-  const loops = new Set<Promise<void>>();
   let queue: Promise<unknown> = Promise.resolve();
 
   /** While a new document is being applied, differences from the previous one are not drift. */
@@ -64,7 +63,7 @@ export const createDriftWatcher = ({
   const checkDrift = async (clusterId: string): Promise<void> => {
     const declaration = declarations.find(clusterId);
     const cluster = clusters.find(clusterId);
-    if (!declaration || stopping.signal.aborted) return;
+    if (!declaration || isStopped) return;
     if (!cluster || cluster.dissolvedAt) return declarations.forget(clusterId, null);
     if (isBeingApplied(clusterId)) return;
     const startedAt = clock.now();
@@ -72,10 +71,10 @@ export const createDriftWatcher = ({
       // Use the id, because the cluster may have been renamed.
       const document = { ...(await planFleet.parse(declaration.document)), cluster: clusterId };
       const { differences } = await planFleet.plan(document, requester, null, { specsOnly: true });
-      if (stopping.signal.aborted || isBeingApplied(clusterId)) return;
+      if (isStopped || isBeingApplied(clusterId)) return;
       await declarations.recordDrift(clusterId, declaration.operationId, differences, startedAt);
     } catch (error) {
-      if (stopping.signal.aborted) return;
+      if (isStopped) return;
       const failure = error instanceof Error ? error : new Error(String(error));
       if (!(error instanceof Failure))
         log.error({ err: error, cluster: clusterId }, 'drift could not be seen');
@@ -90,49 +89,41 @@ export const createDriftWatcher = ({
     return check;
   };
 
-  const watch = async (clusterId: string, wakeSignal: WakeSignal): Promise<void> => {
-    while (!stopping.signal.aborted && declarations.find(clusterId)) {
-      // Wait for the signal before checking, so that a change during the check triggers another one.
-      const wakeUp = wakeSignal.wait(intervalMs, stopping.signal);
-      await enqueueCheck(clusterId).catch((error: unknown) =>
-        log.error({ err: error, cluster: clusterId }, 'drift could not be kept'),
-      );
-      if ((await wakeUp) === 'woken') await clock.delay(debounceMs);
-    }
-  };
-
   const startWatching = (clusterId: string): void => {
-    const existing = wakeSignals.get(clusterId);
+    const existing = loops.get(clusterId);
     existing?.wake();
-    if (existing || stopping.signal.aborted) return;
-    const wakeSignal = createWakeSignal(clock);
-    wakeSignals.set(clusterId, wakeSignal);
-    const loop = watch(clusterId, wakeSignal).finally(() => {
-      wakeSignals.delete(clusterId);
-      loops.delete(loop);
-      // The cluster may have been declared again just as the loop ended.
-      if (declarations.find(clusterId)) startWatching(clusterId);
+    if (existing || isStopped) return;
+    const loop = createLoop({
+      intervalMs,
+      isFixedRate: true,
+      debounceMs,
+      onError: (err) => log.error({ err, cluster: clusterId }, 'drift could not be kept'),
+      clock,
     });
-    loops.add(loop);
+    loops.set(clusterId, loop);
+    loop.start(() => {
+      if (declarations.find(clusterId)) return enqueueCheck(clusterId);
+      loops.delete(clusterId);
+      return void loop.stop();
+    });
   };
 
   for (const { clusterId } of declarations.list()) startWatching(clusterId);
   declarations.onDeclared(startWatching);
-  onObjects((id) => wakeSignals.get(id)?.wake());
-  clusters.onForgotten((id) => wakeSignals.get(id)?.wake());
+  onObjects((id) => loops.get(id)?.wake());
+  clusters.onForgotten((id) => loops.get(id)?.wake());
   clusters.onChange((cluster) => {
-    const wakeSignal = wakeSignals.get(cluster.id);
-    if (!wakeSignal) return;
+    const loop = loops.get(cluster.id);
+    if (!loop) return;
     const before = lastObserved.get(cluster.id);
     lastObserved.set(cluster.id, cluster);
-    if (!before || before.dissolvedAt !== cluster.dissolvedAt || !isSameSwarm(before, cluster))
-      wakeSignal.wake();
+    if (!before || before.dissolvedAt !== cluster.dissolvedAt || !isSameSwarm(before, cluster)) loop.wake();
   });
 
   return {
     stop: async () => {
-      stopping.abort();
-      await Promise.allSettled([...loops]);
+      isStopped = true;
+      await Promise.all([...loops.values()].map((loop) => loop.stop()));
     },
   };
 };

@@ -1,4 +1,6 @@
 // Pings a dead man's switch, which raises the alarm that a stopped or stuck server cannot send itself.
+
+import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { isSuccessStatus } from '../webhooks/delivery.ts';
 import { createPost } from '../webhooks/post.ts';
@@ -15,33 +17,26 @@ export const startHeartbeat = ({
   settings: { heartbeatUrl: string | null; webhookSeconds: number; webhookLinkLocal: boolean };
   isHealthy: () => Promise<boolean>;
 }): { stop(): Promise<void> } => {
-  const stopping = new AbortController();
+  const loop = createLoop({
+    intervalMs,
+    onError: (err) => log.error({ err }, 'the heartbeat could not be sent'),
+    clock,
+  });
   // Every such service accepts GET, and some accept nothing else.
   const send = createPost({
     method: 'GET',
     timeoutMs: webhookSeconds * 1_000,
     linkLocalAllowed: webhookLinkLocal,
   });
-  const run = async (address: string): Promise<void> => {
-    let wasAccepted = true;
-    while (!stopping.signal.aborted) {
-      if (await isHealthy().catch(() => false)) {
-        const { status, error } = await send(address, { 'user-agent': 'Skep' }, '', stopping.signal);
-        // The address is a secret, so it is not logged.
-        if (wasAccepted && !isSuccessStatus(status))
-          log.warn({ status, error }, 'the heartbeat was not accepted');
-        wasAccepted = isSuccessStatus(status);
-      }
-      await clock.delay(intervalMs, stopping.signal);
-    }
+  let wasAccepted = true;
+  const ping = async (address: string): Promise<void> => {
+    if (!(await isHealthy().catch(() => false))) return;
+    const { status, error } = await send(address, { 'user-agent': 'Skep' }, '', loop.signal);
+    // The address is a secret, so it is not logged.
+    if (wasAccepted && !isSuccessStatus(status))
+      log.warn({ status, error }, 'the heartbeat was not accepted');
+    wasAccepted = isSuccessStatus(status);
   };
-  const loop = (url === null ? Promise.resolve() : run(url)).catch((err: unknown) => {
-    if (!stopping.signal.aborted) log.error({ err }, 'the heartbeat has stopped');
-  });
-  return {
-    stop: async () => {
-      stopping.abort();
-      await loop;
-    },
-  };
+  if (url !== null) loop.start(() => ping(url));
+  return loop;
 };

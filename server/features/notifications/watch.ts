@@ -3,9 +3,9 @@
 import type { Incident as Row } from '../../../prisma/generated/client.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { uuidv7 } from '../../platform/ids.ts';
+import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { Repositories } from '../git/repository/repository.ts';
@@ -84,11 +84,15 @@ export const startNotifier = async ({
   const exposures = new Map<string, Exposure>();
   /** When this process first missed the problem of an incident. The time that the server was down does not count. */
   const missingSinceMs = new Map<string, number>();
-  const { wake, wait } = createLatchedWakeSignal(clock);
   const reconnectedAtMs = clock.monotonicMs() + clock.workTimeoutMs(reconnectMs);
   /** A busy server refreshes the problems rarely. Time counts only up to then, so that an old list proves nothing. */
   let refreshedAtMs = clock.monotonicMs();
-  const stopping = new AbortController();
+  const loop = createLoop({
+    intervalMs,
+    minIntervalMs: intervalMs,
+    onError: (err) => log.error({ err }, 'notifications could not be stored'),
+    clock,
+  });
 
   const isSubjectRemoved = ({ kind, subject, clusterId }: Problem): boolean => {
     if (subject.kind === 'SERVER' || kind === 'HOST_REJECTED') return false;
@@ -226,23 +230,13 @@ export const startNotifier = async ({
 
   problems.onChange(() => {
     refreshedAtMs = clock.monotonicMs();
-    wake();
+    loop.wake();
   });
-  webhooks.onChange(wake);
-  const loop = (async () => {
-    while (!stopping.signal.aborted) {
-      await runPass().catch((err: unknown) => {
-        if (!stopping.signal.aborted) log.error({ err }, 'notifications could not be stored');
-      });
-      await clock.delay(intervalMs, stopping.signal);
-      if (exposures.size + incidents.size === 0) await wait(maxIdleMs, stopping.signal);
-    }
-  })();
+  webhooks.onChange(loop.wake);
+  loop.start(async () => {
+    await runPass();
+    return exposures.size + incidents.size === 0 ? maxIdleMs : intervalMs;
+  });
 
-  return {
-    stop: async (): Promise<void> => {
-      stopping.abort();
-      await loop;
-    },
-  };
+  return { stop: loop.stop };
 };

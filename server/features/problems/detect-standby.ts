@@ -1,6 +1,7 @@
 // Detects that the second server of a shared PostgreSQL has gone.
 import { nextStep } from '../../operations/next-step.ts';
 import { readSetting, writeSetting } from '../../platform/database/metadata.ts';
+import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Finding } from './problem.ts';
 
@@ -37,17 +38,14 @@ export const createStandbyDetector = async ({
     isRemembered = true;
   };
 
-  const stopping = new AbortController();
-  const run = async (): Promise<void> => {
-    for (;;) {
-      await clock.delay(pollIntervalMs, stopping.signal);
-      if (stopping.signal.aborted) return;
-      await poll().catch((err: unknown) => log.warn({ err }, 'the standby server could not be looked for'));
-    }
-  };
+  const loop = createLoop({
+    intervalMs: pollIntervalMs,
+    onError: (err) => log.warn({ err }, 'the standby server could not be looked for'),
+    clock,
+  });
   if (isWatched) await poll();
   else if (isRemembered) await db.write((tx) => writeSetting(tx, settingKey, 'no'));
-  const loop = isWatched ? run() : null;
+  if (isWatched) loop.start(poll, { delayMs: pollIntervalMs });
 
   return {
     detect: (): Finding[] =>
@@ -69,9 +67,6 @@ export const createStandbyDetector = async ({
             },
           ]
         : [],
-    stop: async (): Promise<void> => {
-      stopping.abort();
-      await loop;
-    },
+    stop: loop.stop,
   };
 };

@@ -2,9 +2,9 @@
 // ends.
 
 import type { Operation } from '../../operations/operation.ts';
+import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import { checkNextSteps } from './check-next-steps.ts';
 import { createFindingCollector, type FindingSources } from './collect-findings.ts';
 import { groupSymptoms } from './group-symptoms.ts';
@@ -24,8 +24,11 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
   const { db, events, clock, log, silences } = deps;
   /** The time from which agents can connect. */
   let startedAt = clock.now();
-  const { wake, wait } = createLatchedWakeSignal(clock);
-  const stopping = new AbortController();
+  const loop = createLoop({
+    intervalMs: maxIntervalMs,
+    onError: (err) => log.error({ err }, 'problems could not be looked for'),
+    clock,
+  });
   let open: ReadonlyMap<string, Problem> = await loadPublishedProblems(db);
   const publishChanges = createProblemPublisher(events, open);
   let sorted: readonly Problem[] = [...open.values()].sort(compareProblems);
@@ -33,9 +36,9 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
   let transientIds: ReadonlySet<string> = new Set();
   const listeners: (() => void)[] = [];
   let listOpenOperations = (): readonly Operation[] => [];
-  const collector = createFindingCollector(deps, wake, sorted);
+  const collector = createFindingCollector(deps, loop.wake, sorted);
   const trackProblems = createProblemTracker();
-  silences.onChange(wake);
+  silences.onChange(loop.wake);
 
   /**
    * Recomputes the problems.
@@ -61,19 +64,12 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     return Math.min(maxIntervalMs, tracked.nextMs);
   };
 
-  let loop = Promise.resolve();
-  const run = async (): Promise<void> => {
-    while (!stopping.signal.aborted) {
-      const startMs = clock.monotonicMs();
-      const nextMs = await refresh().catch((error: unknown) => {
-        if (!stopping.signal.aborted) log.error({ err: error }, 'problems could not be looked for');
-        return maxIntervalMs;
-      });
-      // A large cluster changes constantly, so refreshing is limited to a tenth of the time.
-      const elapsedMs = clock.monotonicMs() - startMs;
-      await clock.delay(Math.max(minIntervalMs, 10 * elapsedMs), stopping.signal);
-      await wait(nextMs, stopping.signal);
-    }
+  /** A large cluster changes constantly, so refreshing is limited to a tenth of the time. */
+  const refreshAndPause = (): Promise<number> => {
+    const startMs = clock.monotonicMs();
+    return refresh().finally(() =>
+      clock.delay(Math.max(minIntervalMs, 10 * (clock.monotonicMs() - startMs)), loop.signal),
+    );
   };
 
   return {
@@ -92,12 +88,11 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     start: (listOpen: typeof listOpenOperations): void => {
       listOpenOperations = listOpen;
       startedAt = clock.now();
-      loop = run();
+      loop.start(refreshAndPause);
     },
     stop: async (): Promise<void> => {
       collector.stop();
-      stopping.abort();
-      await loop;
+      await loop.stop();
     },
   };
 };

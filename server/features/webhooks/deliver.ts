@@ -7,7 +7,7 @@ import type { AuditDeps } from '../../audit/deps.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Emit } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';
-import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
+import { createLoop } from '../../platform/loop.ts';
 import { type ChannelSettings, computeChannelRetryAt, getMinIntervalMs } from './channel.ts';
 import { narrowToDeferred, toDeferredRetryUpdate } from './deferred-recipients.ts';
 import { createDeliveryId, type Deliveries, isDeliveryInScope } from './deliveries.ts';
@@ -84,8 +84,12 @@ export const createWebhookSender = ({
   disableAfterMs: number;
   random?: () => number;
 }) => {
-  const { wake, wait } = createLatchedWakeSignal(clock);
-  const stopping = new AbortController();
+  const loop = createLoop({
+    intervalMs: retryWriteMs,
+    onError: (err) => log.error({ err }, 'deliveries could not be looked at'),
+    clock,
+  });
+  const { wake } = loop;
   const inFlight = new Map<string, Promise<void>>();
   /** The webhook id of each in-flight delivery, by delivery id. */
   const sending = new Map<string, string>();
@@ -106,8 +110,8 @@ export const createWebhookSender = ({
     const { url, channel } = webhook;
     const signedHeaders = buildWebhookHeaders(id, at, body, secrets);
     const { resetAfterSeconds = 0, ...response } = await (channel
-      ? sendToChannel({ id, url, body, channel, signedHeaders }, stopping.signal)
-      : post(url, signedHeaders, body, stopping.signal));
+      ? sendToChannel({ id, url, body, channel, signedHeaders }, loop.signal)
+      : post(url, signedHeaders, body, loop.signal));
     if (channel) {
       const pauseSeconds = Math.min(
         maxPauseSeconds,
@@ -207,13 +211,13 @@ export const createWebhookSender = ({
     result: AttemptResult,
     isLast: boolean,
   ): Promise<void> => {
-    while (!stopping.signal.aborted) {
+    while (!loop.signal.aborted) {
       try {
         await recordAttempt(delivery, result, isLast);
         return;
       } catch (error) {
         log.error({ err: error, delivery: delivery.id }, 'what became of a delivery could not be written');
-        await clock.delay(retryWriteMs, stopping.signal);
+        await clock.delay(retryWriteMs, loop.signal);
       }
     }
   };
@@ -225,7 +229,7 @@ export const createWebhookSender = ({
         () => ({}),
         async (tx) => deliveries.change(tx, id, { nextAttemptAt: null }),
       )
-      .catch(() => clock.delay(retryWriteMs, stopping.signal));
+      .catch(() => clock.delay(retryWriteMs, loop.signal));
   };
 
   const send = async (delivery: Delivery): Promise<void> => {
@@ -240,7 +244,7 @@ export const createWebhookSender = ({
         'what was tried of a delivery before cannot be read; it is sent as if nothing had been',
       );
     const result = await attempt(delivery, webhook).catch((error: unknown): AttemptResult => {
-      if (stopping.signal.aborted) throw error;
+      if (loop.signal.aborted) throw error;
       // Count this as a normal attempt; otherwise it would be repeated immediately and forever.
       log.error({ err: error, delivery: delivery.id }, 'a delivery could not be tried');
       return { at: clock.now(), durationMs: 0, status: null, error: 'BROKEN' };
@@ -252,7 +256,7 @@ export const createWebhookSender = ({
     sending.set(delivery.id, delivery.webhookId);
     const work = send(delivery)
       .catch((error: unknown) => {
-        if (!stopping.signal.aborted) log.error({ err: error, delivery: delivery.id }, 'a delivery failed');
+        if (!loop.signal.aborted) log.error({ err: error, delivery: delivery.id }, 'a delivery failed');
       })
       .finally(() => {
         sending.delete(delivery.id);
@@ -310,23 +314,15 @@ export const createWebhookSender = ({
     return next === null ? waitMs : Math.max(0, Math.min(waitMs, next.getTime() - clock.now().getTime()));
   };
 
-  const loop = (async () => {
-    let prunedAt = Number.NEGATIVE_INFINITY;
-    const maxWaitMs = 1_200 * Math.max(...retrySeconds);
-    while (!stopping.signal.aborted) {
-      let waitMs = retryWriteMs;
-      try {
-        if (clock.monotonicMs() - prunedAt > pruneIntervalMs) {
-          prunedAt = clock.monotonicMs();
-          await deliveries.prune(new Date(clock.now().getTime() + maxWaitMs));
-        }
-        waitMs = await sendDue();
-      } catch (error) {
-        log.error({ err: error }, 'deliveries could not be looked at');
-      }
-      await wait(waitMs, stopping.signal);
+  let prunedAt = Number.NEGATIVE_INFINITY;
+  const maxWaitMs = 1_200 * Math.max(...retrySeconds);
+  loop.start(async () => {
+    if (clock.monotonicMs() - prunedAt > pruneIntervalMs) {
+      prunedAt = clock.monotonicMs();
+      await deliveries.prune(new Date(clock.now().getTime() + maxWaitMs));
     }
-  })();
+    return sendDue();
+  });
   webhooks.onChange(wake);
 
   return {
@@ -348,7 +344,7 @@ export const createWebhookSender = ({
           attempt({ id: createDeliveryId(), body: deliveries.buildBody(message, at) }, webhook),
         ),
       ).catch((error: unknown) => {
-        if (!stopping.signal.aborted) log.error({ err: error }, 'an alarm could not be posted');
+        if (!loop.signal.aborted) log.error({ err: error }, 'an alarm could not be posted');
       });
     },
     /**
@@ -372,8 +368,7 @@ export const createWebhookSender = ({
     },
     /** Resolves when no request is in flight. Interrupted deliveries are sent again at the next start. */
     stop: async (): Promise<void> => {
-      stopping.abort();
-      await loop;
+      await loop.stop();
       await Promise.all(inFlight.values());
     },
   };

@@ -5,8 +5,8 @@ import type { Transaction } from '../../platform/database/database.ts';
 import type { StoredEvent } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { uuidv7 } from '../../platform/ids.ts';
+import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import { isAlarmKind } from './alarms.ts';
 import {
   type AlarmCondition,
@@ -37,7 +37,7 @@ const savePositionEvery = 500;
  */
 const maxBatchSize = 50;
 /** The pause between passes. Events arrive in bursts, and one pass covers a whole burst. */
-const minIntervalMs = 25;
+const debounceMs = 25;
 /** For this long after a start, the list of problems may lack earlier problems. */
 const settleMs = 60_000;
 const stateCheckIntervalMs = 1_000;
@@ -62,8 +62,16 @@ export const createAlarmWatcher = async ({
 }) => {
   const { reader } = events;
   const { hosts, clusters } = sources;
-  const { wake, wait } = createLatchedWakeSignal(clock);
-  const stopping = new AbortController();
+  const loop = createLoop({
+    intervalMs: debounceMs,
+    debounceMs,
+    onError: (err): Promise<void> => {
+      log.error({ err }, 'alarms could not be looked for');
+      // Unlike the interval, this pause is not ended by the next event.
+      return clock.delay(retryDelayMs, loop.signal);
+    },
+    clock,
+  });
   /** Moves back if the clock is set back, because a grace period that starts in the future would not end. */
   let startedAt = clock.now();
   const names: NameResolver = {
@@ -190,7 +198,7 @@ export const createAlarmWatcher = async ({
       const batch = queuedTransitions;
       await write([...steps, ...batch], to);
       queuedTransitions = queuedTransitions.slice(batch.length);
-    } while (position < reader.head() && !stopping.signal.aborted);
+    } while (position < reader.head() && !loop.signal.aborted);
     isStateCheckDeferred = clock.monotonicMs() - stateCheckedAt < stateCheckIntervalMs;
     if (isStateCheckDeferred) return;
     stateCheckedAt = clock.monotonicMs();
@@ -205,24 +213,12 @@ export const createAlarmWatcher = async ({
     return Math.max(0, Math.min(maxIdleMs, ...due));
   };
 
-  reader.onCommitted(wake);
-  sources.problems.onChange(wake);
-  const loop = (async () => {
-    while (!stopping.signal.aborted) {
-      let failed = false;
-      await runPass().catch((error: unknown) => {
-        failed = true;
-        if (!stopping.signal.aborted) log.error({ err: error }, 'alarms could not be looked for');
-      });
-      if (failed) await clock.delay(retryDelayMs, stopping.signal);
-      else
-        await wait(
-          isStateCheckDeferred ? Math.min(stateCheckIntervalMs, waitMs()) : waitMs(),
-          stopping.signal,
-        );
-      await clock.delay(minIntervalMs, stopping.signal);
-    }
-  })();
+  reader.onCommitted(loop.wake);
+  sources.problems.onChange(loop.wake);
+  loop.start(async () => {
+    await runPass();
+    return debounceMs + (isStateCheckDeferred ? Math.min(stateCheckIntervalMs, waitMs()) : waitMs());
+  });
 
   return {
     /** Reports whether the latest change could be written to the audit log. */
@@ -240,12 +236,9 @@ export const createAlarmWatcher = async ({
       ];
       // The database may reject the alarm too, so it is also posted before it is stored.
       if (!succeeded) void deliver.sendUnrecorded(toStartMessage(start));
-      wake();
+      loop.wake();
     },
     /** Resolves when the current pass has finished. */
-    stop: async (): Promise<void> => {
-      stopping.abort();
-      await loop;
-    },
+    stop: loop.stop,
   };
 };

@@ -8,6 +8,7 @@ import { defineAction } from '../../operations/action.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
+import { createLoop } from '../../platform/loop.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import type { ClusterReader } from '../clusters/observe/read.ts';
 import { getServiceLock, resolveService, type ServicesDeps } from '../services/deps.ts';
@@ -82,12 +83,16 @@ export const startCleanUp = (
 ): (() => Promise<void>) => {
   const { clusters, state, operations, clock, log } = deps;
   const retryAtMs = new Map<string, number>();
-  let isStopped = false;
-  let sweeping: Promise<void> | null = null;
+  const loop = createLoop({
+    intervalMs,
+    isFixedRate: true,
+    onError: (err) => log.warn({ err }, 'temporary changes could not be removed'),
+    clock,
+  });
 
   const cleanUpService = async (cluster: string, service: string): Promise<void> => {
     const read = await deps.services.one(cluster, service).catch(ignoreFailure);
-    if (!read || (await listRemovable(deps, cluster, read)).length === 0 || isStopped) return;
+    if (!read || (await listRemovable(deps, cluster, read)).length === 0 || loop.signal.aborted) return;
     retryAtMs.set(service, clock.monotonicMs() + retryAfterFailureMs);
     const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
     const { operation } = await operations().perform(requester, actionName, { cluster, service });
@@ -101,22 +106,13 @@ export const startCleanUp = (
       !open.some(({ id }) => id === operationId);
     for (const cluster of clusters.list().filter(({ adoptedAt }) => adoptedAt !== null))
       for (const { id, labels } of state.services(cluster.id)) {
-        if (isStopped || retryAtMs.has(id) || !listTemporaryChanges(labels).some(isOrphan)) continue;
+        if (loop.signal.aborted || retryAtMs.has(id) || !listTemporaryChanges(labels).some(isOrphan))
+          continue;
         if (!open.some(({ locks }) => locks.includes(getServiceLock(id))))
           await cleanUpService(cluster.id, id);
       }
   };
 
-  const stopTimer = clock.every(intervalMs, () => {
-    sweeping ??= sweep()
-      .catch((error: unknown) => log.warn({ err: error }, 'temporary changes could not be removed'))
-      .finally(() => {
-        sweeping = null;
-      });
-  });
-  return async () => {
-    isStopped = true;
-    stopTimer();
-    await sweeping;
-  };
+  loop.start(sweep, { delayMs: intervalMs });
+  return loop.stop;
 };

@@ -1,8 +1,6 @@
 // Collects what must be read again in a cluster, based on agents' events and on changes of node state.
 import type { Notice } from '../../../protocol/messages.ts';
-import type { Clock } from '../../../shared/clock.ts';
 import type { Host } from '../../hosts/host.ts';
-import { createWakeSignal } from '../../platform/wake-signal.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { KillCache } from '../nodes/out-of-memory.ts';
 import type { WritableSwarmState } from '../services/state.ts';
@@ -23,14 +21,14 @@ export const createReadHints = ({
   clusterId,
   state,
   kills,
-  clock,
+  wake,
 }: {
   clusterId: string;
   state: WritableSwarmState;
   kills: KillCache;
-  clock: Clock;
+  /** Called when there is something to read. */
+  wake: () => void;
 }) => {
-  const wakeSignal = createWakeSignal(clock);
   let pending = createPendingReads();
   const nodeStates = new Map<string, string>();
 
@@ -47,10 +45,9 @@ export const createReadHints = ({
     wakeIfPending();
   };
   const wakeIfPending = (): void => {
-    if (pending.kinds.size + pending.services.size + pending.taskServices.size > 0) wakeSignal.wake();
+    if (pending.kinds.size + pending.services.size + pending.taskServices.size > 0) wake();
   };
   return {
-    wakeSignal,
     /** Returns and clears what has accumulated since the last call. */
     take: (): PendingReads => {
       const taken = pending;

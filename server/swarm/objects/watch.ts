@@ -4,6 +4,7 @@
 import type { Notice } from '../../../protocol/messages.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
+import { createLoop, type Loop } from '../../platform/loop.ts';
 import { findLeader } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import type { KillCache } from '../nodes/out-of-memory.ts';
@@ -65,8 +66,8 @@ export const createObjectWatcher = ({
   publish: PublishObjects;
   intervalMs: number;
 }) => {
-  const stopping = new AbortController();
-  const watched = new Map<string, ReadHints>();
+  let isStopped = false;
+  const watched = new Map<string, { hints: ReadHints; loop: Loop }>();
   /** The kinds of each cluster that have caught up since its managers were last unavailable. */
   const currentKinds = new Set<string>();
   const listeners: ((clusterId: string) => void)[] = [];
@@ -89,7 +90,7 @@ export const createObjectWatcher = ({
    * request the data, so it is not logged here.
    */
   const logUnexpectedError = (clusterId: string, kind: ObjectKind | 'TASK', error: unknown): void => {
-    if (!(error instanceof Failure) && !stopping.signal.aborted)
+    if (!(error instanceof Failure) && !isStopped)
       log.error({ err: error, cluster: clusterId, kind }, 'a cluster could not be read or published');
   };
 
@@ -135,7 +136,8 @@ export const createObjectWatcher = ({
     }
   };
 
-  const watch = async (clusterId: string, hints: ReadHints): Promise<void> => {
+  /** @returns a function that reads what is due, and returns the milliseconds from its start to the next read. */
+  const createPoll = (clusterId: string, hints: ReadHints): (() => Promise<number>) => {
     let lastFullReadMs = Number.NEGATIVE_INFINITY;
     let fullReadIntervalMs = intervalMs;
     let lastTaskReadMs = Number.NEGATIVE_INFINITY;
@@ -145,10 +147,7 @@ export const createObjectWatcher = ({
     const isDue = (sinceMs: number, everyMs: number): boolean =>
       // A timer may fire slightly early.
       clock.monotonicMs() - sinceMs >= 0.9 * everyMs;
-    while (!stopping.signal.aborted && clusters.find(clusterId)?.dissolvedAt === null) {
-      // Start listening before the read, so that an event during the read triggers another one.
-      const pollTimer = new AbortController();
-      const woken = hints.wakeSignal.wait(intervalMs, AbortSignal.any([stopping.signal, pollTimer.signal]));
+    return async () => {
       const pending = hints.take();
       const taskServices = new Set([...moving, ...pending.taskServices]);
       const serviceIds = [...new Set([...taskServices, ...pending.services])];
@@ -196,23 +195,29 @@ export const createObjectWatcher = ({
       moving = [...pending.taskServices, ...unsettled.map(({ id }) => id)];
       nextPollMs = hasChanges ? unsettledMs : Math.min(2 * nextPollMs, intervalMs);
       const isSoon = moving.length > 0 || state.hasFailed(clusterId);
-      const cancel = isSoon ? clock.after(nextPollMs, () => pollTimer.abort()) : undefined;
-      const wasWoken = (await woken) === 'woken';
-      cancel?.();
-      if (wasWoken) await clock.delay(debounceMs);
-    }
-    watched.delete(clusterId);
-    noteGap(clusterId);
+      return isSoon ? Math.min(intervalMs, clock.monotonicMs() - startedMs + nextPollMs) : intervalMs;
+    };
   };
 
   const startWatching = (clusterId: string): ReadHints => {
     const existing = watched.get(clusterId);
-    if (existing) return existing;
-    const hints = createReadHints({ clusterId, state, kills, clock });
-    watched.set(clusterId, hints);
-    watch(clusterId, hints).catch((error: unknown) =>
-      log.error({ err: error, cluster: clusterId }, 'a watcher of objects ended'),
-    );
+    if (existing) return existing.hints;
+    const loop = createLoop({
+      intervalMs,
+      isFixedRate: true,
+      debounceMs,
+      onError: (err) => log.error({ err, cluster: clusterId }, 'a cluster could not be read or published'),
+      clock,
+    });
+    const hints = createReadHints({ clusterId, state, kills, wake: loop.wake });
+    const poll = createPoll(clusterId, hints);
+    watched.set(clusterId, { hints, loop });
+    loop.start(() => {
+      if (!isStopped && clusters.find(clusterId)?.dissolvedAt === null) return poll();
+      watched.delete(clusterId);
+      noteGap(clusterId);
+      return void loop.stop();
+    });
     return hints;
   };
 
@@ -223,7 +228,7 @@ export const createObjectWatcher = ({
   });
   const handleNotice = (host: Host, notice: Notice): void => {
     const clusterId = host.report?.swarm?.clusterId ?? host.membership?.clusterId;
-    if (clusterId) watched.get(clusterId)?.onNotice(host, notice);
+    if (clusterId) watched.get(clusterId)?.hints.onNotice(host, notice);
   };
   hosts.onChange((host, before) => {
     // Events that the agent received while it was disconnected are lost.
@@ -240,6 +245,9 @@ export const createObjectWatcher = ({
     },
     /** Registers a listener that is called after a change to a cluster's objects was published. */
     onChange: (listener: (clusterId: string) => void): void => void listeners.push(listener),
-    stop: (): void => stopping.abort(),
+    stop: async (): Promise<void> => {
+      isStopped = true;
+      await Promise.all([...watched.values()].map(({ loop }) => loop.stop()));
+    },
   };
 };

@@ -3,8 +3,8 @@
 import { groupBy } from '../../../../shared/group-by.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
+import { createLoop } from '../../../platform/loop.ts';
 import type { Platform } from '../../../platform/platform.ts';
-import { createLatchedWakeSignal } from '../../../platform/wake-signal.ts';
 import { getStalledSinceMs } from '../../../swarm/services/rollout/stuck.ts';
 import { orderStacks } from '../../stacks/order.ts';
 import { readStackState } from '../../stacks/stack-state.ts';
@@ -23,17 +23,21 @@ export type SyncLoopDeps = Omit<AttemptDeps, 'headInputs' | 'limitPlanning' | 's
 /** Each plan reads the whole cluster. Rollouts are not limited, so that a slow one holds up no other stack. */
 const maxPlanning = 4;
 const maxIdleMs = 60_000;
-/** The pause of a source whose state could not be stored. */
+/** The pause after an error, such as a source whose state could not be stored. */
 const errorDelayMs = 5_000;
 const objectTopics: ReadonlySet<string> = new Set(['NETWORK', 'SECRET', 'CONFIG']);
 
 export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
   const { gitSources, repositories, clusters, clock, log } = loopDeps;
-  const { wake, wait } = createLatchedWakeSignal(clock);
-  const stopping = new AbortController();
+  const loop = createLoop({
+    intervalMs: errorDelayMs,
+    onError: (err) => log.error({ err }, 'syncs could not be scheduled'),
+    clock,
+  });
+  const { wake } = loop;
   const headInputs = createHeadInputs(loopDeps, wake);
   const limitPlanning = createConcurrencyLimit(maxPlanning);
-  const deps: AttemptDeps = { ...loopDeps, headInputs, limitPlanning, stopping: stopping.signal };
+  const deps: AttemptDeps = { ...loopDeps, headInputs, limitPlanning, stopping: loop.signal };
   /** Each source has one task at a time. */
   const tasks = new Map<string, Promise<void>>();
   /** The sources whose missing objects were looked for since the last new object. */
@@ -42,8 +46,8 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
 
   const startTask = ({ id, stack }: GitSource, work: () => Promise<void>): void => {
     const task = work().catch(async (err: unknown) => {
-      if (!stopping.signal.aborted) log.error({ err, stack }, 'a sync could not go on');
-      await clock.delay(errorDelayMs, stopping.signal);
+      if (!loop.signal.aborted) log.error({ err, stack }, 'a sync could not go on');
+      await clock.delay(errorDelayMs, loop.signal);
     });
     tasks.set(id, task);
     void task.then(() => {
@@ -103,7 +107,7 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
     const objects = await readStackState(deps, clusterId, stack).catch((error: unknown) => {
       searched.delete(id);
       ignoreFailure(error);
-      return clock.delay(errorDelayMs, stopping.signal);
+      return clock.delay(errorDelayMs, loop.signal);
     });
     if (objects && status.attempt?.issue?.missingObjects?.every((object) => hasObject(objects, object)))
       foundObjects.add(id);
@@ -164,11 +168,6 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
     return hasWork || isWaiting.includes(true) ? 1_000 : maxIdleMs;
   };
 
-  const run = async (): Promise<void> => {
-    while (!stopping.signal.aborted) await wait(runPass(), stopping.signal);
-  };
-  let loop = Promise.resolve();
-
   return {
     refresh: headInputs.refresh,
     /** Call it once the open operations have been resumed. */
@@ -176,7 +175,7 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
       gitSources.onChange(wake);
       deps.approvals.onChange(wake);
       repositories.onFetched(({ id }) => {
-        if (!stopping.signal.aborted) headInputs.refresh(id);
+        if (!loop.signal.aborted) headInputs.refresh(id);
       });
       loopDeps.events.reader.onCommitted((rows) => {
         if (!rows.some(({ topic, kind }) => kind === 'ADDED' && objectTopics.has(topic))) return;
@@ -188,15 +187,12 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
       for (const id of new Set(requested.map(({ repositoryId }) => repositoryId)))
         repositories
           .fetch(id)
-          .catch((error: unknown) =>
-            stopping.signal.aborted ? undefined : headInputs.failRequests(id, error),
-          )
+          .catch((error: unknown) => (loop.signal.aborted ? undefined : headInputs.failRequests(id, error)))
           .catch((err: unknown) => log.error({ err }, 'the state of syncs was not stored'));
-      loop = run();
+      loop.start(runPass);
     },
     stop: async (): Promise<void> => {
-      stopping.abort();
-      await Promise.all([loop, ...tasks.values(), headInputs.waitUntilIdle()]);
+      await Promise.all([loop.stop(), ...tasks.values(), headInputs.waitUntilIdle()]);
     },
   };
 };

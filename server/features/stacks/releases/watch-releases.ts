@@ -1,6 +1,7 @@
 // Decides from the cached services and tasks when a stack's versions need a review. A stack at rest causes no reads.
 import type { Operation } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { createLoop } from '../../../platform/loop.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { hasFailed } from '../../../swarm/services/rollout/rollout-status.ts';
@@ -46,7 +47,11 @@ export const watchReleases = (
   const stacksByCluster = new Map<string, Map<string, WatchedStack>>();
   const changedClusters = new Set(clusters.list().map(({ id }) => id));
   const unsubscribe = state.onChange((clusterId) => changedClusters.add(clusterId));
-  const stopping = new AbortController();
+  const loop = createLoop({
+    intervalMs,
+    onError: (err) => log.error({ err }, 'the releases of stacks were not checked'),
+    clock,
+  });
 
   const scheduleReviews = (clusterId: string): void => {
     const nowMs = clock.monotonicMs();
@@ -85,7 +90,7 @@ export const watchReleases = (
     const isSettled = await reviewStack(withConcurrencyLimits(deps), clusterId, name, () =>
       isBusy(clusterId, name),
     ).catch((err: unknown) => {
-      if (!(err instanceof Failure) && !stopping.signal.aborted)
+      if (!(err instanceof Failure) && !loop.signal.aborted)
         log.error({ err, clusterId, stack: name }, 'the versions of a stack were not updated');
       return false;
     });
@@ -107,22 +112,16 @@ export const watchReleases = (
     );
   };
 
-  const run = async (): Promise<void> => {
-    while (versions.isEnabled && !stopping.signal.aborted) {
-      for (const clusterId of changedClusters) scheduleReviews(clusterId);
-      changedClusters.clear();
-      for (const clusterId of stacksByCluster.keys())
-        if (!clusters.find(clusterId)) stacksByCluster.delete(clusterId);
-      await Promise.all(
-        [...stacksByCluster].map(([clusterId, stacks]) => reviewDueStacks(clusterId, stacks)),
-      );
-      await clock.delay(intervalMs, stopping.signal);
-    }
+  const runPass = async (): Promise<void> => {
+    for (const clusterId of changedClusters) scheduleReviews(clusterId);
+    changedClusters.clear();
+    for (const clusterId of stacksByCluster.keys())
+      if (!clusters.find(clusterId)) stacksByCluster.delete(clusterId);
+    await Promise.all([...stacksByCluster].map(([clusterId, stacks]) => reviewDueStacks(clusterId, stacks)));
   };
-  const loop = run();
-  return async () => {
+  if (versions.isEnabled) loop.start(runPass);
+  return () => {
     unsubscribe();
-    stopping.abort();
-    await loop;
+    return loop.stop();
   };
 };

@@ -1,6 +1,7 @@
 // Records the usage history of hosts, services and stacks, and reads it for charts.
 import type { HostAmounts } from '../../../../protocol/usage.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
+import { createLoop, type Loop } from '../../../platform/loop.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
@@ -92,15 +93,10 @@ export const createUsageHistory = ({
   };
 
   const logFailure = (err: unknown): void => log.warn({ err }, 'the usage history was not updated');
-  const running = new Map<() => Promise<void>, Promise<void>>();
-  const runUnlessRunning = (job: () => Promise<void>): void => {
-    if (!running.has(job))
-      running.set(
-        job,
-        job()
-          .catch(logFailure)
-          .finally(() => running.delete(job)),
-      );
+  const repeat = (intervalMs: number, job: () => Promise<void>): Loop => {
+    const loop = createLoop({ intervalMs, isFixedRate: true, onError: logFailure, clock });
+    loop.start(job, { delayMs: intervalMs });
+    return loop;
   };
 
   const readSamples = async (subject: UsageSubject, range: UsageRange): Promise<StoredSamples> =>
@@ -146,19 +142,16 @@ export const createUsageHistory = ({
     },
     /** @returns a function that stops recording and writes the rest. */
     start: (): (() => Promise<void>) => {
-      const repeat = (intervalMs: number, job: () => Promise<void>) =>
-        clock.every(intervalMs, () => runUnlessRunning(job));
-      const timers = [
+      const loops = [
         repeat(defaultIntervalMs, recordWorkloads),
         // The database does not speed up with the clock.
         repeat(clock.workTimeoutMs(minuteMs, minuteMs), flush),
       ];
-      if (isEnabled) timers.push(repeat(markIntervalMs, recordMarks));
-      else runUnlessRunning(prune);
+      if (isEnabled) loops.push(repeat(markIntervalMs, recordMarks));
+      const pruning = isEnabled ? null : prune().catch(logFailure);
       return async () => {
         stopping.abort();
-        for (const stopTimer of timers) stopTimer();
-        await Promise.all(running.values());
+        await Promise.all([pruning, ...loops.map((loop) => loop.stop())]);
         await marks.flush().then(samples.flushAll).catch(logFailure);
       };
     },

@@ -3,6 +3,7 @@
 // time and compares their responses.
 
 import type { Host } from '../../../hosts/host.ts';
+import { createLoop } from '../../../platform/loop.ts';
 import type { Cluster, SplitSide } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { ClusterReader } from '../observe/read.ts';
@@ -48,7 +49,7 @@ export const groupIntoSides = (views: readonly RaftView[]): SplitSide[] => {
   );
 };
 
-export type SplitWatcher = { stop(): void };
+export type SplitWatcher = { stop(): Promise<void> };
 
 export const createSplitWatcher = ({
   clusters,
@@ -62,7 +63,6 @@ export const createSplitWatcher = ({
   listCluster: ListCluster;
   read: ClusterReader;
 }): SplitWatcher => {
-  const stopping = new AbortController();
   const suspicions = new Map<string, { key: string; times: number; since: number }>();
 
   const claimsToManage = (cluster: Cluster, host: Host): boolean => {
@@ -157,22 +157,23 @@ export const createSplitWatcher = ({
       await updateSplit(current, groupIntoSides(views.filter((found) => found !== null)));
   };
 
-  const loop = async (): Promise<void> => {
-    while (!stopping.signal.aborted) {
-      const all = clusters.list().filter(({ dissolvedAt }) => dissolvedAt === null);
-      for (const id of suspicions.keys())
-        if (!all.some((cluster) => cluster.id === id)) suspicions.delete(id);
-      await Promise.all(
-        all.map((cluster) =>
-          compare(cluster).catch((error: unknown) =>
-            log.warn({ err: error, cluster: cluster.id }, 'managers could not be compared'),
-          ),
+  const loop = createLoop({
+    intervalMs: compareIntervalMs,
+    onError: (err) => log.warn({ err }, 'managers could not be compared'),
+    clock,
+  });
+  loop.start(async () => {
+    const all = clusters.list().filter(({ dissolvedAt }) => dissolvedAt === null);
+    for (const id of suspicions.keys()) if (!all.some((cluster) => cluster.id === id)) suspicions.delete(id);
+    await Promise.all(
+      all.map((cluster) =>
+        compare(cluster).catch((error: unknown) =>
+          log.warn({ err: error, cluster: cluster.id }, 'managers could not be compared'),
         ),
-      );
-      const isUrgent = suspicions.size > 0 || clusters.list().some(({ split }) => split !== null);
-      await clock.delay(isUrgent ? suspectIntervalMs : compareIntervalMs, stopping.signal);
-    }
-  };
-  void loop();
-  return { stop: () => stopping.abort() };
+      ),
+    );
+    const isUrgent = suspicions.size > 0 || clusters.list().some(({ split }) => split !== null);
+    return isUrgent ? suspectIntervalMs : compareIntervalMs;
+  });
+  return loop;
 };

@@ -1,8 +1,8 @@
 // Runs one watcher per cluster. It reads after every event and also on a timer, because the engine's events
 // can be lost.
 import type { Notice } from '../../../../protocol/messages.ts';
-import { Failure } from '../../../platform/failure.ts';
-import { createWakeSignal, type WakeSignal } from '../../../platform/wake-signal.ts';
+import { Failure, ignoreFailure } from '../../../platform/failure.ts';
+import { createLoop, type Loop } from '../../../platform/loop.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { LeaderlessGuard } from '../health/leaderless.ts';
 import type { RecordReadError } from '../health/read-errors.ts';
@@ -34,44 +34,43 @@ export const createClusterWatcher = ({
   recordReadError: RecordReadError;
   intervalMs: number;
 }) => {
-  const stopping = new AbortController();
-  const wakeSignals = new Map<string, WakeSignal>();
+  let isStopped = false;
+  const loops = new Map<string, Loop>();
   const delayedWakes = new Map<string, () => void>();
 
-  const watch = async (clusterId: string, wakeSignal: WakeSignal): Promise<void> => {
-    while (!stopping.signal.aborted && clusters.find(clusterId)?.dissolvedAt === null) {
-      // Start listening before the read, so that an event during the read triggers another one.
-      const wakeup = wakeSignal.wait(intervalMs, stopping.signal);
-      const began = clock.now();
-      const pendingRead = read.fresh(clusterId);
-      // This records the error long before the read itself fails and records it too.
-      unlessLeaderless(clusterId, pendingRead).catch((error: unknown) => {
-        if (error instanceof Failure && error.code === 'NO_LEADER')
-          void recordReadError(clusterId, error, began);
-      });
-      await pendingRead.catch((error: unknown) => {
-        if (!(error instanceof Failure))
-          log.error({ err: error, cluster: clusterId }, 'the watcher could not read');
-      });
-      if ((await wakeup) === 'woken') await clock.delay(debounceMs);
-    }
-    wakeSignals.delete(clusterId);
+  const readCluster = async (clusterId: string): Promise<void> => {
+    const began = clock.now();
+    const pendingRead = read.fresh(clusterId);
+    // This records the error long before the read itself fails and records it too.
+    unlessLeaderless(clusterId, pendingRead).catch((error: unknown) => {
+      if (error instanceof Failure && error.code === 'NO_LEADER')
+        void recordReadError(clusterId, error, began);
+    });
+    await pendingRead.catch(ignoreFailure);
   };
 
   const startWatching = (clusterId: string): void => {
-    if (wakeSignals.has(clusterId)) return;
-    const wakeSignal = createWakeSignal(clock);
-    wakeSignals.set(clusterId, wakeSignal);
-    watch(clusterId, wakeSignal).catch((error: unknown) =>
-      log.error({ err: error, cluster: clusterId }, 'a watcher ended'),
-    );
+    if (loops.has(clusterId) || isStopped) return;
+    const loop = createLoop({
+      intervalMs,
+      isFixedRate: true,
+      debounceMs,
+      onError: (err) => log.error({ err, cluster: clusterId }, 'the watcher could not read'),
+      clock,
+    });
+    loops.set(clusterId, loop);
+    loop.start(() => {
+      if (clusters.find(clusterId)?.dissolvedAt === null) return readCluster(clusterId);
+      loops.delete(clusterId);
+      return void loop.stop();
+    });
   };
 
   const wake = (clusterId: string | null | undefined): void => {
     if (!clusterId) return;
     delayedWakes.get(clusterId)?.();
     delayedWakes.delete(clusterId);
-    wakeSignals.get(clusterId)?.wake();
+    loops.get(clusterId)?.wake();
   };
   const wakeLater = (clusterId: string): void => {
     if (!delayedWakes.has(clusterId))
@@ -106,9 +105,10 @@ export const createClusterWatcher = ({
       if (isPublished) wakeLater(clusterId);
       else wake(clusterId);
     },
-    stop: (): void => {
-      stopping.abort();
+    stop: async (): Promise<void> => {
+      isStopped = true;
       for (const cancel of delayedWakes.values()) cancel();
+      await Promise.all([...loops.values()].map((loop) => loop.stop()));
     },
   };
 };

@@ -1,9 +1,9 @@
 // Keeps the inventory of data current, and answers questions about it.
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
+import { createLoop } from '../../../platform/loop.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { startInSlices } from '../../../platform/time-slices.ts';
-import { createLatchedWakeSignal } from '../../../platform/wake-signal.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import type { Clusters } from '../../clusters/registry.ts';
@@ -27,37 +27,24 @@ export const createDataTracker = async (
 ) => {
   const { hosts, clusters, state, db, clock, log } = options;
   const inventory = await loadInventory(db);
-  const stopping = new AbortController();
+  const onError = (err: unknown): void => log.error({ err }, 'the inventory of data was not updated');
+  const followLoop = createLoop({ intervalMs: recheckMs, minIntervalMs, onError, clock });
+  const scanLoop = createLoop({ intervalMs: recheckMs, onError, clock });
   const limit = createConcurrencyLimit(1);
   const exclusively = (work: () => Promise<void>): Promise<void> =>
-    limit(async () => (stopping.signal.aborted ? undefined : work()));
+    limit(async () => (followLoop.signal.aborted ? undefined : work()));
   const update = (compute: () => InventoryChange) => exclusively(() => inventory.apply(compute()));
   const deps = { ...options, inventory, update };
   const [follower, scanner] = [createServiceFollower(deps), createHostScanner(deps)];
-  const { wake, wait } = createLatchedWakeSignal(clock);
+  const { wake } = followLoop;
   const unsubscribe = state.onChange(wake);
   clusters.onForgotten(wake);
 
   const listReadableClusters = (): Cluster[] =>
     clusters.list().filter(({ id, readError }) => !readError && state.readAt(id).tasks !== null);
-  const logError = (err: unknown): void => {
-    if (!stopping.signal.aborted) log.error({ err }, 'the inventory of data was not updated');
-  };
   const followChanges = async (): Promise<void> => {
-    while (!stopping.signal.aborted) {
-      await exclusively(async () => {
-        await followHosts(deps);
-        for (const cluster of listReadableClusters()) await follower.examineCluster(cluster);
-      }).catch(logError);
-      await clock.delay(minIntervalMs, stopping.signal);
-      await wait(recheckMs, stopping.signal);
-    }
-  };
-  const scanPeriodically = async (): Promise<void> => {
-    while (!stopping.signal.aborted) {
-      await scanner.scanDueNodes(listReadableClusters()).catch(logError);
-      await clock.delay(recheckMs, stopping.signal);
-    }
+    await followHosts(deps);
+    for (const cluster of listReadableClusters()) await follower.examineCluster(cluster);
   };
 
   /** Reads the volumes of these nodes now. */
@@ -141,14 +128,14 @@ export const createDataTracker = async (
       limit(() => follower.acceptMove(cluster.id, serviceId)).then(wake),
     onChange: inventory.onChange,
     start: (): void => {
-      void followChanges();
-      void scanPeriodically();
+      followLoop.start(() => exclusively(followChanges));
+      scanLoop.start(() => scanner.scanDueNodes(listReadableClusters()));
     },
     /** Waits for the write in progress, but not for the responses to a scan. */
     stop: async (): Promise<void> => {
       unsubscribe();
-      stopping.abort();
-      await limit(async () => undefined);
+      void scanLoop.stop();
+      await Promise.all([followLoop.stop(), limit(async () => undefined)]);
     },
   };
 };
