@@ -12,7 +12,8 @@ export const permissions = {
   'node:availability': 'Set a node active, pause or drain.',
   'maintenance:run': 'Run, steer and pause rolling maintenance.',
   'node:label': 'Set and remove node labels.',
-  'node:promote': 'Promote nodes to manager.',
+  'node:promote':
+    'Promote nodes to manager. Also required to join hosts as managers and to read the manager token.',
   'service:write': 'Create, change, roll back and remove services, and see their environment.',
   'log:read': 'Read the logs of tasks. Each reading is recorded.',
   'problem:silence': 'Silence the notifications of problems for a time.',
@@ -20,7 +21,7 @@ export const permissions = {
   'operation:undo': 'Undo operations. Each change also needs its own permission.',
   'node:demote': 'Demote managers.',
   'node:remove': 'Remove nodes from a cluster.',
-  'host:join': 'Let hosts join a cluster.',
+  'host:join': 'Let hosts join a cluster. Joining as a manager also needs node:promote.',
   'host:leave': 'Let hosts leave their cluster.',
   'host:preflight': 'Check ports between hosts (preflight).',
   'host:enrol': 'Create and see enrolments for new hosts.',
@@ -41,7 +42,8 @@ export const permissions = {
   'secret:rotate': 'Rotate join tokens, unlock keys and root CAs.',
   'key:admin': 'See, create and revoke API keys and accounts; see and end sessions of others.',
   'session:create': 'Create your own sign-in links and end your own sessions.',
-  'secret:reveal': 'Read join tokens and unlock keys. Only in the role owner.',
+  'secret:reveal':
+    'Read join tokens and unlock keys. The manager token also needs node:promote. Only in the role owner.',
   'config:reveal':
     'Read the contents of configs, also in stored versions and exports. Each reading is recorded. Only in the role owner.',
   'service:privileged':

@@ -8,6 +8,8 @@ export type PlannedStep = {
   stage: number;
   mutation: string;
   permission: Permission;
+  /** What the mutation also requires for this input. */
+  additionalPermissions?: readonly Permission[];
   /** The mutation's input, as a caller would send it. */
   input: Record<string, unknown>;
   /** The kind and name of the object that the step changes. */

@@ -40,6 +40,11 @@ const isPermanentDenial = (code: string, steps: readonly PlannedStep[]): boolean
   code === 'FORBIDDEN' ||
   (code === 'NOT_ALLOWED' && !steps.some(({ mutation }) => membershipMutations.has(mutation)));
 
+const listPermissions = ({ permission, additionalPermissions = [] }: PlannedStep): string[] => [
+  permission,
+  ...additionalPermissions,
+];
+
 export type StepValidationDeps = RefusalDeps &
   StepsEffectDeps & {
     /** A getter, because the operations are created from their actions, including this one. */
@@ -66,14 +71,14 @@ export const validateSteps = async (
       clusterId,
       stacks: operation.stacks,
     });
-  const permissions = [...new Set(steps.map(({ permission }) => permission))];
+  const permissions = [...new Set(steps.flatMap(listPermissions))];
   const { denial } = checkAccess([], hasPermission, { subject: 'this change', needs: [], permissions });
   const denials = denial ? [denial] : [];
   // The dry runs are concurrent, so that they share their reads.
   const dryRuns = await Promise.all(
     steps
       .filter((step) => canValidateNow(step, steps) || (step.ready && serviceMutations.has(step.mutation)))
-      .filter(({ permission }) => hasPermission(permission))
+      .filter((step) => listPermissions(step).every(hasPermission))
       .map(async (step) => {
         const dryRun = { dryRun: true, override: operation.overrides, reason: operation.reason };
         const input = { ...step.input, ...dryRun };

@@ -1,4 +1,6 @@
 // Builds the steps that join hosts and give nodes their declared role, availability and labels.
+
+import { joinRolePermissions } from '../../swarm/clusters/actions/join-permissions.ts';
 import type { Availability, NodeRole } from '../../swarm/clusters/observe/observation.ts';
 import type { NodeComparison } from './compare-nodes.ts';
 import type { FleetDocument } from './document.ts';
@@ -47,6 +49,7 @@ const buildJoinStep = (
       stage: role === 'MANAGER' ? stepStages.joinManagers : stepStages.joinWorkers,
       mutation: 'joinHosts',
       permission: 'host:join',
+      additionalPermissions: joinRolePermissions[role],
       input: {
         cluster: clusterId,
         role,

@@ -2,6 +2,7 @@
 // https://docs.docker.com/engine/swarm/join-nodes/
 
 import * as z from 'zod';
+import type { Actor } from '../../audit/actor.ts';
 import { findHost } from '../../hosts/actions.ts';
 import type { AgentConnections } from '../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
@@ -28,6 +29,7 @@ import {
   joinAddressFields,
   requireFreeHost,
 } from '../clusters/actions/init.ts';
+import { findJoinRoleRefusal } from '../clusters/actions/join-permissions.ts';
 import { readJoinToken } from '../clusters/actions/join-tokens.ts';
 import { anyValue, joinedPath } from '../clusters/changes/attribution.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
@@ -64,7 +66,11 @@ const inputSchema = z
 type Input = z.infer<typeof inputSchema>;
 type Role = Input['role'];
 /** `kept` is the availability of the host's previous node. It is restored if the input sets none. */
-type Plan = Omit<Input, 'hosts'> & { hosts: (Input['hosts'][number] & { kept?: Availability })[] };
+type Plan = Omit<Input, 'hosts'> & {
+  hosts: (Input['hosts'][number] & { kept?: Availability })[];
+  /** Set if the caller may not add nodes in this role, and passed validation because all hosts were members. */
+  isRepeatOnly?: true;
+};
 
 /**
  * A join responds in 0.1 to 0.7 seconds, or in 20 with a wrong address. The node then appears within a
@@ -109,12 +115,23 @@ const checkJoin = (deps: MembershipDeps, host: Host, clusterId: string): void =>
   );
 };
 
-const validateJoin = async (
-  deps: MembershipDeps,
-  { cluster: id, hosts: requested, role, availability, restore }: Plan,
-): Promise<ValidationResult> => {
+const findRoleRefusal = (deps: MembershipDeps, actor: Actor, plan: Plan): Failure | null =>
+  findJoinRoleRefusal(deps, actor, plan, `joining as a ${plan.role.toLowerCase()}`);
+
+/** A repeated join adds no node, so it requires no permission for the role. */
+const authorizeRole = (deps: MembershipDeps, actor: Actor, plan: Plan): void => {
+  const refusal = findRoleRefusal(deps, actor, plan);
+  if (!refusal) return;
+  const hosts = plan.hosts.map(({ host }) => findHost(deps.hosts, host, null));
+  if (hosts.some((host) => !findMemberNodeId(host, deps.clusters, plan.cluster))) throw refusal;
+  plan.isRepeatOnly = true;
+};
+
+const validateJoin = async (deps: MembershipDeps, plan: Plan, actor: Actor): Promise<ValidationResult> => {
+  const { cluster: id, hosts: requested, role, availability, restore } = plan;
   const cluster = getWritableCluster(deps, id);
   const state = await deps.read.fresh(id);
+  authorizeRole(deps, actor, plan);
   const { nodes } = state;
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
@@ -286,7 +303,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
     isReachable: async (plan) =>
       plan.hosts.every(({ host }) => deps.agentConnections.get(host) !== null) &&
       (await read.isReachable(plan.cluster)),
-    validate: (plan) => validateJoin(deps, plan),
+    validate: (plan, { actor }) => validateJoin(deps, plan, actor),
     // Managers join one at a time, because each of them changes the raft group.
     execute: (run, plan) =>
       run.forEachTarget(
@@ -296,6 +313,10 @@ export const joinHostsAction = (deps: MembershipDeps) => {
           if (!requested || !host) throw new Failure('NOT_FOUND', `no host ${target.name}`);
           const existingNodeId = findMemberNodeId(host, clusters, plan.cluster);
           if (existingNodeId && !run.resumed) return;
+          // The host has left since the validation, for example while the server restarted.
+          const refusal =
+            !existingNodeId && plan.isRepeatOnly && findRoleRefusal(deps, run.operation.actor, plan);
+          if (refusal) throw refusal;
           const hasLabelsToSet = requested.labels.length > 0;
           const availability = plan.availability ?? requested.kept ?? 'ACTIVE';
           const initialAvailability = toEngineAvailability(hasLabelsToSet ? 'DRAIN' : availability);

@@ -42,6 +42,10 @@ const FleetStepRef = builder.objectRef<FleetStep & { position: number }>('FleetS
       description: 'The mutation’s permission and safety checks apply.',
     }),
     permission: t.exposeString('permission', { description: 'The permission that the mutation requires.' }),
+    additionalPermissions: t.stringList({
+      description: 'The permissions that this step also requires, such as node:promote to join managers.',
+      resolve: ({ additionalPermissions = [] }) => additionalPermissions,
+    }),
     kind: t.expose('kind', { type: FleetKindEnum }),
     name: t.exposeString('name', {
       description: 'Name of the object to change, or names if there are several.',

@@ -15,6 +15,7 @@ import { findCluster } from '../find.ts';
 import { changeThroughManager } from '../managers/change-through-manager.ts';
 import { type ManagerDeps, queryManager } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
+import { findJoinRoleRefusal, type JoinPermissionDeps } from './join-permissions.ts';
 import { readWritableCluster, type SpecDeps } from './write-swarm-spec.ts';
 
 const tokenInputSchema = z.object({ cluster: z.string().min(1), role: z.enum(['WORKER', 'MANAGER']) });
@@ -63,13 +64,15 @@ const recordTokenTime = (
 export const revealJoinTokenMutation = defineMutation('revealJoinToken', 'secret:reveal', tokenInputSchema);
 
 /** This also works on a cluster that is not adopted, because reading changes nothing. */
-export const revealJoinTokenAction = (deps: SpecDeps) =>
+export const revealJoinTokenAction = (deps: SpecDeps & JoinPermissionDeps) =>
   defineAction({
     ...revealJoinTokenMutation,
     ...tokenActionBase(deps),
     affectsTasks: false,
-    validate: async ({ cluster: id }) => {
-      const cluster = deps.clusters.find(id);
+    validate: async (plan, { actor }) => {
+      const refusal = findJoinRoleRefusal(deps, actor, plan, `reading the ${plan.role.toLowerCase()} token`);
+      if (refusal) throw refusal;
+      const cluster = deps.clusters.find(plan.cluster);
       if (cluster) deps.managers.requireFirst(cluster);
     },
     execute: (run, { cluster: id, role }) =>

@@ -112,7 +112,8 @@ operationMutation(rotateJoinTokenMutation, {
 });
 
 payloadMutation(revealJoinTokenMutation, {
-  description: 'Reads a join token from a manager and records that first. joinHosts works without a token.',
+  description:
+    'Reads a join token from a manager and records that first. The token of the role MANAGER also requires the permission node:promote. joinHosts works without a token.',
   fields: tokenFields,
   payload: (t: PayloadFields<{ token: string; command: string }>) => ({
     token: t.string({

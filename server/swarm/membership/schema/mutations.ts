@@ -34,7 +34,11 @@ operationMutation(joinHostsMutation, {
   fields: (t) => ({
     cluster: t.id({ required: true }),
     hosts: t.field({ type: [JoinHostInput], required: true }),
-    role: t.field({ type: NodeRoleEnum, description: 'Default WORKER.' }),
+    role: t.field({
+      type: NodeRoleEnum,
+      description:
+        'Default WORKER. MANAGER also requires the permission node:promote, unless all hosts are already members.',
+    }),
     availability: t.field({ type: AvailabilityEnum, description: 'Default ACTIVE.' }),
     restore: t.boolean({
       description:

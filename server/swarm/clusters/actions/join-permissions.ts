@@ -1,0 +1,35 @@
+// The permission that joining as a manager requires, whether Skep uses the join token or the caller does.
+import { wholeCluster } from '../../../../shared/grants.ts';
+import type { Actor } from '../../../audit/actor.ts';
+import type { Authorize } from '../../../operations/action.ts';
+import { needsPermission, type PermissionHintDeps } from '../../../operations/needs-permission.ts';
+import type { Permission } from '../../../operations/permissions.ts';
+import { Failure } from '../../../platform/failure.ts';
+import type { NodeRole } from '../observe/observation.ts';
+
+export type JoinPermissionDeps = PermissionHintDeps & { authorize: Authorize };
+
+/** What a join in each role requires in addition to the permission of its mutation. */
+export const joinRolePermissions: Readonly<Record<NodeRole, readonly Permission[]>> = {
+  WORKER: [],
+  MANAGER: ['node:promote'],
+};
+
+/**
+ * Every action that uses or reveals a join token calls this in its validation, so that dry runs and queued
+ * operations are checked too.
+ * @param subject what requires the permission. It starts the message.
+ * @returns a FORBIDDEN failure, or null if the actor may add nodes in this role.
+ */
+export const findJoinRoleRefusal = (
+  deps: JoinPermissionDeps,
+  actor: Actor,
+  { cluster, role }: { cluster: string; role: NodeRole },
+  subject: string,
+): Failure | null => {
+  const place = wholeCluster(cluster);
+  const missing = joinRolePermissions[role].filter((permission) => !deps.authorize(actor, permission, place));
+  if (missing.length === 0) return null;
+  const { code, message, hint } = needsPermission(deps, actor, place, subject, ...missing);
+  return new Failure(code, message, `join as a worker instead. To add managers, ${hint}`);
+};
