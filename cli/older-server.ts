@@ -27,18 +27,22 @@ export const newestFields = [
   'commit',
 ];
 
-/** 0: the server has all fields. 1: it is 0.2.0. 2: it is older. */
-export type ServerAge = 0 | 1 | 2;
+/** The fields of that sort that 0.3.0 lacks too. */
+export const fieldsAfter030 = ['additionalPermissions'];
+
+/** 0: the server has all fields. 1: it is 0.3.0. 2: it is 0.2.0. 3: it is older. */
+export type ServerAge = 0 | 1 | 2 | 3;
 
 /** Returns the least age of a server that sends this error. It validates first, so nothing was executed. */
 export const inferServerAge = (error: unknown): ServerAge => {
   const message = error instanceof Error ? error.message : '';
   const isRejected = (field: string): boolean => message.startsWith(`Cannot query field "${field}" `);
-  if (newestFields.some(isRejected)) return 1;
+  if (fieldsAfter030.some(isRejected)) return 1;
+  if (newestFields.some(isRejected)) return 2;
   return message.startsWith('Cannot query field "services" on type "Impact"') ||
     message.startsWith('Unknown argument "allowStale" on field "Query.stacks"') ||
     newerFields.some(isRejected)
-    ? 2
+    ? 3
     : 0;
 };
 

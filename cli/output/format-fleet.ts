@@ -53,10 +53,11 @@ export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: Flee
         ),
         formatTable(
           ['STEP', 'WHAT HAPPENS', 'PERMISSION'],
-          steps.map(({ position, mutation, name, permission }) => [
+          steps.map(({ position, mutation, name, permission, additionalPermissions }) => [
             String(position),
             formatTargetName(`${mutation} ${name}`, 'applyFleet'),
-            permission,
+            // Servers up to 0.3.0 do not have the second field.
+            [permission, ...(additionalPermissions ?? [])].join(', '),
           ]),
         ),
       ];

@@ -15,6 +15,7 @@ import {
   CreateApiKeyDocument,
   OperationByIdDocument,
   OperationChangedDocument,
+  PlanFleetDocument,
   ServiceDetailsDocument,
   ServiceNamesDocument,
   StackNamesDocument,
@@ -117,20 +118,31 @@ it('omits only what 0.2.0 lacks from a query to that release', () => {
     readFileSync(new URL('../fixtures/releases/0.2.0/schema.graphql', import.meta.url), 'utf8'),
   );
   for (const document of [StacksDocument, ServiceDetailsDocument].map(String)) {
-    expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
-    const adapted = withoutNewerFields(document, 1);
+    expect(inferServerAge(validate(released, parse(document))[0])).toBe(2);
+    const adapted = withoutNewerFields(document, 2);
     expect(validate(released, parse(adapted))).toEqual([]);
     expect(adapted).toContain('allowStale: true');
   }
   for (const document of [StackVersionsDocument, AuditLogDocument].map(String)) {
-    expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
-    expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
+    expect(inferServerAge(validate(released, parse(document))[0])).toBe(2);
+    expect(validate(released, parse(withoutNewerFields(document, 2)))).toEqual([]);
   }
+});
+
+it('omits only the additional permissions from a fleet plan for 0.3.0', () => {
+  const released = buildSchema(
+    readFileSync(new URL('../fixtures/releases/0.2.0/schema.graphql', import.meta.url), 'utf8'),
+  );
+  // The plan's other fields are the same in 0.2.0.
+  const document = String(PlanFleetDocument);
+  expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
+  expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
+  expect(withoutNewerFields(String(WhoamiDocument), 1)).toContain('grants');
 });
 
 it('omits fields however a document is formatted', () => {
   for (const document of [StacksDocument, StackNamesDocument, ServiceNamesDocument, OperationByIdDocument])
-    expect(validate(schema, parse(withoutNewerFields(stripIgnoredCharacters(String(document)), 2)))).toEqual(
+    expect(validate(schema, parse(withoutNewerFields(stripIgnoredCharacters(String(document)), 3)))).toEqual(
       [],
     );
 });
@@ -141,7 +153,7 @@ it('finds no git sources on a server that has none', async () => {
 
 it('manages keys and accounts without grants, and says that --grant needs a newer server', async () => {
   for (const document of [ApiKeysDocument, AccountsDocument, CreateApiKeyDocument])
-    expect(validate(schema, parse(withoutNewerFields(String(document), 2)))).toEqual([]);
+    expect(validate(schema, parse(withoutNewerFields(String(document), 3)))).toEqual([]);
   const session = connect();
   const { viewer: received } = await session.request(WhoamiDocument, {});
   expect((await loadGrantFormatter(session, [received]))(received)).toEqual(['operator:stack=shop']);
