@@ -66,6 +66,31 @@ describe.skipIf(browserSkipReason)(
       await page.keyboard.press('Escape');
     });
 
+    it('cannot choose the role manager with permissions to join and to read tokens', async () => {
+      const { createApiKey } = await system.graphql(
+        'mutation { createApiKey(input: { name: "joins", role: VIEWER, permissions: ["host:join", "secret:reveal"] }) { key } }',
+      );
+      const { host } = await system.enrol(await system.machines.addHost());
+      const { page: other } = await openBrowserSession(browser);
+      await signIn(other, getConsoleUrl(system), createApiKey.key);
+      const expectWorkersOnly = async (): Promise<void> => {
+        const dialog = other.getByRole('dialog');
+        await dialog.getByText('Viewers cannot promote nodes (permission node:promote)').waitFor();
+        await dialog.getByRole('button', { name: 'Manager', disabled: true }).click({ force: true });
+        await dialog.getByRole('button', { name: 'Worker', pressed: true }).waitFor();
+        await other.keyboard.press('Escape');
+      };
+      await other.getByRole('link', { name: 'Overview' }).click();
+      await other.getByRole('button', { name: 'Actions for test' }).click();
+      await other.getByRole('menuitem', { name: 'Show join command' }).click();
+      await expectWorkersOnly();
+      await other.getByRole('link', { name: 'Nodes', exact: true }).click();
+      await other.getByRole('checkbox', { name: host.hostname }).check();
+      await other.getByRole('button', { name: 'More actions' }).click();
+      await other.getByRole('menuitem', { name: 'Join swarm' }).press('Enter');
+      await expectWorkersOnly();
+    });
+
     it('is signed out when the key is revoked, and sees the reason', async () => {
       await system.graphql(
         'mutation($id: ID!) { revokeApiKey(input: { id: $id, reason: "gone" }) { state } }',

@@ -8,10 +8,11 @@ import { type ApiError, RequestError } from '../live/transport.ts';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Dialog } from '../ui/dialog.tsx';
-import { Choice, ReasonField } from '../ui/field.tsx';
+import { ReasonField } from '../ui/field.tsx';
 import { ErrorList } from '../ui/notice.tsx';
 import { TimeSpan } from '../ui/time.tsx';
-import { type Role, roleChoices } from './roles.ts';
+import { JoinRoleChoice } from './join-role-choice.tsx';
+import type { Role } from './roles.ts';
 
 export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummary; onClose: () => void }) => {
   const request = useRequest();
@@ -51,10 +52,9 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
         </>
       }
     >
-      <Choice
-        label="Role"
+      <JoinRoleChoice
+        cluster={cluster.id}
         value={role}
-        choices={roleChoices}
         onChange={(next) => {
           setRole(next);
           setCommand(null);

@@ -15,6 +15,8 @@ export const describePlanStep = ({ mutation, kind, name }: FleetPlan['steps'][nu
 
 export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared } }: { plan: FleetPlan }) => {
   const checkPermission = usePermission();
+  const findPermissionError = ({ permission, additionalPermissions }: FleetPlan['steps'][number]) =>
+    [permission, ...additionalPermissions].map((name) => checkPermission(name)).find(Boolean);
   const unchangeable = differences.filter(({ changeable }) => !changeable);
   const kinds = [...new Set(undeclared.map(({ kind }) => kind))];
   return (
@@ -39,8 +41,8 @@ export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared }
         <details key={step.key} className="open" data-step={step.key}>
           <summary>
             <b>{describePlanStep(step)}</b>
-            <span className={checkPermission(step.permission) ? 'bad' : 'quiet'}>
-              {checkPermission(step.permission) ?? plural(step.differences.length, 'difference')}
+            <span className={findPermissionError(step) ? 'bad' : 'quiet'}>
+              {findPermissionError(step) ?? plural(step.differences.length, 'difference')}
             </span>
           </summary>
           <div>

@@ -6,6 +6,8 @@ import { InitClusterDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
+import { usePermission } from '../session/viewer.tsx';
 import { Checkbox, TextField } from '../ui/field.tsx';
 import { AddressField } from './address-field.tsx';
 import { createMultiHostSwarmAction, describeHostRoles } from './create-swarm.ts';
@@ -26,6 +28,8 @@ export const CreateSwarmDialog = ({
 }) => {
   const [host, ...others] = hosts;
   const request = useRequest();
+  // Only a grant for all clusters covers one that does not exist yet.
+  const promoteError = usePermission(wholeCluster(null))('node:promote');
   const [name, setName] = useState('');
   const [advertise, setAdvertise] = useState(() => getReachableAddresses(host)[0]?.address ?? '');
   const [listen, setListen] = useState('');
@@ -52,13 +56,13 @@ export const CreateSwarmDialog = ({
     {
       title: 'Create swarm',
       subject: `on ${formatHostNames(hosts)}`,
-      meaning: others.length === 0 ? 'Other hosts can join then.' : describeHostRoles(hosts),
+      meaning: others.length === 0 ? 'Other hosts can join then.' : describeHostRoles(hosts, promoteError),
       permission: 'cluster:init',
     },
   );
   return (
     <ActionDialog
-      action={createMultiHostSwarmAction(request, initAction, hosts)}
+      action={createMultiHostSwarmAction(request, initAction, hosts, promoteError)}
       onClose={onClose}
       isComplete={advertise.trim() !== ''}
     >

@@ -6,19 +6,24 @@ import { formatList } from '../ui/format.ts';
 import type { HostSummary } from './state.ts';
 
 /** A new swarm gets three managers if possible, so that one can fail. */
-const getManagerCount = (count: number): number => (count < 3 ? 1 : 3);
+const getManagerCount = (count: number, promoteError: string | null): number =>
+  count < 3 || promoteError !== null ? 1 : 3;
 
 const listHostNames = (hosts: readonly HostSummary[]): string => formatList(hosts.map(({ name }) => name));
 
-/** Returns text such as `a, b and c become managers, so one of them can fail. d becomes a worker.` */
-export const describeHostRoles = (hosts: readonly HostSummary[]): string => {
-  const managers = hosts.slice(0, getManagerCount(hosts.length));
+/**
+ * Returns text such as `a, b and c become managers, so one of them can fail. d becomes a worker.`
+ * @param promoteError why the viewer may not add managers, or null.
+ */
+export const describeHostRoles = (hosts: readonly HostSummary[], promoteError: string | null): string => {
+  const managers = hosts.slice(0, getManagerCount(hosts.length, promoteError));
   const workers = hosts.slice(managers.length);
   const describeRole = (group: readonly HostSummary[], singular: string, plural: string): string =>
     `${listHostNames(group)} ${group.length === 1 ? `becomes ${singular}` : `become ${plural}`}`;
   return [
     `${describeRole(managers, 'the manager', 'managers, so one of them can fail')}.`,
     ...(workers.length > 0 ? [`${describeRole(workers, 'a worker', 'workers')}.`] : []),
+    ...(managers.length < getManagerCount(hosts.length, null) ? [`${promoteError}.`] : []),
   ].join(' ');
 };
 
@@ -27,10 +32,11 @@ export const createMultiHostSwarmAction = (
   request: RequestFn,
   initAction: Action,
   hosts: readonly HostSummary[],
+  promoteError: string | null,
 ): Action => {
   const others = hosts.slice(1);
   if (others.length === 0) return initAction;
-  const joiningManagerCount = getManagerCount(hosts.length) - 1;
+  const joiningManagerCount = getManagerCount(hosts.length, promoteError) - 1;
   const groups: readonly (readonly [NodeRole, readonly HostSummary[]])[] = [
     ['MANAGER', others.slice(0, joiningManagerCount)],
     ['WORKER', others.slice(joiningManagerCount)],

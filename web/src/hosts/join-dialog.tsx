@@ -4,7 +4,8 @@ import { useState } from 'react';
 import { JoinHostsDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { type Role, roleChoices } from '../clusters/roles.ts';
+import { JoinRoleChoice } from '../clusters/join-role-choice.tsx';
+import type { Role } from '../clusters/roles.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
@@ -76,9 +77,7 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; 
           </select>
         </Field>
       )}
-      <div>
-        <Choice label="Role" value={role} choices={roleChoices} onChange={setRole} />
-      </div>
+      <JoinRoleChoice cluster={cluster} value={role} onChange={setRole} />
       <TextField
         label="Labels"
         hint="Optional, separated by spaces. They are set before the first task starts."

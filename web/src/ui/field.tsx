@@ -88,20 +88,34 @@ export const Choice = <Value extends string>({
   label,
   value,
   choices,
+  disabledReasons,
   onChange,
 }: {
   /** The accessible name for screen readers. */
   label: string;
   value: Value;
   choices: readonly (readonly [value: Value, label: ReactNode])[];
+  /** A choice with a reason is disabled. It stays visible and focusable. */
+  disabledReasons?: Partial<Record<Value, string | null>>;
   onChange: (value: Value) => void;
 }) => (
   // biome-ignore lint/a11y/useSemanticElements: a fieldset cannot scroll horizontally
   <div className="seg" role="group" aria-label={label}>
-    {choices.map(([option, text]) => (
-      <button key={option} type="button" aria-pressed={option === value} onClick={() => onChange(option)}>
-        {text}
-      </button>
-    ))}
+    {choices.map(([option, text]) => {
+      const reason = disabledReasons?.[option] ?? undefined;
+      return (
+        <button
+          key={option}
+          type="button"
+          title={reason}
+          aria-pressed={option === value}
+          aria-disabled={reason !== undefined || undefined}
+          aria-description={reason}
+          onClick={() => reason === undefined && onChange(option)}
+        >
+          {text}
+        </button>
+      );
+    })}
   </div>
 );
