@@ -63,6 +63,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   revealJoinToken: 'swarm join-token',
   revealUnlockKey: 'swarm unlock-key',
   revokeApiKey: 'key revoke',
+  revokeEnrolment: 'enrolment revoke',
   revokeHost: 'host revoke',
   revokeSession: null,
   revokeStackApprovals: 'stack revoke',

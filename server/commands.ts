@@ -187,7 +187,7 @@ Next:
      Open operations end as UNRESOLVED and are not repeated. Old event cursors get CURSOR_TOO_OLD.
      Stacks that follow git wait for a confirmation if their files changed after the backup: see skep problems.
   2. Check the audit records restored and commandsOfLostTime, and run: skep audit verify
-  3. Everything revoked after ${madeAt} is valid again: check API keys, hosts and enrolments.
+  3. Everything revoked after ${madeAt} is valid again: check API keys, hosts and enrolments (skep enrolment ls).
   4. If hosts stay offline and the audit log has a record otherServer, start the server once with SKEP_TAKE_OVER set to
      the generation in that record.`;
 

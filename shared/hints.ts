@@ -4,6 +4,7 @@
 export const hints = {
   listClusters: { api: 'list clusters', cli: 'List clusters: skep cluster ls' },
   listHosts: { api: 'list hosts', cli: 'List hosts: skep host ls' },
+  listEnrolments: { api: 'list enrolments', cli: 'List install lines: skep enrolment ls --all' },
   listNodes: { api: 'list nodes', cli: 'List nodes: skep node ls' },
   listNetworks: { api: 'list networks', cli: 'List networks: skep network ls' },
   listSecrets: { api: 'list secrets', cli: 'List secrets: skep secret ls' },

@@ -18,6 +18,23 @@ export const enrolmentMinutes = 15;
 
 export type Enrolment = Omit<Row, 'hash'>;
 
+export const enrolmentStates = ['OPEN', 'USED', 'EXPIRED', 'REVOKED'] as const;
+
+export const getEnrolmentState = (
+  { revokedAt, usedAt, expiresAt }: Enrolment,
+  now: Date,
+): (typeof enrolmentStates)[number] => {
+  if (revokedAt !== null) return 'REVOKED';
+  if (usedAt !== null) return 'USED';
+  return expiresAt > now ? 'OPEN' : 'EXPIRED';
+};
+
+/** The condition for rows in the state OPEN. */
+const whereOpen = (now: Date) => ({ revokedAt: null, usedAt: null, expiresAt: { gt: now } });
+
+/** A shorter prefix of an id could match a mistyped name. */
+const idPrefixPattern = /^[0-9a-f]{4,12}$/;
+
 export const newEnrolmentId = (): string => randomBytes(6).toString('hex');
 const sha256 = (token: string): string => createHash('sha256').update(token).digest('hex');
 /** The id is deterministic, so an agent that retries gets the same host. */
@@ -56,6 +73,20 @@ export const createEnrolments = ({
       'the enrolment secret is unknown, used or expired',
       'create a new one with createEnrolment',
     );
+
+  /**
+   * Only the holder of the secret learns that it is revoked. That is no guess, so it does not count towards the
+   * rate limit: a retrying agent would otherwise lock out the other hosts at its address.
+   */
+  const assertNotRevoked = async (id: string, hash: string): Promise<void> => {
+    if ((await db.read.enrolment.count({ where: { id, hash, revokedAt: { not: null } } })) > 0)
+      // The install script recognizes the start of this message.
+      throw new Failure(
+        'NOT_FOUND',
+        `the enrolment secret is revoked (enrolment ${id})`,
+        'create a new one with createEnrolment',
+      );
+  };
 
   /**
    * Returns the preferred name, with a numeric suffix if it is taken. Two hosts can have the same hostname.
@@ -108,12 +139,61 @@ export const createEnrolments = ({
       await events.transact(async (tx) => void (await tx.enrolment.create({ data })));
       return { secret: `skep_enr_${id}.${secret}.${identity.pin}`, expiresAt };
     },
-    list: (): Promise<Enrolment[]> =>
-      db.read.enrolment.findMany({ omit: { hash: true }, orderBy: { createdAt: 'desc' }, take: 1_000 }),
+    /** Lists the newest 1,000 that match. */
+    list: ({ onlyOpen, createdById }: { onlyOpen: boolean; createdById?: string }): Promise<Enrolment[]> =>
+      db.read.enrolment.findMany({
+        where: { ...(onlyOpen && whereOpen(clock.now())), ...(createdById !== undefined && { createdById }) },
+        omit: { hash: true },
+        orderBy: { createdAt: 'desc' },
+        take: 1_000,
+      }),
     find: (id: string): Promise<Enrolment | null> =>
       db.read.enrolment.findUnique({ where: { id }, omit: { hash: true } }),
+    /** Returns the matches by id, else by the name of an open one, else by any name, else by id prefix. */
+    findByReference: async (reference: string): Promise<Enrolment[]> => {
+      // PostgreSQL rejects this character.
+      if (reference.includes('\0')) return [];
+      const conditions = [
+        { id: reference },
+        { hostName: reference, ...whereOpen(clock.now()) },
+        { hostName: reference },
+        ...(idPrefixPattern.test(reference) ? [{ id: { startsWith: reference } }] : []),
+      ];
+      for (const where of conditions) {
+        const matches = await db.read.enrolment.findMany({
+          where,
+          omit: { hash: true },
+          orderBy: { createdAt: 'desc' },
+        });
+        if (matches.length > 0) return matches;
+      }
+      return [];
+    },
     /**
-     * @throws Failure NOT_FOUND if the secret is unknown, used or expired, without revealing which;
+     * Lists the hosts that it added, by name, except forgotten ones. If the migration found no audit record of a
+     * host, the host's id still shows which enrolment it was derived from.
+     */
+    listHosts: ({ id, hostId }: Enrolment): Host[] =>
+      hostId === null
+        ? []
+        : hosts
+            .sorted()
+            .filter((host) =>
+              host.enrolmentId === null
+                ? host.id === deriveHostId(id, host.publicKey)
+                : host.enrolmentId === id,
+            ),
+    /** @returns false if it was already revoked. */
+    revoke: (id: string, revokedAt: Date): Promise<boolean> =>
+      events.transact(async (tx) => {
+        const { count } = await tx.enrolment.updateMany({
+          where: { id, revokedAt: null },
+          data: { revokedAt },
+        });
+        return count === 1;
+      }),
+    /**
+     * @throws Failure NOT_FOUND if the secret is revoked, or unknown, used or expired, without revealing which;
      * ENGINE_CLAIMED; KEY_KNOWN; RATE_LIMITED.
      */
     redeem: async ({
@@ -139,14 +219,16 @@ export const createEnrolments = ({
       if (!isEd25519(publicKey))
         throw new Failure('BAD_USER_INPUT', 'publicKey must be an Ed25519 key in SPKI DER, base64url');
       const now = clock.now();
+      await assertNotRevoked(id, sha256(token));
       const existing = await findEnrolledHost(id, sha256(token), publicKey, now);
       if (existing) return existing;
       await failpoint('enrolment.beforeSpend');
       const enrolled = await events.transact(
         async (tx, emit): Promise<Host | null> => {
-          // The update itself spends the secret, so only one of several concurrent attempts finds it unused.
+          // The update itself spends the secret, so only one of several concurrent attempts finds it unused,
+          // and none does after a revocation.
           const spent = await tx.enrolment.updateMany({
-            where: { id, hash: sha256(token), usedAt: null, expiresAt: { gt: now } },
+            where: { id, hash: sha256(token), ...whereOpen(now) },
             data: { hostsLeft: { decrement: 1 } },
           });
           if (spent.count !== 1) return null;
@@ -159,6 +241,7 @@ export const createEnrolments = ({
             status: 'ENROLLED',
             report: null,
             enrolledAt: now,
+            enrolmentId: id,
             lastSeenAt: null,
             revokedAt: null,
             quarantine: null,
@@ -185,7 +268,10 @@ export const createEnrolments = ({
         },
         (host) => host && hosts.markAdded(host),
       );
-      if (!enrolled) return rejectSecret();
+      if (!enrolled) {
+        await assertNotRevoked(id, sha256(token));
+        return rejectSecret();
+      }
       await failpoint('enrolment.beforeAnswer');
       return enrolled;
     },

@@ -38,6 +38,8 @@ export type Host = {
   /** The agent's latest report, or null before the first one. */
   report: HostReport | null;
   enrolledAt: Date;
+  /** The enrolment that added it. It can be null for a host from 0.3.0 or earlier. */
+  enrolmentId: string | null;
   lastSeenAt: Date | null;
   revokedAt: Date | null;
   quarantine: Quarantine | null;

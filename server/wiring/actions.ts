@@ -80,6 +80,7 @@ import type { Enrolments } from '../hosts/enrolments.ts';
 import type { MemberLinkDeps } from '../hosts/preflight/member-links.ts';
 import { preflightAction } from '../hosts/preflight/preflight.ts';
 import type { PublishedPortDeps } from '../hosts/preflight/published-port-findings.ts';
+import { revokeEnrolmentAction, withOpenEnrolmentsWarning } from '../hosts/revoke-enrolment.ts';
 import { type UpdateAgentsDeps, updateAgentsAction } from '../hosts/update-agents.ts';
 import type { AnyAction } from '../operations/action.ts';
 import { cancelOperationAction } from '../operations/cancel.ts';
@@ -173,14 +174,15 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     sealAuditAction(deps.sealHistory),
     createApiKeyAction(apiKeys, principals, clock),
     updateApiKeyAction(apiKeys, principals),
-    revokeApiKeyAction(apiKeys, principals),
+    withOpenEnrolmentsWarning(deps, revokeApiKeyAction(apiKeys, principals)),
     createSignInLinkAction(principals, deps.tickets),
     revokeSessionAction(deps),
     createAccountAction(deps),
     updateAccountAction(deps),
-    deleteAccountAction(deps),
+    withOpenEnrolmentsWarning(deps, deleteAccountAction(deps)),
     setPasswordAction(deps),
     createEnrolmentAction(enrolments),
+    revokeEnrolmentAction(deps),
     renameHostAction(deps),
     revokeHostAction(deps),
     releaseHostAction(deps),

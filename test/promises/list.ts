@@ -384,8 +384,8 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         name: 'of a hundred that try one secret at once, one is enrolled',
         broken: {
           file: 'server/hosts/enrolments.ts',
-          find: 'usedAt: null, expiresAt: { gt: now } },',
-          replace: 'expiresAt: { gt: now } },',
+          find: 'usedAt: null, expiresAt: { gt: now } });',
+          replace: 'expiresAt: { gt: now } });',
         },
       },
     ],

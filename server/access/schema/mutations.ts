@@ -56,7 +56,8 @@ operationMutation(updateApiKeyMutation, {
 });
 
 operationMutation(revokeApiKeyMutation, {
-  description: 'Revokes a key and closes its connections at once.',
+  description:
+    'Revokes a key and closes its connections at once. Its enrolments stay valid; a warning names those that are open.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
 

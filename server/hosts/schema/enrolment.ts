@@ -1,6 +1,9 @@
 // The GraphQL type for enrolments.
+import { toActor } from '../../access/principals.ts';
+import { ActorRef } from '../../audit/schema/record.ts';
 import { builder } from '../../graphql/builder.ts';
-import type { Enrolment } from '../enrolments.ts';
+import { type Enrolment, getEnrolmentState } from '../enrolments.ts';
+import { EnrolmentStateEnum } from './enums.ts';
 import { HostRef } from './host.ts';
 
 export const EnrolmentRef = builder.objectRef<Enrolment>('Enrolment').implement({
@@ -12,21 +15,40 @@ export const EnrolmentRef = builder.objectRef<Enrolment>('Enrolment').implement(
       description: 'Name that the host will get. Null: its hostname.',
     }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
+    createdBy: t.field({
+      type: ActorRef,
+      nullable: true,
+      description: 'The key or user that created it, with its current name. Null if Skep no longer knows it.',
+      resolve: ({ createdById }, _, { principals }) => {
+        const creator = principals.find(createdById);
+        return creator && toActor(creator);
+      },
+    }),
+    state: t.field({
+      type: EnrolmentStateEnum,
+      resolve: (enrolment, _, { clock }) => getEnrolmentState(enrolment, clock.now()),
+    }),
+    revokedAt: t.expose('revokedAt', { type: 'DateTime', nullable: true }),
     expiresAt: t.expose('expiresAt', { type: 'DateTime' }),
     hostsLeft: t.int({
-      description: 'How many more hosts can use it until it expires.',
-      resolve: ({ hostsLeft, usedAt }) => (usedAt === null ? hostsLeft : 0),
+      description: 'How many more hosts can use it until it expires. 0 if it is revoked.',
+      resolve: ({ hostsLeft, usedAt, revokedAt }) => (usedAt === null && revokedAt === null ? hostsLeft : 0),
     }),
     usedAt: t.expose('usedAt', {
       type: 'DateTime',
       nullable: true,
-      description: 'When the last allowed host used it. Null if more hosts can.',
+      description: 'When the last allowed host used it. Null if it was not used up.',
     }),
     host: t.field({
       type: HostRef,
       nullable: true,
       description: 'The host that used it last.',
       resolve: ({ hostId }, _, { hosts }) => (hostId === null ? null : hosts.find(hostId)),
+    }),
+    hosts: t.field({
+      type: [HostRef],
+      description: 'The hosts that it added, sorted by name. Forgotten hosts are only in the audit log.',
+      resolve: (enrolment, _, { enrolments }) => enrolments.listHosts(enrolment),
     }),
   }),
 });

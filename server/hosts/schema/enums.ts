@@ -2,6 +2,7 @@
 
 import { localStates } from '../../../protocol/report.ts';
 import { builder } from '../../graphql/builder.ts';
+import { enrolmentStates } from '../enrolments.ts';
 import { hostStatuses, quarantineReasons } from '../host.ts';
 import type { kernelFeatureStates } from '../kernel.ts';
 
@@ -9,6 +10,11 @@ export const HostStatusEnum = builder.enumType('HostStatus', {
   description:
     'ENROLLED: its agent has never connected. QUARANTINED: its key may be copied, so Skep ignores its agent. More values may be added.',
   values: hostStatuses,
+});
+export const EnrolmentStateEnum = builder.enumType('EnrolmentState', {
+  description:
+    'Only an OPEN enrolment adds hosts. USED: all allowed hosts have used it. EXPIRED: its time is over, or the server’s key was rotated. More values may be added.',
+  values: enrolmentStates,
 });
 export const LocalStateEnum = builder.enumType('SwarmLocalState', {
   description:

@@ -12,6 +12,7 @@ import {
   revokeHostMutation,
 } from '../actions.ts';
 import { extraAgentPermissions } from '../agents/allow-input.ts';
+import { revokeEnrolmentMutation } from '../revoke-enrolment.ts';
 import { updateAgentsMutation } from '../update-agents.ts';
 import { EnrolmentRef } from './enrolment.ts';
 
@@ -51,6 +52,18 @@ payloadMutation(createEnrolmentMutation, {
         'Run this line on each host. It installs or updates the agent and enrols the host. It contains the secret.',
       resolve: ({ secret }, _, { agentInstall }) =>
         secret && agentInstall.buildCommand(secret.secret, secret.allow),
+    }),
+  }),
+});
+
+operationMutation(revokeEnrolmentMutation, {
+  description:
+    'Revokes an enrolment, so that its secret and install line add no more hosts. Those that it added stay. Codes: NOT_FOUND, AMBIGUOUS_REFERENCE. Warnings: HOSTS_REMAIN (names these hosts), JOIN_TOKEN_KNOWN (some joined a swarm), NOTHING_CHANGED (already revoked).',
+  fields: (t) => ({
+    id: t.id({
+      required: true,
+      description:
+        'Its id, a unique prefix of at least 4 characters, or its `hostName`. A secret starts with `skep_enr_` and the id.',
     }),
   }),
 });

@@ -48,8 +48,12 @@ builder.queryFields((t) => ({
   }),
   enrolments: t.field({
     type: [EnrolmentRef],
-    ...withPermission('host:enrol', 'Enrolments, newest first, at most 1,000.'),
-    resolve: (_, __, { enrolments, scopeOf, requester }) =>
-      scopeOf(requester) === null ? enrolments.list() : [],
+    ...withPermission(
+      'host:enrol',
+      'Enrolments, newest first, at most 1,000. Empty for a key limited to clusters.',
+    ),
+    args: { onlyOpen: t.arg.boolean({ description: 'Only those that can still add hosts. Default false.' }) },
+    resolve: (_, { onlyOpen }, { enrolments, scopeOf, requester }) =>
+      scopeOf(requester) === null ? enrolments.list({ onlyOpen: onlyOpen ?? false }) : [],
   }),
 }));

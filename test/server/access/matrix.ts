@@ -455,6 +455,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'key:admin',
       selection: `revokeApiKey(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
+    revokeEnrolment: {
+      permission: 'host:enrol',
+      selection: `revokeEnrolment(input: { id: "nosuch", ${dryRun} }) ${operation}`,
+    },
     revokeHost: {
       permission: 'host:update',
       selection: `revokeHost(input: { id: "nosuch", ${dryRun} }) ${operation}`,

@@ -114,6 +114,8 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   revealUnlockKey: ({ cluster }) => ({ cluster }),
   updateApiKey: ({ key, cluster }) => ({ id: key, grants: [{ role: 'VIEWER', clusters: [cluster] }] }),
   revokeApiKey: ({ key }) => ({ id: key }),
+  // An enrolment belongs to no cluster: hosts/revoke-enrolment.test.ts.
+  revokeEnrolment: null,
   revokeSession: ({ session }) => ({ id: session }),
   revokeHost: ({ host }) => ({ id: host }),
   rollMaintenance: ({ cluster }) => ({ cluster, selector: { all: true } }),

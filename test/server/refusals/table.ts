@@ -583,6 +583,12 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       }),
     ),
     {
+      mutation: 'revokeEnrolment',
+      code: 'NOT_FOUND',
+      of: 'an enrolment that is not there',
+      input: () => ({ id: unknownId }),
+    },
+    {
       mutation: 'updateAgents',
       code: 'NOT_ALLOWED',
       of: 'a host that does not allow it',
@@ -883,6 +889,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   releaseHost: ['ENGINE_CLAIMED', 'ENGINE_NOT_SEEN'],
   // This mutation has no rules of its own: only the permission and the input can be wrong.
   createEnrolment: [],
+  // hosts/revoke-enrolment.test.ts; the last three are warnings.
+  revokeEnrolment: ['AMBIGUOUS_REFERENCE', 'HOSTS_REMAIN', 'JOIN_TOKEN_KNOWN', 'NOTHING_CHANGED'],
   // webhooks/
   createWebhook: ['NAME_TAKEN', 'TOO_MANY', 'FORBIDDEN'],
   updateWebhook: ['NAME_TAKEN', 'FORBIDDEN'],

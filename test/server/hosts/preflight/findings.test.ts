@@ -28,6 +28,7 @@ const hostOf = (name: string, addresses: Record<string, string>, hostname = name
   engineId: null,
   status: 'CONNECTED',
   enrolledAt: new Date(0),
+  enrolmentId: null,
   lastSeenAt: null,
   revokedAt: null,
   quarantine: null,

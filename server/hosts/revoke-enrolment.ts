@@ -1,0 +1,150 @@
+// The action that revokes an enrolment, and the warnings about hosts and enrolments that outlive a revocation.
+import * as z from 'zod';
+import type { Clock } from '../../shared/clock.ts';
+import { hints } from '../../shared/hints.ts';
+import { redactText } from '../../shared/redact.ts';
+import { plural } from '../../shared/wording.ts';
+import type { Principals } from '../access/principals.ts';
+import { type Action, defineAction } from '../operations/action.ts';
+import { defineMutation } from '../operations/mutation.ts';
+import type { Warning } from '../operations/operation.ts';
+import { Failure } from '../platform/failure.ts';
+import { formatNames } from '../platform/format-names.ts';
+import type { GetClusterScope } from './actions.ts';
+import type { Enrolment, Enrolments } from './enrolments.ts';
+import { getHostClusterId, type Host } from './host.ts';
+
+/** `Enrolment.hosts` has all of them. */
+const maxNamedHosts = 50;
+
+const formatHosts = (hosts: readonly Host[]): string =>
+  formatNames(
+    hosts.map(({ name }) => name),
+    maxNamedHosts,
+  );
+
+const formatEnrolments = (enrolments: readonly Enrolment[]): string =>
+  formatNames(enrolments.map(({ id, hostName }) => (hostName === null ? id : `${id} (${hostName})`)));
+
+/** @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE */
+const selectOne = (reference: string, matches: readonly Enrolment[]): Enrolment => {
+  const [first, second] = matches;
+  const name = redactText(reference);
+  if (!first) throw new Failure('NOT_FOUND', `no enrolment ${name}`, hints.listEnrolments.api);
+  if (second)
+    throw new Failure(
+      'AMBIGUOUS_REFERENCE',
+      `${name} matches ${matches.length} enrolments: ${formatEnrolments(matches)}`,
+      'use the full id',
+    );
+  return first;
+};
+
+const listHostWarnings = (id: string, hosts: readonly Host[]): Warning[] => {
+  const warnings: Warning[] = [];
+  const active = hosts.filter(({ revokedAt }) => revokedAt === null);
+  if (active.length > 0)
+    warnings.push({
+      code: 'HOSTS_REMAIN',
+      message: `the line added ${plural(active.length, 'host')}, which Skep still accepts: ${formatHosts(active)}. Revoke any that you do not know: skep host revoke HOST`,
+      target: id,
+    });
+  // An enrolment contains no join token. A host gets one only by joining, and revoking the host does not take it back.
+  const members = hosts.filter((host) => host.membership !== null || getHostClusterId(host) !== null);
+  if (members.length > 0) {
+    const hasManager = members.some(({ report }) => report?.swarm?.controlAvailable);
+    warnings.push({
+      code: 'JOIN_TOKEN_KNOWN',
+      message: `${formatHosts(members)} joined a swarm. If you do not know such a host, remove its node and rotate the ${hasManager ? 'manager and worker tokens' : 'worker token'}: ${hasManager ? 'skep swarm join-token --rotate manager && ' : ''}skep swarm join-token --rotate worker`,
+      target: id,
+    });
+  }
+  return warnings;
+};
+
+export const revokeEnrolmentMutation = defineMutation(
+  'revokeEnrolment',
+  'host:enrol',
+  z.object({ id: z.string().trim().min(1).max(255) }),
+);
+
+export const revokeEnrolmentAction = ({
+  enrolments,
+  scopeOf,
+  clock,
+}: {
+  enrolments: Enrolments;
+  scopeOf: GetClusterScope;
+  clock: Clock;
+}) =>
+  defineAction({
+    ...revokeEnrolmentMutation,
+    affectsTasks: false,
+    writesServerData: true,
+    namedTargets: ({ id }) => [{ kind: 'ENROLMENT', name: redactText(id) }],
+    resolve: async ({ id: reference }, requester) => {
+      // Enrolments belong to no cluster, so a caller that is limited to clusters sees none.
+      const matches = scopeOf(requester) === null ? await enrolments.findByReference(reference) : [];
+      const { id, hostName } = selectOne(reference, matches);
+      return {
+        clusterId: null,
+        plan: { id, knownHostIds: [] as string[] },
+        targets: [{ kind: 'ENROLMENT', id, name: hostName ?? id }],
+        locks: [`enrolment:${id}`],
+      };
+    },
+    validate: async (plan) => {
+      const { id } = plan;
+      const enrolment = await enrolments.find(id);
+      const hosts = enrolment ? enrolments.listHosts(enrolment) : [];
+      plan.knownHostIds = hosts.map((host) => host.id);
+      const warnings = listHostWarnings(id, hosts);
+      if (enrolment?.revokedAt) {
+        const message = `the line was already revoked at ${enrolment.revokedAt.toISOString()}, so nothing changes`;
+        warnings.unshift({ code: 'NOTHING_CHANGED', message, target: id });
+      }
+      return { warnings };
+    },
+    execute: (run, { id, knownHostIds }) =>
+      run.forEachTarget(async () => {
+        const now = clock.now();
+        if (await enrolments.revoke(id, now))
+          run.changed(id, [{ path: 'revokedAt', old: null, new: now.toISOString() }]);
+        // Enrolling takes no lock, so a host can be added between the validation and the write.
+        const enrolment = await enrolments.find(id);
+        const known = new Set(knownHostIds);
+        const late = (enrolment ? enrolments.listHosts(enrolment) : []).filter((host) => !known.has(host.id));
+        if (late.length > 0)
+          run.warn({
+            code: 'HOSTS_REMAIN',
+            message: `just before it was revoked, the line added ${formatHosts(late)}. Revoke any host that you do not know: skep host revoke HOST`,
+            target: null,
+          });
+      }),
+  });
+
+/** Adds a warning to an action that ends a key or account, because the enrolments that it created stay valid. */
+export const withOpenEnrolmentsWarning = <Input, Plan extends { id: string }>(
+  { enrolments, principals }: { enrolments: Enrolments; principals: Principals },
+  action: Action<Input, Plan>,
+) =>
+  defineAction({
+    ...action,
+    affectsTasks: false,
+    validate: async (plan, operation, transient) => {
+      const validation = await action.validate?.(plan, operation, transient);
+      const open = await enrolments.list({ onlyOpen: true, createdById: plan.id });
+      if (open.length === 0) return validation;
+      // Callers that are limited to a cluster can read its operations, but no enrolments.
+      const mayName =
+        operation.clusterId === null && principals.getClusterScope(operation.actor, 'host:enrol') === null;
+      const creator = operation.targets[0]?.name ?? plan.id;
+      const message = mayName
+        ? `${creator} created ${plural(open.length, 'install line')} that can still add hosts: ${formatEnrolments(open)}. To revoke one, run: skep enrolment revoke ID`
+        : `${creator} created install lines that can still add hosts. Ask an admin of all clusters to check them: skep enrolment ls`;
+      return {
+        ...validation,
+        warnings: [...(validation?.warnings ?? []), { code: 'OPEN_ENROLMENTS', message, target: plan.id }],
+      };
+    },
+  });
