@@ -7,6 +7,7 @@ import { addCluster } from './commands/cluster.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addContext } from './commands/context.ts';
 import { addDecommission, addDrain } from './commands/drain.ts';
+import { addEnrolment } from './commands/enrolment.ts';
 import { addExec } from './commands/exec.ts';
 import { addFleet } from './commands/fleet.ts';
 import { addHelp } from './commands/help.ts';
@@ -59,6 +60,7 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
     watch: addWatch,
     audit: addAudit,
     host: addHost,
+    enrolment: addEnrolment,
     preflight: addPreflight,
     cluster: addCluster,
     fleet: addFleet,

@@ -1,0 +1,100 @@
+// `skep enrolment`: lists and revokes the install lines and secrets that `skep host add` and `enrol` create.
+import type { Command } from 'commander';
+import { formatNames } from '../../shared/wording.ts';
+import { usageError } from '../cli-error.ts';
+import { addGroup, addSubcommand, type CliRuntime } from '../command.ts';
+import { EnrolmentsDocument, type EnrolmentsQuery, RevokeEnrolmentDocument } from '../generated/documents.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
+import { runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
+import { readSecret } from '../values.ts';
+
+/** The limit of the query `enrolments`. */
+const maxListed = 1_000;
+
+const columns: Column<EnrolmentsQuery['enrolments'][number]>[] = [
+  ['ID', ({ id }) => id],
+  ['NAME', ({ hostName }) => hostName ?? ''],
+  ['STATE', ({ state }) => capitalize(state)],
+  ['CREATED BY', ({ createdBy }) => createdBy?.name ?? ''],
+  ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
+  ['EXPIRES', ({ expiresAt }) => expiresAt],
+  ['USES LEFT', ({ state, hostsLeft }) => String(state === 'OPEN' ? hostsLeft : 0)],
+  [
+    'HOSTS',
+    ({ hosts }) =>
+      formatNames(
+        hosts.map(({ name }) => name),
+        'host',
+      ),
+  ],
+];
+
+/** A secret starts with the id of its enrolment, so the rest of it never has to leave this process. */
+const extractIds = (text: string): string[] =>
+  [...text.matchAll(/skep_enr_([0-9a-f]{12})/g)].map(([, id = '']) => id);
+
+const readIds = (path: string): string[] => {
+  const ids = extractIds(readSecret(path).toString());
+  if (ids.length === 0)
+    throw usageError(
+      `${path === '-' ? 'Standard input' : path} contains no install line or enrolment secret.`,
+      'A secret starts with skep_enr_. Decode encoded user data first, or use the id from skep enrolment ls',
+    );
+  return ids;
+};
+
+export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
+  const enrolment = addGroup(program, 'enrolment', 'List and revoke install lines').alias('enrollment');
+
+  addSubcommand<{ all?: boolean }>(
+    runtime,
+    enrolment,
+    'ls',
+    {
+      summary: 'List the install lines that can still add hosts',
+      aliases: ['list'],
+      examples: ['enrolment ls', 'enrolment ls --all --format json'],
+    },
+    (command) => command.option('-a, --all', 'also list used, expired and revoked lines'),
+    async (session, _, { all = false }) => {
+      const { enrolments } = await session.request(EnrolmentsDocument, { onlyOpen: !all });
+      printList(session, enrolments, columns);
+      if (enrolments.length === maxListed) session.err(`Only the newest ${maxListed} lines are listed.`);
+      if (enrolments.length === 0 && !all)
+        session.hint('List lines that have ended: skep enrolment ls --all');
+      return 'succeeded';
+    },
+  );
+
+  addSubcommand<{ fromFile?: string }>(
+    runtime,
+    enrolment,
+    'revoke [enrolment...]',
+    {
+      summary: 'Revoke install lines by id or name; the hosts that they added stay',
+      isAction: true,
+      examples: [
+        "enrolment revoke 3f9a1c07b2e4 --reason 'it was in a log'",
+        'enrolment revoke --from-file user-data.yml',
+      ],
+    },
+    (command) =>
+      command.option(
+        '--from-file <file>',
+        'revoke every line or secret in this file; - reads standard input',
+      ),
+    async (session, args, { fromFile, ...options }) => {
+      // A secret that was pasted as an argument is exposed already, so refusing it would only leave it valid.
+      const named = args.flatMap((arg) => (extractIds(arg).length > 0 ? extractIds(arg) : [arg]));
+      const references = [...new Set([...named, ...(fromFile === undefined ? [] : readIds(fromFile))])];
+      if (references.length === 0)
+        throw usageError('Name an install line, or use --from-file.', 'List lines: skep enrolment ls');
+      return runForEach(session, references, options, (id, actionOptions) =>
+        runAction(session, RevokeEnrolmentDocument, { id }, actionOptions, ({ targets }) =>
+          targets.map((target) => target.id ?? target.name),
+        ),
+      );
+    },
+  );
+};

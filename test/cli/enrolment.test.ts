@@ -1,0 +1,80 @@
+// `skep enrolment` lists and revokes install lines, and agents print why they are refused.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { startAgent } from '../../lab/processes.ts';
+import { at } from '../support/at.ts';
+import { extractReleaseProgram, releases } from '../support/releases.ts';
+import { type CliRunner, createAdminCli } from '../support/skep.ts';
+import { type System, startSystem } from '../support/system.ts';
+import { until } from '../support/until.ts';
+
+let system: System;
+let skep: CliRunner;
+
+beforeAll(async () => {
+  system = await startSystem({ engines: { kind: 'simulated', version: '28.5' }, hosts: 1 });
+  skep = createAdminCli(system);
+});
+afterAll(() => system?.stop());
+
+const getId = (line: string): string => /skep_enr_(\w+)/.exec(line)?.[1] ?? '';
+
+it('lists open lines, and the others with --all', async () => {
+  const { out: line, err } = await skep('host add pool --hosts 5');
+  const id = getId(line);
+  expect(line).toMatch(/^\(curl .* sh\n$/);
+  expect(err).toContain(`skep enrolment revoke ${id}\n`);
+  expect((await skep('enrolment ls')).out).toMatch(
+    new RegExp(`^ID +NAME .*\\n${id} +pool +Open +first admin .* 5\\n$`),
+  );
+
+  expect(await skep('enrollment revoke pool')).toEqual({ code: 0, out: `${id}\n`, err: '' });
+  expect((await skep('enrolment ls -q')).out).toBe('');
+  expect(JSON.parse((await skep('enrolment ls --all --format json')).out)).toMatchObject([
+    { id, state: 'REVOKED', hosts: [] },
+    { state: 'USED', hosts: [{ name: at(system.members, 0).host.hostname }] },
+  ]);
+  expect(await skep('enrolment revoke pool')).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('already revoked'),
+  });
+});
+
+it('revokes the lines in a file, and a secret that is pasted as an argument', async () => {
+  const create = async (command: string): Promise<string> => (await skep(`host ${command}`)).out;
+  const [first, second, secret] = await Promise.all([create('add'), create('add'), create('enrol')]);
+  const input = `#cloud-config\nruncmd:\n  - ${first}  - ${second}  - ${first}`;
+  expect(await skep(`enrolment revoke ${secret.trim()} --from-file -`, { input })).toEqual({
+    code: 0,
+    out: [secret, first, second].map((line) => `${getId(line)}\n`).join(''),
+    err: '',
+  });
+});
+
+it('says what to do if nothing matches', async () => {
+  expect(await skep('enrolment revoke')).toMatchObject({ code: 2 });
+  expect(await skep('enrolment revoke --from-file -', { input: 'hunter2' })).toMatchObject({
+    code: 2,
+    err: expect.stringMatching(/Standard input contains no install line/),
+  });
+  expect((await skep('enrolment revoke nosuch')).err).toContain('skep enrolment ls --all');
+});
+
+it.each(['this version', ...releases])('the agent of %s logs that its line is revoked', async (release) => {
+  const enrolment = (await skep('host enrol')).out.trim();
+  await skep(`enrolment revoke ${getId(enrolment)}`);
+  const agent = await startAgent({
+    dir: system.dir,
+    host: at(system.members, 0).host,
+    server: system.server.agentUrl,
+    enrolment,
+    env: { SKEP_AGENT_STATE: join(system.dir, `refused-${getId(enrolment)}`) },
+    ...(releases.includes(release) && { entry: extractReleaseProgram(release, 'agent.cjs', system.dir) }),
+  });
+  onTestFinished(() => agent.kill9());
+  await until(
+    () => readFileSync(agent.logPath, 'utf8').includes(`secret is revoked (enrolment ${getId(enrolment)})`),
+    'the agent logs the cause',
+  );
+});
