@@ -1,4 +1,4 @@
-// The console offers the access presets, and shows what it found before a swarm is adopted.
+// The console offers the access presets, shows what it found before a swarm is adopted, and revokes a line.
 import { expect, it, onTestFinished } from 'vitest';
 import {
   browserSkipReason,
@@ -40,5 +40,17 @@ it.skipIf(browserSkipReason)('leads from the install line to an adopted swarm', 
   await dialog.getByRole('textbox', { name: /^Name/ }).fill('production');
   await dialog.getByRole('button', { name: /^Adopt/ }).click();
   await page.getByRole('heading', { name: 'Add it to production' }).waitFor();
+
+  await page.goto(new URL('/nodes', getConsoleUrl(system)).href);
+  // On the fast clock, the line from the form could expire during the test.
+  await system.graphql('mutation { createEnrolment(input: { name: "pool", minutes: 1000 }) { secret } }');
+  const line = page.getByRole('table', { name: 'Install lines' }).getByRole('row', { name: /^pool/ });
+  await line.getByRole('cell', { name: 'first admin' }).waitFor();
+  expect(await findViolations(page)).toEqual([]);
+  await line.getByRole('button', { name: 'Revoke the install line pool' }).click();
+  await dialog.getByRole('button', { name: /^Revoke/ }).click();
+  await line.waitFor({ state: 'detached' });
+  const { enrolments } = await system.graphql('{ enrolments { hostName state } }');
+  expect(enrolments).toContainEqual({ hostName: 'pool', state: 'REVOKED' });
   expect(faults).toEqual([]);
 });

@@ -5,6 +5,7 @@ import { useState } from 'react';
 import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { AddHostButton, JoinButton } from '../hosts/buttons.tsx';
+import { OpenEnrolments } from '../hosts/open-enrolments.tsx';
 import { RejectedAgents } from '../hosts/rejected.tsx';
 import { isAvailableToJoin } from '../hosts/state.ts';
 import { MaintenanceBanner } from '../maintenance/banner.tsx';
@@ -136,6 +137,7 @@ export default () => {
       <Page title="Nodes">
         <NoSwarm />
         <RejectedAgents />
+        <OpenEnrolments />
       </Page>
     );
   return (
@@ -178,6 +180,7 @@ export default () => {
         <SelectionActions machines={selectedMachines} />
       </SelectionBar>
       <RejectedAgents />
+      <OpenEnrolments />
     </Page>
   );
 };

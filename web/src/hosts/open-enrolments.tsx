@@ -1,0 +1,94 @@
+// Lists the install lines that can still add hosts, each with a button that revokes it.
+import {
+  OpenEnrolmentsDocument,
+  type OpenEnrolmentsQuery,
+  RevokeEnrolmentDocument,
+} from '../../generated/documents.ts';
+import { createAction } from '../actions/action.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { usePermission } from '../session/viewer.tsx';
+import { Button } from '../ui/button.tsx';
+import { useDialog } from '../ui/dialog.tsx';
+import { formatNames } from '../ui/format.ts';
+import { ErrorList } from '../ui/notice.tsx';
+import { Section } from '../ui/page.tsx';
+import { type Column, Table } from '../ui/table.tsx';
+import { TimeSpan, Timestamp } from '../ui/time.tsx';
+
+type Enrolment = OpenEnrolmentsQuery['enrolments'][number];
+
+const RevokeButton = ({ enrolment: { id, hostName } }: { enrolment: Enrolment }) => {
+  const openDialog = useDialog();
+  const subject = `the install line ${hostName ?? id}`;
+  const action = createAction(
+    useRequest(),
+    RevokeEnrolmentDocument,
+    { id },
+    {
+      title: 'Revoke',
+      subject,
+      meaning: 'The line adds no more hosts. Those that it added stay connected.',
+      permission: 'host:enrol',
+    },
+  );
+  return (
+    <Button
+      variant="bare"
+      label={`Revoke ${subject}`}
+      onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
+    >
+      Revoke
+    </Button>
+  );
+};
+
+const columns: readonly Column<Enrolment>[] = [
+  {
+    title: 'Line',
+    cell: ({ id, hostName }) => (
+      <>
+        {hostName && <b>{hostName} </b>}
+        <code>{id}</code>
+      </>
+    ),
+  },
+  { title: 'Created by', cell: ({ createdBy }) => createdBy?.name, breakpoint: 'm' },
+  { title: 'Created', cell: ({ createdAt }) => <Timestamp at={createdAt} />, breakpoint: 'm' },
+  {
+    title: 'Expires',
+    cell: ({ expiresAt }) => (
+      <>
+        In <TimeSpan at={expiresAt} />
+      </>
+    ),
+  },
+  { title: 'Uses left', cell: ({ hostsLeft }) => hostsLeft, breakpoint: 'm' },
+  {
+    title: 'Hosts added',
+    cell: ({ hosts }) =>
+      formatNames(
+        hosts.map(({ name }) => name),
+        'host',
+      ) || 'None',
+    breakpoint: 'm',
+  },
+  { title: '', cell: (enrolment) => <RevokeButton enrolment={enrolment} />, isNumber: true },
+];
+
+export const OpenEnrolments = () => {
+  const { data, errors, reload } = useLiveQuery(
+    OpenEnrolmentsDocument,
+    {},
+    // An expiry has no event.
+    { topics: ['operation', 'host'], pollSeconds: 30, pause: usePermission()('host:enrol') !== null },
+  );
+  const enrolments = data?.enrolments ?? [];
+  if (enrolments.length === 0 && errors.length === 0) return null;
+  return (
+    <Section title="Install lines" text="Anyone who has one of these can add a host">
+      <ErrorList errors={errors} onRetry={reload} />
+      <Table label="Install lines" items={enrolments} columns={columns} isDense={false} />
+    </Section>
+  );
+};
