@@ -1,6 +1,7 @@
 // Assembles the agent from its engine client, journal, commands, reports, event watcher and server
 // connection.
-import { type Clock, createClockFromSpec } from '../shared/clock.ts';
+import type { Clock } from '../shared/clock.ts';
+import { createClockFromSpec } from '../shared/fast-clock.ts';
 import { createCommands } from './commands/commands.ts';
 import { createExecute } from './commands/executors.ts';
 import { openJournal } from './commands/journal.ts';

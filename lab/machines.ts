@@ -3,6 +3,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { type Clock, createClock } from '../shared/clock.ts';
+import { createFastClock } from '../shared/fast-clock.ts';
 import { findRealEngineBlocker } from './engines/can-run.ts';
 import { createLab, getLabFolder } from './engines/lab.ts';
 import { type EngineVersion, prepareEngine } from './engines/packages.ts';
@@ -29,8 +31,8 @@ export type Machines = {
    * The environment variables that make a server or an agent run at the same clock speed as these engines.
    */
   clockEnv: NodeJS.ProcessEnv;
-  /** Returns the current time on the engines' clock. */
-  now(): Date;
+  /** The engines' clock, for a server or an agent in this process. */
+  clock: Clock;
   down(): Promise<void>;
 };
 
@@ -49,6 +51,7 @@ export const toSimulatedVersion = (version: EngineVersion): SimulatedVersion => 
 /**
  * @param prefix identifies the lab on this machine, with at most 8 letters (see engines/lab.ts).
  * @param hostnamePrefix precedes each host's index in its hostname. Defaults to `prefix`.
+ * @param isSingleProcess no other process needs the date of simulated engines, so it can stop during a stall.
  */
 export const startMachines = async ({
   engines,
@@ -56,6 +59,7 @@ export const startMachines = async ({
   prefix,
   hostnamePrefix = prefix,
   subnet,
+  isSingleProcess = false,
   onProgress,
 }: {
   engines: EngineKind;
@@ -63,6 +67,7 @@ export const startMachines = async ({
   prefix: string;
   hostnamePrefix?: string;
   subnet?: string;
+  isSingleProcess?: boolean;
   onProgress?: (line: string) => void;
 }): Promise<Machines> => {
   const hosts: LabHost[] = [];
@@ -94,14 +99,16 @@ export const startMachines = async ({
       addHost,
       world: null,
       clockEnv: {},
-      now: () => new Date(),
+      clock: createClock(),
       down: () => lab.down(),
     };
   }
   const folder = mkdtempSync(join(tmpdir(), 'skep-sim-'));
   const { speed = 1 } = engines;
   const startedAt = Date.now();
-  const world = createWorld({ version: toSimulatedVersion(engines.version), speed, since: startedAt });
+  const clock =
+    speed === 1 ? createClock() : createFastClock({ speed, since: isSingleProcess ? undefined : startedAt });
+  const world = createWorld({ version: toSimulatedVersion(engines.version), clock });
   const addHost = async (version: EngineVersion = engines.version): Promise<LabHost> => {
     const index = hosts.length + 1;
     const hostname = `${hostnamePrefix}${index}`;
@@ -121,7 +128,7 @@ export const startMachines = async ({
     addHost,
     world,
     clockEnv: speed === 1 ? {} : { SKEP_CLOCK_SPEED: `${speed}@${startedAt}` },
-    now: world.now,
+    clock,
     down: async () => {
       await world.close();
       rmSync(folder, { recursive: true, force: true });

@@ -1,5 +1,6 @@
 // The composition root: starts the subsystems in dependency order, and stops them.
-import { type Clock, createClockFromSpec } from '../shared/clock.ts';
+import type { Clock } from '../shared/clock.ts';
+import { createClockFromSpec } from '../shared/fast-clock.ts';
 import { openAccess } from './access/open.ts';
 import { createConsoleHandler } from './api/console-handler.ts';
 import { type HttpListener, listen } from './api/listen.ts';

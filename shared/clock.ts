@@ -1,6 +1,5 @@
 // An injectable clock, so that tests can control the time and how fast it passes.
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Logger } from 'pino';
 
 /** See {@link createClock}. All durations are measured by this clock. */
 export type Clock = {
@@ -32,18 +31,12 @@ export type Clock = {
 
 /** The maximum delay that Node's setTimeout accepts: 24.8 days. */
 const maxTimerMs = 2_147_483_647;
-const minRealTimeoutMs = 10_000;
 
-/**
- * Creates a clock based on the system time.
- * @param speed is for tests: at 10, every duration takes a tenth of the time and dates advance ten times as
- * fast.
- * @param since when dates started to advance at that speed, in milliseconds since the Unix epoch. Processes
- * with the same value agree on the date.
- */
-export const createClock = ({ speed = 1, since = Date.now() } = {}): Clock => ({
-  now: () => new Date(since + (Date.now() - since) * speed),
-  monotonicMs: () => performance.now() * speed,
+/** Creates a clock that follows the system time. */
+export const createClock = (): Clock => ({
+  // Tests move the date of a process by replacing Date.now, which `new Date()` does not call.
+  now: () => new Date(Date.now()),
+  monotonicMs: () => performance.now(),
   after: (ms, callback) => {
     let timer: NodeJS.Timeout;
     const arm = (remainingMs: number): void => {
@@ -54,30 +47,13 @@ export const createClock = ({ speed = 1, since = Date.now() } = {}): Clock => ({
       );
       timer.unref();
     };
-    arm(ms / speed);
+    arm(ms);
     return () => clearTimeout(timer);
   },
   every: (ms, callback) => {
-    const timer = setInterval(callback, ms / speed).unref();
+    const timer = setInterval(callback, ms).unref();
     return () => clearInterval(timer);
   },
-  delay: (ms, signal) => pause(ms / speed, undefined, { signal }).catch(() => undefined),
-  workTimeoutMs: (ms, realMs = minRealTimeoutMs) => Math.max(ms, Math.min(ms, realMs) * speed),
+  delay: (ms, signal) => pause(ms, undefined, { signal }).catch(() => undefined),
+  workTimeoutMs: (ms) => ms,
 });
-
-/**
- * Creates the clock that SKEP_CLOCK_SPEED describes.
- * @param spec a speed such as `10`, optionally followed by `@` and the `since` of {@link createClock}. Null
- * or undefined means real time.
- * @throws Error if the spec is invalid.
- */
-export const createClockFromSpec = (spec: string | null | undefined, log: Pick<Logger, 'warn'>): Clock => {
-  if (spec == null) return createClock();
-  const [, speed, since] = /^(\d+(?:\.\d+)?)(?:@(\d+))?$/.exec(spec) ?? [];
-  if (!Number(speed))
-    throw new Error(
-      `SKEP_CLOCK_SPEED: '${spec}' is not a speed such as 10, or 10@ and milliseconds since 1970`,
-    );
-  log.warn({ speed: Number(speed) }, 'THE CLOCK RUNS AT ANOTHER SPEED: for tests; never in production');
-  return createClock({ speed: Number(speed), ...(since === undefined ? {} : { since: Number(since) }) });
-};

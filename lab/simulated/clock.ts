@@ -1,5 +1,5 @@
-// The clock of the simulation, which can shorten all durations by a common factor.
-import { type Clock, createClock } from '../../shared/clock.ts';
+// The clock of the simulation, whose timers can be cancelled all at once.
+import type { Clock } from '../../shared/clock.ts';
 
 /**
  * The simulation's clock. All durations are in model milliseconds, which is what a real engine would take
@@ -13,12 +13,7 @@ export type WorldClock = Pick<Clock, 'now' | 'after'> & {
   stop(): void;
 };
 
-/**
- * @param speed divides all durations; 1 is the speed of real engines.
- * @param since see `createClock`.
- */
-export const createWorldClock = (speed: number, since: number): WorldClock => {
-  const clock = createClock({ speed, since });
+export const createWorldClock = (clock: Clock): WorldClock => {
   const startedAtMs = clock.monotonicMs();
   const pendingTimers = new Set<() => void>();
   const after: WorldClock['after'] = (durationMs, callback) => {

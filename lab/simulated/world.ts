@@ -2,6 +2,8 @@
 // failures.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Clock } from '../../shared/clock.ts';
+import { createFastClock } from '../../shared/fast-clock.ts';
 import type { LabHost } from '../host.ts';
 import { ERROR_MESSAGES } from './api-error.ts';
 import { createWorldClock } from './clock.ts';
@@ -258,20 +260,20 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
  * Creates an empty simulation.
  * @param options.version the default engine version; `28.5` if omitted.
  * @param options.speed divides all model durations; the default 1 is the speed of real engines.
- * @param options.since the time from which the clock runs at that speed; now by default.
+ * @param options.clock a clock that the simulation shares with others. It replaces `speed`.
  */
 export const createWorld = ({
   version = '28.5',
   speed = 1,
-  since = Date.now(),
+  clock: baseClock = createFastClock({ speed }),
   log = () => {},
 }: {
   version?: EngineVersion;
   speed?: number;
-  since?: number;
+  clock?: Clock;
   log?: (message: string, fields: JsonObject) => void;
 } = {}): SimulatedWorld => {
-  const clock = createWorldClock(speed, since);
+  const clock = createWorldClock(baseClock);
   const world: World = {
     clock,
     nano: createNanoClock(() => clock.now().getTime()),

@@ -9,7 +9,7 @@ import { type Agent, startAgent } from '../../agent/agent.ts';
 import { readConfig } from '../../agent/config.ts';
 import { createNodeCache } from '../../agent/engine/node-cache.ts';
 import { createLog } from '../../agent/log.ts';
-import { createClock } from '../../shared/clock.ts';
+import { createFastClock } from '../../shared/fast-clock.ts';
 import { type FakeEngine, inactiveInfo, startFakeEngine } from './fake-engine.ts';
 import { type FakeServer, startFakeServer } from './fake-server.ts';
 import { until } from './until.ts';
@@ -49,7 +49,7 @@ async function start(environment: Record<string, string> = {}): Promise<Agent> {
     }),
     version: '0.0.0',
     log: createLog({ level: 'trace', write: (line) => lines.push(line) }),
-    clock: createClock({ speed: 50 }),
+    clock: createFastClock({ speed: 50 }),
     // By default it expires after a second, which a busy machine can need between two commands.
     lastRead: createNodeCache({ keptMs: 600_000 }),
   });

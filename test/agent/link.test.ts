@@ -8,7 +8,7 @@ import { type Agent, startAgent } from '../../agent/agent.ts';
 import { readConfig } from '../../agent/config.ts';
 import { dial, type PendingConnection } from '../../agent/link/dial.ts';
 import { createLog } from '../../agent/log.ts';
-import { createClock } from '../../shared/clock.ts';
+import { createFastClock } from '../../shared/fast-clock.ts';
 import { type FakeEngine, startFakeEngine } from './fake-engine.ts';
 import { type FakeServer, startFakeServer } from './fake-server.ts';
 import { until } from './until.ts';
@@ -50,7 +50,7 @@ async function start(environment: Record<string, string> = {}, dialled?: Pending
     version: '0.0.0',
     log: createLog({ level: 'debug', write: (line) => lines.push(line) }),
     dialled,
-    clock: createClock({ speed: 50 }),
+    clock: createFastClock({ speed: 50 }),
   });
   agents.push(agent);
   return agent;

@@ -9,7 +9,7 @@ import { readConfig } from '../../agent/config.ts';
 import { createLog } from '../../agent/log.ts';
 import { openCertificate } from '../../server/api/certificate.ts';
 import { readConfig as readServerConfig } from '../../server/config/config.ts';
-import { createClock } from '../../shared/clock.ts';
+import { createFastClock } from '../../shared/fast-clock.ts';
 import { connectFakeAgent, createAgentKey, enrolFakeAgent } from '../support/fake-agent.ts';
 import { type SecureApp, securePost, startSecureApp } from '../support/secure-app.ts';
 import { startTlsRelay, type TlsRelay } from '../support/tls-relay.ts';
@@ -57,7 +57,7 @@ const start = async (environment: Record<string, string>): Promise<void> => {
       config,
       version: '0.0.0',
       log: createLog({ level: 'debug', write: (line) => lines.push(line) }),
-      clock: createClock({ speed: 50 }),
+      clock: createFastClock({ speed: 50 }),
     }),
   );
 };

@@ -1,6 +1,7 @@
 // Tests the real clock, and the accelerated one for tests, whose dates and durations must agree.
 import { expect, it, vi } from 'vitest';
-import { createClock, createClockFromSpec } from '../../shared/clock.ts';
+import { createClockFromSpec, createFastClock } from '../../shared/fast-clock.ts';
+import { readStallMeter } from '../../shared/stall-meter.ts';
 
 const log = { warn: vi.fn() };
 
@@ -14,23 +15,51 @@ it('returns the real time', () => {
 });
 
 it('at 100 times the speed, shortens durations and advances dates by the same factor', async () => {
-  const clock = createClock({ speed: 100 });
-  const [at, fromMs, beganMs] = [clock.now().getTime(), clock.monotonicMs(), performance.now()];
+  const clock = createFastClock({ speed: 100 });
+  const [at, fromMs, beganMs] = [clock.now().getTime(), clock.monotonicMs(), readStallMeter().runningMs];
   await clock.delay(5_000);
   await new Promise<void>((resolve) => clock.after(5_000, resolve));
-  const tookMs = performance.now() - beganMs;
+  const tookMs = readStallMeter().runningMs - beganMs;
   expect(tookMs).toBeGreaterThan(95);
   expect(clock.monotonicMs() - fromMs).toBeGreaterThanOrEqual(100 * tookMs);
   expect(clock.now().getTime() - at).toBeGreaterThan(9_500);
 });
 
+/** Blocks the event loop without using the processor. */
+const stall = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
+it('does not count a stall of its process, in durations, dates or timers', async () => {
+  const clock = createFastClock({ speed: 10 });
+  const [at, fromMs] = [clock.now().getTime(), clock.monotonicMs()];
+  const fired: string[] = [];
+  clock.after(7_000, () => fired.push('after'));
+  const stop = clock.every(8_000, () => fired.push('every'));
+  const delay = clock.delay(9_000).then(() => fired.push('delay'));
+  stall(1_500);
+  expect(clock.monotonicMs() - fromMs).toBeLessThan(5_000);
+  expect(clock.now().getTime() - at).toBeLessThan(5_000);
+  await clock.delay(100);
+  expect(fired).toEqual([]);
+  await delay;
+  stop();
+  expect(fired.sort()).toEqual(['after', 'delay', 'every']);
+});
+
+it('keeps the date that it shares with other processes during a stall', () => {
+  const clock = createFastClock({ speed: 10, since: Date.now() });
+  const [at, fromMs] = [clock.now().getTime(), clock.monotonicMs()];
+  stall(600);
+  expect(clock.monotonicMs() - fromMs).toBeLessThan(5_000);
+  expect(clock.now().getTime() - at).toBeGreaterThan(5_900);
+});
+
 it('gives agents and engines ten seconds of real time at any speed, if their timeout is that long', () => {
-  const clock = createClock({ speed: 10 });
+  const clock = createFastClock({ speed: 10 });
   expect([5_000, 30_000, 200_000].map((ms) => clock.workTimeoutMs(ms))).toEqual([50_000, 100_000, 200_000]);
 });
 
 it('repeats until it is cancelled', async () => {
-  const clock = createClock({ speed: 10 });
+  const clock = createFastClock({ speed: 10 });
   const late = vi.fn();
   clock.after(20, late)();
   await new Promise<void>((resolve) => {

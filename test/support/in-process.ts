@@ -17,7 +17,8 @@ import {
 import { prepareDatabaseEnv } from '../../lab/test-database.ts';
 import type { SlowReaderLimits } from '../../server/api/live/slow-readers.ts';
 import type { App } from '../../server/app.ts';
-import { type Clock, createClockFromSpec } from '../../shared/clock.ts';
+import type { Clock } from '../../shared/clock.ts';
+import { createClockFromSpec } from '../../shared/fast-clock.ts';
 import { createFreezableClock, type WithFrozenClock } from './frozen-clock.ts';
 
 const require = createRequire(import.meta.url);
@@ -125,9 +126,10 @@ const throwStopped = (): never => {
  * The in-process equivalent of `startAgent` in lab/processes.ts. It works only for simulated hosts, because a
  * real one has its own network.
  */
-export const startInProcessAgent = async (
-  options: Parameters<typeof startAgent>[0],
-): Promise<AgentProcess> => {
+export const startInProcessAgent = async ({
+  clock,
+  ...options
+}: Parameters<typeof startAgent>[0] & { clock?: Clock }): Promise<AgentProcess> => {
   const { createLog, readConfig, startAgent: startBuiltAgent, version } = loadAgent();
   const files = getAgentPaths(options.dir, options.host);
   const writeLog = openLog(files.logPath);
@@ -138,7 +140,7 @@ export const startInProcessAgent = async (
       environment: createAgentEnv(options),
     });
     const log = createLog({ level: config.logLevel, write: writeLog });
-    agent = await startBuiltAgent({ config, version, log });
+    agent = await startBuiltAgent({ config, version, log, ...(clock && { clock }) });
   };
   await start();
   const stop = async (graceMs: number): Promise<void> => {

@@ -70,7 +70,7 @@ export const startSystem = async ({
   processes,
   canFreezeClock = false,
   env = {},
-  launch = processes === undefined ? startInProcessServer : startServer,
+  launch,
   launchAgent,
   agentEnv = () => ({}),
   agentEntry,
@@ -96,7 +96,14 @@ export const startSystem = async ({
   const letter = String.fromCharCode(97 + (systemCount % 26));
   systemCount += 1;
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
+  const isSingleProcess =
+    syncClocks &&
+    processes === undefined &&
+    launch === undefined &&
+    launchAgent === undefined &&
+    agentEntry === undefined;
   const machines = await startMachines({
+    isSingleProcess,
     engines,
     count: hosts,
     ...(subnet === undefined ? {} : { subnet }),
@@ -108,7 +115,9 @@ export const startSystem = async ({
   const unlimited = { SKEP_MUTATIONS_PER_MINUTE: '1000000', SKEP_REVEALS_PER_HOUR: '1000000' };
   const freezableClock = canFreezeClock ? createFreezableProcessClock(dir) : null;
   // This must be the caller's object, not a copy, because it is read again at each start.
-  const server = await launch({
+  const sharedClock = isSingleProcess ? { clock: machines.clock } : {};
+  const server = await (launch ?? (processes === undefined ? startInProcessServer : startServer))({
+    ...sharedClock,
     dir,
     env: Object.assign(env, { ...unlimited, ...env, ...clockEnv, ...freezableClock?.env }),
   });
@@ -124,6 +133,7 @@ export const startSystem = async ({
     // A real host has its own network namespace, which only a separate process can enter.
     const isInProcess = processes !== 'all' && agentEntry === undefined && host.netns === undefined;
     const agent = await (launchOwnAgent ?? (isInProcess ? startInProcessAgent : startAgent))({
+      ...sharedClock,
       dir,
       host,
       server: await resolveAgentUrl(server.agentUrl, host),
@@ -154,7 +164,7 @@ export const startSystem = async ({
     machines,
     server,
     members,
-    now: syncClocks ? machines.now : () => new Date(),
+    now: syncClocks ? machines.clock.now : () => new Date(),
     withFrozenClock: (action) => {
       const owner = isInProcessServer(server) ? server : freezableClock;
       if (!owner) throw new Error('Start the system with canFreezeClock');

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
 import { prepareDatabaseEnv } from '../../lab/test-database.ts';
-import { type Clock, createClock } from '../../shared/clock.ts';
+import type { Clock } from '../../shared/clock.ts';
+import { createFastClock } from '../../shared/fast-clock.ts';
 import { startInProcessServer } from './in-process.ts';
 
 export const hourMs = 3_600_000;
@@ -20,7 +21,7 @@ export const startTimeTravelServer = async (createEnv: (dir: string) => NodeJS.P
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const env = createEnv(dir);
   let aheadMs = 0;
-  const fastClock = createClock({ speed: timerSpeed });
+  const fastClock = createFastClock({ speed: timerSpeed });
   const clock: Clock = { ...fastClock, now: () => new Date(Date.now() + aheadMs) };
   const server = await startInProcessServer({ dir, env, clock });
   const graphql: GraphQLRequester = createRequester(() => server.url, server.adminKey);

@@ -9,7 +9,7 @@ import { createLastKnown } from '../../../../server/swarm/last-known/last-known.
 import { parseTasks } from '../../../../server/swarm/nodes/tasks.ts';
 import { createSwarmState } from '../../../../server/swarm/services/state.ts';
 import { engineServiceSchema } from '../../../../server/swarm/services/swarm-service.ts';
-import { createClock } from '../../../../shared/clock.ts';
+import { createFastClock } from '../../../../shared/fast-clock.ts';
 import { until } from '../../../support/until.ts';
 import { createTemporaryDatabase } from '../../platform/temporary-database.ts';
 
@@ -42,7 +42,7 @@ it.each([
     if (context.endsWith('observedAt')) saves += 1;
     return seal.encrypt(text, context);
   };
-  const clock = createClock({ speed: 20 });
+  const clock = createFastClock({ speed: 20 });
   const clusters = { find: () => ({ readError: null }), onForgotten: () => undefined } as unknown as Clusters;
   const deps = {
     db,
