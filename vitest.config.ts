@@ -15,6 +15,9 @@ const findMemoryFolder = (): string | null => {
 };
 const memoryFolder = findMemoryFolder();
 
+/** V8 spends a second of CPU per server on optimizing Prisma's WebAssembly, and tests start hundreds of them. */
+const serverFlags = ['--no-wasm-tier-up', '--no-wasm-dynamic-tiering'];
+
 /** Options that Vitest applies once per run. */
 export const rootOptions = {
   globalSetup: ['lab/inside/build.mjs'],
@@ -35,13 +38,13 @@ export const projectOptions = {
     // Tests send more requests in a minute than users do in a day. test/server/api tests the limits themselves.
     SKEP_MUTATIONS_PER_MINUTE: '1000000',
     SKEP_REVEALS_PER_HOUR: '1000000',
-    // V8 spends a second of CPU per server process on optimizing Prisma's WebAssembly, and tests start hundreds of them.
-    SKEP_TEST_SERVER_FLAGS: '--no-wasm-tier-up --no-wasm-dynamic-tiering',
+    SKEP_TEST_SERVER_FLAGS: serverFlags.join(' '),
     ...(memoryFolder && { TMPDIR: memoryFolder }),
   },
   globalSetup: ['test/support/postgres-setup.ts'],
   setupFiles: ['test/support/setup.ts'],
   pool: 'forks',
+  execArgv: serverFlags,
   // Without isolation, a worker loads the sources once instead of once per file.
   isolate: false,
 } satisfies ViteUserConfig['test'];
