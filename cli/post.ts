@@ -19,6 +19,24 @@ export const connectTimeoutMs = 10_000;
 export const createConnectTimeout = (): Error =>
   Object.assign(new Error('no connection in time'), { code: 'UND_ERR_CONNECT_TIMEOUT' });
 
+/** A smaller body fits into the socket's buffer at once, so a broken connection is noticed only after it is sent. */
+const minSplitBytes = 65_536;
+
+/**
+ * Writes the last byte of a large body only after the others. Until then, the server cannot have the whole request. A
+ * failed write alone does not prove that, because Node ends a request with an empty write, which can also fail.
+ */
+const writeBody = (outgoing: ClientRequest, body: Buffer): void => {
+  if (body.length < minSplitBytes) outgoing.end(body);
+  else
+    outgoing.write(body.subarray(0, -1), (error) => {
+      if (!error && !outgoing.destroyed) outgoing.end(body.subarray(-1));
+    });
+};
+
+const isConnectionReset = ({ code }: NodeJS.ErrnoException): boolean =>
+  code === 'EPIPE' || code === 'ECONNRESET';
+
 type RequestFunction = (
   url: URL,
   options: RequestOptions,
@@ -28,7 +46,11 @@ type RequestFunction = (
 const loadRequestFunction = async (url: URL): Promise<RequestFunction> =>
   url.protocol === 'https:' ? (await import('node:https')).request : (await import('node:http')).request;
 
-/** @param agent enforces its own connect timeout. If it is undefined, Node's global agent is used. */
+/**
+ * @param agent enforces its own connect timeout. If it is undefined, Node's global agent is used.
+ * @throws the connection's error. It has `isRequestIncomplete` if the connection broke before the whole body was sent,
+ * from which the client knows that nothing was executed.
+ */
 export const post = async (
   address: string,
   { method, headers, body, signal }: PostOptions,
@@ -37,7 +59,8 @@ export const post = async (
   const url = new URL(address);
   const request = await loadRequestFunction(url);
   return new Promise((resolve, reject) => {
-    const lengthHeader = { 'content-length': String(Buffer.byteLength(body)) };
+    const bytes = Buffer.from(body);
+    const lengthHeader = { 'content-length': String(bytes.length) };
     const outgoing = request(
       url,
       { method, headers: { ...headers, ...lengthHeader }, signal, agent },
@@ -59,7 +82,10 @@ export const post = async (
         else clearTimeout(timer);
       })
       .once('close', () => clearTimeout(timer))
-      .once('error', reject)
-      .end(body);
+      .once('error', (error) => {
+        const isRequestIncomplete = isConnectionReset(error) && !outgoing.writableEnded;
+        reject(isRequestIncomplete ? Object.assign(error, { isRequestIncomplete }) : error);
+      });
+    writeBody(outgoing, bytes);
   });
 };

@@ -24,6 +24,11 @@ const isSafeToResend = (query: string, variables: object | undefined): boolean =
   return !isMutation || hasIdempotencyKey(variables);
 };
 
+/** Only the `fetch` of `skep` reports `isRequestIncomplete`. The standard one does not tell how much it has sent. */
+const isRequestIncomplete = ({ status, cause }: SkepUnreachable): boolean =>
+  status === 408 ||
+  (cause instanceof Error && 'isRequestIncomplete' in cause && cause.isRequestIncomplete === true);
+
 /** With delays of at most this length, another server has taken over within `takeoverResends` attempts. */
 const maxRetryDelayMs = 2_000;
 export const takeoverResends = 25;
@@ -45,7 +50,7 @@ export const createResend =
         // A standby server executed nothing, and it or another server is about to take over.
         const isStandby = error instanceof SkepError && error.code === 'STANDBY';
         // The server executes nothing of a request that it did not receive completely.
-        const isIncomplete = error instanceof SkepUnreachable && error.status === 408;
+        const isIncomplete = error instanceof SkepUnreachable && isRequestIncomplete(error);
         const shouldResend =
           isStandby || isIncomplete || (isConnectionError && isSafeToResend(query, variables));
         if (!shouldResend || attempt >= maxResends) throw error;

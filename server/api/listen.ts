@@ -20,6 +20,12 @@ const maxHttpConnections = 5_000;
  */
 const backlog = 4_096;
 
+/**
+ * A request that is sent while the server closes its idle connection fails, so the other side must close first. Clients
+ * do so after about 5 seconds, or later on a busy machine, and many proxies after 60. Node's default is 5 seconds.
+ */
+const keepAliveTimeoutMs = 65_000;
+
 /** Handles requests of any HTTP method. */
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 type UpgradeHandler = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
@@ -111,6 +117,7 @@ export const listen = async ({
   const limits = {
     requestTimeout: maxUploadMs,
     headersTimeout: 10_000,
+    keepAliveTimeout: keepAliveTimeoutMs,
     connectionsCheckingInterval: 2_000,
     maxHeaderSize: 16_384,
   };
