@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { isFinal } from '../shared/operation-states.ts';
 import { CliError, interruptedBeforeChange } from './cli-error.ts';
 import { type ExitStatus, exitStatusFromOperation } from './exit-codes.ts';
-import { findOperation } from './find-operation.ts';
+import { createOperationFinder } from './find-operation.ts';
 import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow-operation.ts';
 import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
 import { printFailedTaskLogs } from './output/failed-task-logs.ts';
@@ -114,12 +114,11 @@ export const performAction = async <Input extends CommonInput, Payload extends M
     }
     throw lastError;
   };
-  const fetchOperation = (): Promise<OperationFieldsFragment | null> =>
-    findOperation(
-      session,
-      { query: String(document), variables: { input: toInput(maxRequestSeconds) } },
-      async () => getOperation(await send(0)),
-    );
+  const fetchOperation = createOperationFinder(
+    session,
+    { query: String(document), variables: { input: toInput(maxRequestSeconds) } },
+    async () => getOperation(await send(0)),
+  );
 
   const progress = createProgressReporter(session, printedWarnings);
   let latest: OperationFieldsFragment | null = null;
