@@ -1,5 +1,5 @@
 // Volumes, configs and Activity in the console. full-disk.long.real.test.ts covers disks and containers.
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
 import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
@@ -55,6 +55,31 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     expect(getDisk(1).images.has(untaggedImage)).toBe(true);
     await goto('/activity?text=dump');
     await findRows(`Removed the volume dump from ${hostname(1)}`).waitFor();
+  });
+
+  it('keeps the outcome of a removal while other operations cause refetches', async () => {
+    const { page, goto } = fixture;
+    getDisk(1).volumes.set('cache', { bytes: 1 });
+    await goto('/volumes');
+    const dialog = await chooseAction(page, `Actions for cache on ${hostname(1)}`, 'Remove');
+    await dialog.getByLabel('Type cache to confirm').fill('cache');
+    // Another operation starts during each read of this one, so a refetch is pending when it has ended.
+    const requestedIds = new Set<string>();
+    await page.route('**/graphql', async (route) => {
+      const { query, variables } = route.request().postDataJSON();
+      if (query.includes('query OperationProgress')) {
+        requestedIds.add(variables.id);
+        await fixture.perform('createEnrolment', {});
+      }
+      await route.continue();
+    });
+    onTestFinished(() => page.unrouteAll({ behavior: 'wait' }));
+    await confirmAction(dialog, 'Remove', '');
+    await page.getByRole('row', { name: /^cache/ }).waitFor({ state: 'detached' });
+    // Only a message about a success closes by itself.
+    await page.locator('.toast').waitFor({ state: 'detached' });
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+    expect([...requestedIds]).toEqual([expect.stringMatching(/^[\da-f-]{36}$/)]);
   });
 
   it('asks before it deletes the volume of a service, and stays open if that is refused', async () => {

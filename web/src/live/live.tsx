@@ -7,6 +7,7 @@ import {
   useCallback,
   useContext,
   useEffect,
+  useMemo,
   useRef,
   useSyncExternalStore,
 } from 'react';
@@ -81,7 +82,9 @@ const useCachedQuery = <Data,>(
   const { data, errors, isLoading } = useSyncExternalStore(subscribe, () =>
     cache.get(key),
   ) as QueryState<Data>;
-  const latestRun = useRef(run);
+  // Each key has its own reference, because a fetch that is still pending for the previous key must keep its variables.
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the key identifies the query
+  const latestRun = useMemo(() => ({ current: run }), [key]);
   latestRun.current = run;
   /** Whether all changes between the two states concern objects outside `onlyIds`. */
   const areChangesUnrelated = (before: LiveState, now: LiveState): boolean =>
