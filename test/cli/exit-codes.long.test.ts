@@ -1,6 +1,8 @@
 // Tests each exit code of `skep` and its message.
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
+import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exitCodes } from '../../cli/exit-codes.ts';
@@ -12,6 +14,14 @@ import { createService, ignoreSigtermCommand, listRunningTasks } from '../suppor
 import { type CliRunner, createAdminCli, skepFile } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
+
+const waitForOutput = (stream: Readable | null, pattern: RegExp): Promise<boolean> => {
+  let output = '';
+  stream?.setEncoding('utf8').on('data', (text: string) => {
+    output += text;
+  });
+  return until(() => pattern.test(output), `the output matches ${pattern}`);
+};
 
 describe('exit codes, on SIMULATED engines', () => {
   let system: System;
@@ -128,31 +138,42 @@ describe('exit codes, on SIMULATED engines', () => {
     expect(err).toContain(`skep op cancel ${id}`);
     expect(await skep(`op wait ${id} --wait 1s`)).toMatchObject({ code: 4 });
     // BUSY or a guard: another drain stands in the way, which is something else than open.
-    expect(await skep(`drain ${other} --wait 1s`)).toMatchObject({ code: 3 });
+    expect(await skep(`drain ${other} --wait 60s`)).toMatchObject({ code: 3 });
     await settle();
     expect(await skep(`op wait ${id}`)).toMatchObject({ code: 1 });
   });
 
-  it('4: the wait ended before the operation did; progress is printed meanwhile', async () => {
-    const { code, err } = await skep(`drain ${worker} --wait 3s`);
-    expect(code).toBe(4);
-    expect(err).toMatch(/^skep drain: 0 of 1 \w+, RUNNING$/m);
+  it('4: the wait ended before the operation did', async () => {
+    expect(await skep(`drain ${worker} --wait 3s`)).toMatchObject({ code: 4 });
     await settle();
   });
 
-  it.skipIf(!existsSync('/usr/bin/script'))('4: a terminal shows a progress bar', async () => {
-    const line = `'${process.execPath}' '${skepFile}' drain ${worker} --wait 3s`;
-    const child = spawn('/usr/bin/script', ['-qec', line, '/dev/null'], {
-      env: { ...skep.env, TERM: 'xterm' },
-    });
-    let output = '';
-    child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      output += text;
-    });
-    expect(await new Promise((resolve) => child.once('close', resolve))).toBe(4);
-    expect(output).toMatch(/skep drain \[.+\] 0\/1 \w+ \| .* \| RUNNING/);
+  it('prints the progress during a limited wait', async () => {
+    const child = skep.start(`drain ${worker} --wait 10m`);
+    const ended = once(child, 'close');
+    await waitForOutput(child.stderr, /^skep drain: 0 of 1 \w+, RUNNING$/m);
     await settle();
+    await ended;
   });
+
+  it.skipIf(!existsSync('/usr/bin/script'))(
+    '4: a terminal shows a progress bar, and has the same exit code',
+    async () => {
+      const startInTerminal = (wait: string) => {
+        const line = `'${process.execPath}' '${skepFile}' drain ${worker} --wait ${wait}`;
+        const child = spawn('/usr/bin/script', ['-qec', line, '/dev/null'], {
+          env: { ...skep.env, TERM: 'xterm' },
+        });
+        return { output: child.stdout.resume(), ended: once(child, 'close') };
+      };
+      const long = startInTerminal('10m');
+      await waitForOutput(long.output, /skep drain \[.+\] 0\/1 \w+ \| .* \| RUNNING/);
+      await settle();
+      await long.ended;
+      expect(await startInTerminal('1s').ended).toEqual([4, null]);
+      await settle();
+    },
+  );
 
   it('130: Ctrl-C ends the wait and names the operation, which continues', async () => {
     const child = skep.start(`drain ${worker}`);

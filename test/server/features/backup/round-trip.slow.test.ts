@@ -1,7 +1,8 @@
 // A backup of a busy server is restored in another directory. It is complete up to its head, and no command
 // is sent twice.
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
@@ -26,15 +27,21 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
     let cluster: string;
     let worker: string;
     let file = '';
+    let failpointFile: string;
     const env: NodeJS.ProcessEnv = {};
 
     beforeAll(async () => {
+      failpointFile = join(mkdtempSync(join(tmpdir(), 'skep-')), 'failpoints');
+      env.SKEP_FAILPOINTS = `file:${failpointFile}`;
       system = await startSystem({ processes: 'all', engines, hosts: 2, env });
       cluster = await system.formSwarm();
       const nodes = await listNodes(at(system.members, 0).host);
       worker = nodes.find(({ Spec }) => Spec.Role === 'worker')?.ID ?? '';
     });
-    afterAll(() => system?.stop());
+    afterAll(async () => {
+      await system?.stop();
+      rmSync(dirname(failpointFile), { recursive: true });
+    });
 
     const label = async (key: string): Promise<Record<string, any>> =>
       waitForOperation(
@@ -60,9 +67,8 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
         { before: system.now().toISOString() },
       );
       expect(sealAudit.state).toBe('SUCCEEDED');
-      // Open in the backup: the agent of its manager does not answer while the copy is made.
-      const { agent } = at(system.members, 0);
-      process.kill(agent.pid(), 'SIGSTOP');
+      // This operation is open in the backup, however long the copy takes. The other changes send no command.
+      writeFileSync(failpointFile, 'command.beforeRow=pause');
       const open = await startOperation(system.graphql, 'updateNodeLabels', {
         cluster,
         nodes: [worker],
@@ -86,7 +92,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       await until(() => changes > during + 20, 'changes are made after it too');
       isDone = true;
       await load;
-      process.kill(agent.pid(), 'SIGCONT');
+      rmSync(failpointFile);
       expect(result).toMatchObject({ code: 0 });
       [, file = ''] = /^(\S+\.tar\.gz) is saved and verified:$/m.exec(result.text) ?? [];
       const [, seq, hash] = /up to record (\d+), (\w{64})$/m.exec(result.text) ?? [];
