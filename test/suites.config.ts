@@ -71,6 +71,9 @@ const realSuite = (
   ] satisfies SuiteProject[]
 ).map((project) => ({ ...project, maxWorkers: 4 }));
 
+/** Three workers keep two cores busy with these files. Each further one compiles the server again, and polls. */
+const quickWorkers = 3;
+
 /** `npm test -- --help` prints this list. */
 export const suiteDescriptions: Readonly<Record<string, string>> = {
   quick: 'the default: the tests to run before each change (minutes)',
@@ -96,12 +99,13 @@ export const suiteProjects: readonly SuiteProject[] = [
     maxWorkers: 2,
   },
 
-  { name: 'quick:stable', engines: stableVersion, include: [mainJob] },
+  { name: 'quick:stable', engines: stableVersion, include: [mainJob], maxWorkers: quickWorkers },
   {
     name: 'quick:simulated',
     engines: 'simulated',
     include: [allFiles],
     exclude: [slowFiles, longFiles, realFiles, contractFiles],
+    maxWorkers: quickWorkers,
   },
 
   { name: 'slow:simulated', engines: 'simulated', include: [slowFiles, contractFiles], env: fewRepetitions },
