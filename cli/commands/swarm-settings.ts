@@ -11,7 +11,8 @@ import {
   UpdateClusterDocument,
 } from '../generated/documents.ts';
 import { resolveCluster, resolveHostsOrSelected } from '../resolve-names.ts';
-import { performAction, reportResult, runAction } from '../run-action.ts';
+import { revealSecret } from '../reveal-secret.ts';
+import { performAction, runAction } from '../run-action.ts';
 import { runInSequence } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
 import { addCaFlags, addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
@@ -119,11 +120,14 @@ export const addSwarmSettingsCommands = (runtime: CliRuntime, swarm: Command): v
     (command) => command.option('--rotate', 'rotate the unlock key first'),
     async (session, _, options) => {
       const cluster = (await resolveCluster(session)).id;
-      const revealKey = async () => {
-        const result = await performAction(session, RevealUnlockKeyDocument, { cluster }, options, {
-          secret: true,
-        });
-        return reportResult(session, result, (operation, { unlockKey, operation: initialOperation }) => {
+      return revealSecret(session, options, {
+        name: 'unlock key',
+        rotate: () =>
+          runAction(session, RotateUnlockKeyDocument, { cluster }, options, () =>
+            session.quiet ? [] : ['Successfully rotated manager unlock key.', ''],
+          ),
+        reveal: () => performAction(session, RevealUnlockKeyDocument, { cluster }, options, { secret: true }),
+        lines: (operation, { unlockKey, operation: initialOperation }) => {
           const isFirst = options.idempotencyKey === undefined && initialOperation.state === 'SUCCEEDED';
           if (unlockKey === null && isFirst)
             throw new CliError(
@@ -142,16 +146,8 @@ export const addSwarmSettingsCommands = (runtime: CliRuntime, swarm: Command): v
                 `    ${unlockKey}`,
                 '',
               ];
-        });
-      };
-      if (!options.rotate) return revealKey();
-      return runInSequence(session, options, [
-        () =>
-          runAction(session, RotateUnlockKeyDocument, { cluster }, options, () =>
-            session.quiet ? [] : ['Successfully rotated manager unlock key.', ''],
-          ),
-        ...(options.dryRun ? [] : [revealKey]),
-      ]);
+        },
+      });
     },
   );
 

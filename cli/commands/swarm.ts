@@ -24,8 +24,8 @@ import {
 } from '../generated/documents.ts';
 import { hasWarning } from '../output/format-operation.ts';
 import { fetchAllHosts, resolveCluster, resolveHost, resolveHostsOrSelected } from '../resolve-names.ts';
+import { revealSecret } from '../reveal-secret.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
-import { runInSequence } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
 import { addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
 import { asText, parseCount, parseEnum, parseLabel } from '../values.ts';
@@ -254,23 +254,19 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
     async (session, [roleName = ''], options) => {
       const role = parseEnum('WORKER', 'MANAGER')(roleName);
       const cluster = (await resolveCluster(session)).id;
-      const revealToken = async () => {
-        const result = await performAction(session, RevealJoinTokenDocument, { cluster, role }, options, {
-          secret: true,
-        });
-        return reportResult(session, result, (_, { token, command }) => {
-          if (token === null || command === null) throw secretAlreadyShownError(result.operation.id);
-          return session.quiet ? [token] : formatJoinInstructions(role, command);
-        });
-      };
-      if (!options.rotate) return revealToken();
-      return runInSequence(session, options, [
-        () =>
+      return revealSecret(session, options, {
+        name: `${role.toLowerCase()} token`,
+        rotate: () =>
           runAction(session, RotateJoinTokenDocument, { cluster, role }, options, () =>
             session.quiet ? [] : [`Successfully rotated ${role.toLowerCase()} join token.`, ''],
           ),
-        ...(options.dryRun ? [] : [revealToken]),
-      ]);
+        reveal: () =>
+          performAction(session, RevealJoinTokenDocument, { cluster, role }, options, { secret: true }),
+        lines: (operation, { token, command }) => {
+          if (token === null || command === null) throw secretAlreadyShownError(operation.id);
+          return session.quiet ? [token] : formatJoinInstructions(role, command);
+        },
+      });
     },
   );
 

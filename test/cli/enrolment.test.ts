@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startAgent } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
+import { createEngineApi } from '../support/engine-api.ts';
+import { createPerform } from '../support/perform.ts';
 import { extractReleaseProgram, releases } from '../support/releases.ts';
 import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
@@ -11,14 +13,21 @@ import { until } from '../support/until.ts';
 
 let system: System;
 let skep: CliRunner;
+let cluster: string;
 
 beforeAll(async () => {
   system = await startSystem({ engines: { kind: 'simulated', version: '28.5' }, hosts: 1 });
   skep = createAdminCli(system);
+  cluster = await system.formSwarm();
 });
 afterAll(() => system?.stop());
 
 const getId = (line: string): string => /skep_enr_(\w+)/.exec(line)?.[1] ?? '';
+/** Returns the options that run `skep` with a new key. */
+const withNewKey = async (name: string, input: object) => {
+  const perform = createPerform(system.server.url, system.server.adminKey);
+  return { env: { SKEP_KEY: (await perform('createApiKey', { name, ...input })).payload.key } };
+};
 
 it('lists open lines, and the others with --all', async () => {
   const { out: line, err } = await skep('host add pool --hosts 5');
@@ -77,4 +86,35 @@ it.each(['this version', ...releases])('the agent of %s logs that its line is re
     () => readFileSync(agent.logPath, 'utf8').includes(`secret is revoked (enrolment ${getId(enrolment)})`),
     'the agent logs the cause',
   );
+});
+
+it('rotates a token or unlock key for a caller that may not read it', async () => {
+  const engine = createEngineApi(at(system.members, 0).host);
+  const admin = await withNewKey('admin', { role: 'ADMIN' });
+  const reader = await withNewKey('reader', {
+    role: 'VIEWER',
+    permissions: ['secret:rotate', 'secret:reveal'],
+  });
+  for (const [caller, role, field, permission] of [
+    [admin, 'worker', 'Worker', 'secret:reveal'],
+    [reader, 'manager', 'Manager', 'node:promote'],
+  ] as const) {
+    const before = (await engine.get('/swarm')).JoinTokens[field];
+    expect(await skep(`swarm join-token --rotate -q ${role}`, caller)).toEqual({
+      code: 0,
+      out: '',
+      err: expect.stringMatching(`^The ${role} token was rotated, but .* not shown: .*${permission}\nHint: `),
+    });
+    expect((await engine.get('/swarm')).JoinTokens[field]).not.toBe(before);
+    expect((await skep(`swarm join-token ${role}`, caller)).code).toBe(5);
+  }
+  expect((await skep('swarm join-token --rotate -q worker', reader)).out).toMatch(/^SWMTKN-/);
+
+  await skep('swarm update --autolock');
+  expect(await skep('swarm unlock-key --rotate', admin)).toEqual({
+    code: 0,
+    out: 'Successfully rotated manager unlock key.\n\n',
+    err: expect.stringMatching(/unlock key was rotated, but .* not shown: .*secret:reveal/),
+  });
+  expect((await skep('swarm unlock-key --rotate -q', reader)).out).toMatch(/^SWMKEY-/);
 });

@@ -1,0 +1,51 @@
+// Shows a join token or unlock key, with or without rotating it first.
+import { formatHint, toCliWording } from './cli-wording.ts';
+import type { ExitStatus } from './exit-codes.ts';
+import { type ActionOptions, type ActionResult, reportResult } from './run-action.ts';
+import { runInSequence } from './run-sequence.ts';
+import type { Session } from './session.ts';
+
+type Refusal = { code?: string; message: string; hint?: string | null };
+
+/**
+ * Reading needs other permissions than rotating, so a caller that may only rotate still succeeds. Any other failure
+ * to read fails the command, because a script would otherwise save an empty secret.
+ *
+ * @param name what the secret is called in a message, such as `unlock key`
+ * @param rotate runs first if `options.rotate` is set
+ */
+export const revealSecret = async <Payload>(
+  session: Session,
+  options: ActionOptions & { rotate?: boolean },
+  {
+    name,
+    rotate,
+    reveal,
+    lines,
+  }: {
+    name: string;
+    rotate: () => Promise<ExitStatus>;
+    reveal: () => Promise<ActionResult<Payload>>;
+    lines: (operation: ActionResult<Payload>['operation'], payload: Payload) => readonly string[];
+  },
+): Promise<ExitStatus> => {
+  if (!options.rotate) return reportResult(session, await reveal(), lines);
+  const reportNotShown = ({ message, hint }: Refusal): ExitStatus => {
+    session.err(`The ${name} was rotated, but the new one is not shown: ${toCliWording(message)}`);
+    if (hint) for (const line of formatHint(hint)) session.err(line);
+    return 'succeeded';
+  };
+  // The server refuses either the request or its operation, depending on which permission is missing.
+  const revealIfPermitted = (): Promise<ExitStatus> =>
+    reveal().then(
+      (result) =>
+        result.operation.failure?.code === 'FORBIDDEN'
+          ? reportNotShown(result.operation.failure)
+          : reportResult(session, result, lines),
+      (error: Refusal) => {
+        if (error.code !== 'FORBIDDEN') throw error;
+        return reportNotShown(error);
+      },
+    );
+  return runInSequence(session, options, options.dryRun ? [rotate] : [rotate, revealIfPermitted]);
+};
