@@ -1,9 +1,15 @@
 // `skep enrolment`: lists and revokes the install lines and secrets that `skep host add` and `enrol` create.
 import type { Command } from 'commander';
+import { mayManageEnrolments } from '../../shared/enrolment-access.ts';
 import { formatNames } from '../../shared/wording.ts';
-import { usageError } from '../cli-error.ts';
+import { CliError, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime } from '../command.ts';
-import { EnrolmentsDocument, type EnrolmentsQuery, RevokeEnrolmentDocument } from '../generated/documents.ts';
+import {
+  EnrolmentsDocument,
+  type EnrolmentsQuery,
+  RevokeEnrolmentDocument,
+  WhoamiDocument,
+} from '../generated/documents.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
@@ -59,6 +65,16 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
     (command) => command.option('-a, --all', 'also list used, expired and revoked lines'),
     async (session, _, { all = false }) => {
       const { enrolments } = await session.request(EnrolmentsDocument, { onlyOpen: !all });
+      if (
+        enrolments.length === 0 &&
+        !mayManageEnrolments((await session.request(WhoamiDocument, {})).viewer.grants)
+      )
+        throw new CliError(
+          'denied',
+          'FORBIDDEN',
+          'Listing install lines requires the permission host:enrol for all clusters.',
+          'Use a key or an account that is not limited to clusters',
+        );
       printList(session, enrolments, columns);
       if (enrolments.length === maxListed) session.err(`Only the newest ${maxListed} lines are listed.`);
       if (enrolments.length === 0 && !all)

@@ -83,9 +83,14 @@ export const revokeEnrolmentAction = ({
     writesServerData: true,
     namedTargets: ({ id }) => [{ kind: 'ENROLMENT', name: redactText(id) }],
     resolve: async ({ id: reference }, requester) => {
-      // Enrolments belong to no cluster, so a caller that is limited to clusters sees none.
-      const matches = scopeOf(requester) === null ? await enrolments.findByReference(reference) : [];
-      const { id, hostName } = selectOne(reference, matches);
+      // Enrolments belong to no cluster. Refusing before the lookup does not reveal which ones exist.
+      if (scopeOf(requester) !== null)
+        throw new Failure(
+          'FORBIDDEN',
+          'revoking an install line requires the permission host:enrol for all clusters',
+          'use a key or an account that is not limited to clusters',
+        );
+      const { id, hostName } = selectOne(reference, await enrolments.findByReference(reference));
       return {
         clusterId: null,
         plan: { id, knownHostIds: [] as string[] },

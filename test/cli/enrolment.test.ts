@@ -118,3 +118,14 @@ it('rotates a token or unlock key for a caller that may not read it', async () =
   });
   expect((await skep('swarm unlock-key --rotate -q', reader)).out).toMatch(/^SWMKEY-/);
 });
+
+it('tells an admin of one cluster which permission is missing', async () => {
+  const scoped = await withNewKey('scoped', { role: 'ADMIN', clusters: [cluster] });
+  const id = getId((await skep('host add')).out);
+  for (const command of ['ls', 'ls --all --format json', `revoke ${id}`])
+    expect(await skep(`enrolment ${command}`, scoped)).toEqual({
+      code: 5,
+      out: '',
+      err: expect.stringContaining('host:enrol for all clusters'),
+    });
+});

@@ -91,6 +91,18 @@ describe.skipIf(browserSkipReason)(
       await expectWorkersOnly();
     });
 
+    it('learns that host:enrol for one cluster does not show what can add hosts', async () => {
+      const { clusters } = await system.graphql('{ clusters { id } }');
+      const { createApiKey } = await system.graphql(
+        'mutation($id: ID!) { createApiKey(input: { name: "local", role: ADMIN, clusters: [$id] }) { key } }',
+        { id: clusters[0].id },
+      );
+      const { page: other } = await openBrowserSession(browser);
+      await signIn(other, getConsoleUrl(system), createApiKey.key);
+      await other.getByRole('link', { name: 'Nodes', exact: true }).click();
+      await other.getByText('you need the permission host:enrol for all clusters').waitFor();
+    });
+
     it('is signed out when the key is revoked, and sees the reason', async () => {
       await system.graphql(
         'mutation($id: ID!) { revokeApiKey(input: { id: $id, reason: "gone" }) { state } }',

@@ -58,7 +58,7 @@ payloadMutation(createEnrolmentMutation, {
 
 operationMutation(revokeEnrolmentMutation, {
   description:
-    'Revokes an enrolment, so that its secret and install line add no more hosts. Those that it added stay. Codes: NOT_FOUND, AMBIGUOUS_REFERENCE. Warnings: HOSTS_REMAIN (names these hosts), JOIN_TOKEN_KNOWN (some joined a swarm), NOTHING_CHANGED (already revoked).',
+    'Revokes an enrolment, so that its secret and install line add no more hosts. Those that it added stay. Codes: NOT_FOUND, AMBIGUOUS_REFERENCE, FORBIDDEN (the caller is limited to clusters). Warnings: HOSTS_REMAIN (names these hosts), JOIN_TOKEN_KNOWN (some joined a swarm), NOTHING_CHANGED (already revoked).',
   fields: (t) => ({
     id: t.id({
       required: true,

@@ -165,13 +165,17 @@ it('does not lock out the address of an agent that keeps trying a revoked line',
   await enrol((await createLine()).secret, 'neighbour');
 });
 
-it('shows nothing to an admin of one cluster', async () => {
+it('shows nothing to an admin of one cluster, and refuses alike whether a line exists or not', async () => {
   const { id } = await createLine();
   const { payload } = await perform('createApiKey', { name: 'scoped', role: 'ADMIN', clusters: [cluster] });
   const scoped = createPerform(system.server.url, payload.key);
   expect(await system.as(payload.key)('{ enrolments(onlyOpen: true) { id } }')).toEqual({ enrolments: [] });
   const { failure } = await scoped('revokeEnrolment', { id });
-  expect(failure).toMatchObject({ code: 'NOT_FOUND', message: `no enrolment ${id}` });
+  expect(failure).toMatchObject({
+    code: 'FORBIDDEN',
+    message: expect.stringContaining('host:enrol for all clusters'),
+  });
+  expect((await scoped('revokeEnrolment', { id: 'nosuch' })).failure).toEqual(failure);
   expect(await listOpenIds()).toContain(id);
 });
 

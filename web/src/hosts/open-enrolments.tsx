@@ -1,4 +1,5 @@
 // Lists the install lines that can still add hosts, each with a button that revokes it.
+import { mayManageEnrolments } from '../../../shared/enrolment-access.ts';
 import {
   OpenEnrolmentsDocument,
   type OpenEnrolmentsQuery,
@@ -7,7 +8,7 @@ import {
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
-import { usePermission } from '../session/viewer.tsx';
+import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatNames } from '../ui/format.ts';
@@ -77,12 +78,20 @@ const columns: readonly Column<Enrolment>[] = [
 ];
 
 export const OpenEnrolments = () => {
+  const hasPermission = usePermission()('host:enrol') === null;
+  const mayList = mayManageEnrolments(useViewer().grants);
   const { data, errors, reload } = useLiveQuery(
     OpenEnrolmentsDocument,
     {},
     // An expiry has no event.
-    { topics: ['operation', 'host'], pollSeconds: 30, pause: usePermission()('host:enrol') !== null },
+    { topics: ['operation', 'host'], pollSeconds: 30, pause: !mayList },
   );
+  if (hasPermission && !mayList)
+    return (
+      <Section title="Install lines">
+        <p>To see and revoke them, you need the permission host:enrol for all clusters.</p>
+      </Section>
+    );
   const enrolments = data?.enrolments ?? [];
   if (enrolments.length === 0 && errors.length === 0) return null;
   return (
