@@ -7,6 +7,7 @@ import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption }
 import {
   AddHostsDocument,
   CreateEnrolmentDocument,
+  EnrolmentsDocument,
   ForgetHostDocument,
   type HostFieldsFragment,
   RejectedAgentsDocument,
@@ -19,6 +20,7 @@ import { type Column, capitalize, formatTimeAgo, printList } from '../output/pri
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { fetchAllHosts, getHostAddress, resolveHost } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
+import type { Session } from '../session.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
 
@@ -53,6 +55,17 @@ const parseServerUrl = (command: string | null | undefined): string =>
 /** Whether the install command points to a loopback address, on which a server listens by default. */
 const isLocalOnly = (line: string | null | undefined): boolean =>
   isLoopbackHost(/\bhttps?:\/\/(\[.*?\]|[\w.-]+)/.exec(line ?? '')?.[1] ?? '');
+
+/** The warning for a host in a cluster omits the id of its line, because everyone in that cluster can read it. */
+const printRevokeCommand = async (session: Session, hostId: string, warning: string): Promise<void> => {
+  // The caller may lack host:enrol, and the warning already says what to do then.
+  const { enrolments } = await session
+    .request(EnrolmentsDocument, { onlyOpen: true })
+    .catch(() => ({ enrolments: [] }));
+  const line = enrolments.find(({ hosts }) => hosts.some(({ id }) => id === hostId));
+  if (line && !warning.includes(line.id))
+    session.err(`To revoke the install line: skep enrolment revoke ${line.id}`);
+};
 
 export const addHost = (runtime: CliRuntime, program: Command): void => {
   const host = addGroup(program, 'host', 'Manage hosts');
@@ -190,26 +203,37 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
-  for (const [verb, document, summary, example] of [
-    ['forget', ForgetHostDocument, 'Remove a host from the list', 'host forget cloud04'],
-    [
-      'revoke',
-      RevokeHostDocument,
-      'Disconnect the agent of a host and refuse it from now on',
-      "host revoke cloud04 --reason 'its key was copied'",
-    ],
-  ] as const)
-    addSubcommand(
-      runtime,
-      host,
-      `${verb} <host>`,
-      { summary, isAction: true, examples: [example] },
-      noOptions,
-      async (session, [ref = ''], options) => {
-        const { id, name } = await resolveHost(session, ref);
-        return runAction(session, document, { id }, options, () => [name]);
-      },
-    );
+  addSubcommand(
+    runtime,
+    host,
+    'forget <host>',
+    { summary: 'Remove a host from the list', isAction: true, examples: ['host forget cloud04'] },
+    noOptions,
+    async (session, [ref = ''], options) => {
+      const { id, name } = await resolveHost(session, ref);
+      return runAction(session, ForgetHostDocument, { id }, options, () => [name]);
+    },
+  );
+
+  addSubcommand(
+    runtime,
+    host,
+    'revoke <host>',
+    {
+      summary: 'Disconnect the agent of a host and refuse it from now on',
+      isAction: true,
+      examples: ["host revoke cloud04 --reason 'its key was copied'"],
+    },
+    noOptions,
+    async (session, [ref = ''], options) => {
+      const { id, name } = await resolveHost(session, ref);
+      const result = await performAction(session, RevokeHostDocument, { id }, options);
+      const status = await reportResult(session, result, () => [name]);
+      const warning = result.operation.warnings.find(({ code }) => code === 'OPEN_ENROLMENTS');
+      if (warning && !session.quiet) await printRevokeCommand(session, id, warning.message);
+      return status;
+    },
+  );
 
   addSubcommand<{ engine?: string }>(
     runtime,

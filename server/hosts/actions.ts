@@ -7,6 +7,7 @@ import { defineAction, type ValidationResult } from '../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
 import { optional } from '../operations/input.ts';
 import { defineMutation, type Mutation } from '../operations/mutation.ts';
+import type { Operation } from '../operations/operation.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import type { AgentConnections } from './agents/agent-connections.ts';
 import { allowSchema } from './agents/allow-input.ts';
@@ -14,6 +15,7 @@ import type { HostDeps } from './deps.ts';
 import { type Enrolments, enrolmentMinutes, newEnrolmentId } from './enrolments.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from './host.ts';
 import type { Hosts } from './registry.ts';
+import { listRevokedHostWarnings, type RevocationWarningDeps } from './revocation-warnings.ts';
 
 const hostNameSchema = z.string().trim().min(1).max(100);
 
@@ -125,7 +127,7 @@ const defineHostAction = <Input extends { id: string }>(
     mutation: Mutation<z.ZodType<Input>>;
     /** If false, the action runs at once, regardless of other operations on the host. */
     takesLock?: boolean;
-    validate?: (plan: Input) => Promise<ValidationResult | undefined>;
+    validate?: (plan: Input, operation: Operation) => Promise<ValidationResult | undefined>;
     work: (plan: Input, operationId: string) => Promise<unknown>;
   },
 ) =>
@@ -171,12 +173,16 @@ export const revokeHostMutation = defineMutation('revokeHost', 'host:update', ho
  * changed.
  */
 export const revokeHostAction = (
-  deps: HostActionDeps & Pick<HostDeps, 'agentConnections' | 'commands' | 'clock'>,
+  deps: HostActionDeps & RevocationWarningDeps & Pick<HostDeps, 'agentConnections' | 'commands' | 'clock'>,
 ) =>
   defineHostAction(deps, {
     mutation: revokeHostMutation,
     // Operations on the host must not delay the revocation, which ends them.
     takesLock: false,
+    validate: async ({ id }, operation) => {
+      const host = deps.hosts.find(id);
+      return { warnings: host ? await listRevokedHostWarnings(deps, host, operation) : [] };
+    },
     work: async ({ id }, operationId) => {
       const revokedAt = deps.clock.now();
       // An engine belongs to only one host, so release it for a new enrolment.

@@ -183,6 +183,14 @@ export const createEnrolments = ({
                 ? host.id === deriveHostId(id, host.publicKey)
                 : host.enrolmentId === id,
             ),
+    /** Returns the id of the enrolment that added the host, if it is still open. See `listHosts` for older hosts. */
+    findOpenIdByHost: async ({ id: hostId, enrolmentId, publicKey }: Host): Promise<string | null> => {
+      const open = await db.read.enrolment.findMany({
+        where: { ...whereOpen(clock.now()), ...(enrolmentId !== null && { id: enrolmentId }) },
+        select: { id: true },
+      });
+      return open.find(({ id }) => id === enrolmentId || deriveHostId(id, publicKey) === hostId)?.id ?? null;
+    },
     /** @returns false if it was already revoked. */
     revoke: (id: string, revokedAt: Date): Promise<boolean> =>
       events.transact(async (tx) => {

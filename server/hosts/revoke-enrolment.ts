@@ -1,4 +1,4 @@
-// The action that revokes an enrolment, and the warnings about hosts and enrolments that outlive a revocation.
+// The action that revokes an enrolment, and the warning about the open enrolments of a key or account.
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import { hints } from '../../shared/hints.ts';
@@ -12,16 +12,8 @@ import { Failure } from '../platform/failure.ts';
 import { formatNames } from '../platform/format-names.ts';
 import type { GetClusterScope } from './actions.ts';
 import type { Enrolment, Enrolments } from './enrolments.ts';
-import { getHostClusterId, type Host } from './host.ts';
-
-/** `Enrolment.hosts` has all of them. */
-const maxNamedHosts = 50;
-
-const formatHosts = (hosts: readonly Host[]): string =>
-  formatNames(
-    hosts.map(({ name }) => name),
-    maxNamedHosts,
-  );
+import type { Host } from './host.ts';
+import { formatHosts, listJoinTokenWarnings, mayNameEnrolments } from './revocation-warnings.ts';
 
 const formatEnrolments = (enrolments: readonly Enrolment[]): string =>
   formatNames(enrolments.map(({ id, hostName }) => (hostName === null ? id : `${id} (${hostName})`)));
@@ -49,17 +41,7 @@ const listHostWarnings = (id: string, hosts: readonly Host[]): Warning[] => {
       message: `the line added ${plural(active.length, 'host')}, which Skep still accepts: ${formatHosts(active)}. Revoke any that you do not know: skep host revoke HOST`,
       target: id,
     });
-  // An enrolment contains no join token. A host gets one only by joining, and revoking the host does not take it back.
-  const members = hosts.filter((host) => host.membership !== null || getHostClusterId(host) !== null);
-  if (members.length > 0) {
-    const hasManager = members.some(({ report }) => report?.swarm?.controlAvailable);
-    warnings.push({
-      code: 'JOIN_TOKEN_KNOWN',
-      message: `${formatHosts(members)} joined a swarm. If you do not know such a host, remove its node and rotate the ${hasManager ? 'manager and worker tokens' : 'worker token'}: ${hasManager ? 'skep swarm join-token --rotate manager && ' : ''}skep swarm join-token --rotate worker`,
-      target: id,
-    });
-  }
-  return warnings;
+  return [...warnings, ...listJoinTokenWarnings(id, hosts)];
 };
 
 export const revokeEnrolmentMutation = defineMutation(
@@ -140,11 +122,8 @@ export const withOpenEnrolmentsWarning = <Input, Plan extends { id: string }>(
       const validation = await action.validate?.(plan, operation, transient);
       const open = await enrolments.list({ onlyOpen: true, createdById: plan.id });
       if (open.length === 0) return validation;
-      // Callers that are limited to a cluster can read its operations, but no enrolments.
-      const mayName =
-        operation.clusterId === null && principals.getClusterScope(operation.actor, 'host:enrol') === null;
       const creator = operation.targets[0]?.name ?? plan.id;
-      const message = mayName
+      const message = mayNameEnrolments(principals, operation)
         ? `${creator} created ${plural(open.length, 'install line')} that can still add hosts: ${formatEnrolments(open)}. To revoke one, run: skep enrolment revoke ID`
         : `${creator} created install lines that can still add hosts. Ask an admin of all clusters to check them: skep enrolment ls`;
       return {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startAgent } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
+import { queryDatabase } from '../support/database.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { createPerform } from '../support/perform.ts';
 import { extractReleaseProgram, releases } from '../support/releases.ts';
@@ -128,4 +129,23 @@ it('tells an admin of one cluster which permission is missing', async () => {
       out: '',
       err: expect.stringContaining('host:enrol for all clusters'),
     });
+});
+
+it('prints the command that revokes the open line of a host in a swarm', async () => {
+  const { hostname } = at(system.members, 0).host;
+  const lines = JSON.parse((await skep('enrolment ls --all --format json')).out);
+  const { id } = lines.find(({ hosts }: any) => hosts[0]?.name === hostname);
+  // The system adds each host with a line of its own, which is used up.
+  await queryDatabase(
+    system.dir,
+    'UPDATE "Enrolment" SET "usedAt" = NULL, "hostsLeft" = 1, "expiresAt" = ? WHERE "id" = ?',
+    '2999-01-01T00:00:00.000Z',
+    id,
+  );
+  const { code, out, err } = await skep(`host revoke ${hostname} --dry-run --format json`);
+  expect(code).toBe(0);
+  expect(err).toMatch(/still open.*\(OPEN_ENROLMENTS\)\n.*\(JOIN_TOKEN_KNOWN\)\n/);
+  expect(err).toContain(`skep enrolment revoke ${id}\n`);
+  // Callers that are limited to the cluster can read the operation.
+  expect(out).not.toContain(id);
 });

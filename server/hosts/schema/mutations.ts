@@ -74,7 +74,7 @@ operationMutation(renameHostMutation, {
 });
 operationMutation(revokeHostMutation, {
   description:
-    'Disconnects a host’s agent and rejects it from now on. The engine and its swarm membership stay as they are.',
+    'Disconnects a host’s agent and rejects it from now on. The engine and its swarm membership stay as they are. Warnings: OPEN_ENROLMENTS (the enrolment that added it is still open), JOIN_TOKEN_KNOWN (it joined a swarm).',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
 operationMutation(releaseHostMutation, {

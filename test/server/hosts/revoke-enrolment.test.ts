@@ -198,10 +198,47 @@ it('names the open lines of a key that is revoked, except to an admin of one clu
   expect(await findLine(open.id)).toMatchObject({ state: 'OPEN', createdBy: { name: 'terraform' } });
 });
 
+it('warns that a revoked host can return while its line is open', async () => {
+  const { id, secret } = await createLine();
+  const [first, second] = [await enrol(secret, 'returns'), await enrol(secret, 'stays-out')];
+  const warnings = [
+    { code: 'OPEN_ENROLMENTS', message: expect.stringMatching(`returns .*: skep enrolment revoke ${id}$`) },
+  ];
+  expect(await perform('revokeHost', { id: first.host, dryRun: true })).toMatchObject({ warnings });
+  const { payload } = await perform('createApiKey', {
+    name: 'updater',
+    role: 'VIEWER',
+    permissions: ['host:update'],
+  });
+  const updater = createPerform(system.server.url, payload.key);
+  expect((await updater('revokeHost', { id: first.host, dryRun: true })).warnings).toMatchObject([
+    { code: 'OPEN_ENROLMENTS', message: expect.not.stringContaining(id) },
+  ]);
+  expect(await perform('revokeHost', { id: first.host })).toMatchObject({ state: 'SUCCEEDED', warnings });
+  await perform('revokeEnrolment', { id });
+  expect((await perform('revokeHost', { id: second.host })).warnings).toEqual([]);
+});
+
+it('warns that a revoked host stays in its swarm and may know the join tokens', async () => {
+  for (const [index, rotation] of ['manager && .* worker', 'worker'].entries())
+    expect(
+      (await perform('revokeHost', { id: at(system.members, index).hostId, dryRun: true })).warnings,
+    ).toMatchObject([
+      {
+        code: 'JOIN_TOKEN_KNOWN',
+        message: expect.stringMatching(
+          `is still in a swarm.*remove its node.*: skep swarm join-token --rotate ${rotation}$`,
+        ),
+      },
+    ]);
+});
+
 it('finishes a revocation after a crash, and finds hosts whose line is not stored', async () => {
   const { id, secret } = await createLine();
   await enrol(secret, 'old-1');
   await enrol(secret, 'old-2');
+  const open = await createLine();
+  const { host } = await enrol(open.secret, 'old-3');
   const resume = await pauseAt('audit.beforeOutcome', () =>
     perform('revokeEnrolment', { id }).catch(() => null),
   );
@@ -220,4 +257,7 @@ it('finishes a revocation after a crash, and finds hosts whose line is not store
     state: 'REVOKED',
     hosts: [{ name: 'old-1' }, { name: 'old-2' }],
   });
+  expect((await perform('revokeHost', { id: host, dryRun: true })).warnings).toMatchObject([
+    { message: expect.stringContaining(`skep enrolment revoke ${open.id}`) },
+  ]);
 });

@@ -891,6 +891,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   createEnrolment: [],
   // hosts/revoke-enrolment.test.ts; the last three are warnings.
   revokeEnrolment: ['AMBIGUOUS_REFERENCE', 'HOSTS_REMAIN', 'JOIN_TOKEN_KNOWN', 'NOTHING_CHANGED'],
+  // Warnings: hosts/revoke-enrolment.test.ts
+  revokeHost: ['OPEN_ENROLMENTS', 'JOIN_TOKEN_KNOWN'],
   // webhooks/
   createWebhook: ['NAME_TAKEN', 'TOO_MANY', 'FORBIDDEN'],
   updateWebhook: ['NAME_TAKEN', 'FORBIDDEN'],
