@@ -62,6 +62,12 @@ it('revokes the lines in a file, and a secret that is pasted as an argument', as
   });
 });
 
+it('shows in the audit log which line added a host', async () => {
+  const lines = JSON.parse((await skep('enrolment ls --all --format json')).out);
+  const { id, hosts } = lines.find(({ state }: any) => state === 'USED');
+  expect((await skep('audit --action enrolHost')).out).toContain(`${hosts[0].name},${id}`);
+});
+
 it('says what to do if nothing matches', async () => {
   expect(await skep('enrolment revoke')).toMatchObject({ code: 2 });
   expect(await skep('enrolment revoke --from-file -', { input: 'hunter2' })).toMatchObject({
