@@ -67,12 +67,17 @@ export const createEnrolments = ({
   /** Counts wrong secrets by source address. */
   attempts: FailedAttemptLimiter;
 }) => {
-  const invalidSecret = (): Failure =>
-    new Failure(
-      'NOT_FOUND',
-      'the enrolment secret is unknown, used or expired',
-      'create a new one with createEnrolment',
-    );
+  // The install script recognizes "enrolment secret is" and "enrolment secret is revoked".
+  const invalidSecret = (cause = 'unknown, used or expired'): Failure =>
+    new Failure('NOT_FOUND', `the enrolment secret is ${cause}`, 'create a new one with createEnrolment');
+
+  /** Only the holder of the secret learns that it is used up or expired. */
+  const explainRejection = async (id: string, hash: string, now: Date): Promise<Failure> => {
+    const enrolment = await db.read.enrolment.findFirst({ where: { id, hash } });
+    const state = enrolment && getEnrolmentState(enrolment, now);
+    if (state === 'USED') return invalidSecret(`used up (enrolment ${id})`);
+    return state === 'EXPIRED' ? invalidSecret(`expired (enrolment ${id})`) : invalidSecret();
+  };
 
   /**
    * Only the holder of the secret learns that it is revoked. That is no guess, so it does not count towards the
@@ -80,12 +85,7 @@ export const createEnrolments = ({
    */
   const assertNotRevoked = async (id: string, hash: string): Promise<void> => {
     if ((await db.read.enrolment.count({ where: { id, hash, revokedAt: { not: null } } })) > 0)
-      // The install script recognizes the start of this message.
-      throw new Failure(
-        'NOT_FOUND',
-        `the enrolment secret is revoked (enrolment ${id})`,
-        'create a new one with createEnrolment',
-      );
+      throw invalidSecret(`revoked (enrolment ${id})`);
   };
 
   /**
@@ -201,7 +201,7 @@ export const createEnrolments = ({
         return count === 1;
       }),
     /**
-     * @throws Failure NOT_FOUND if the secret is revoked, or unknown, used or expired, without revealing which;
+     * @throws Failure NOT_FOUND if the secret is unknown, revoked, used or expired; only a correct one learns which;
      * ENGINE_CLAIMED; KEY_KNOWN; RATE_LIMITED.
      */
     redeem: async ({
@@ -218,9 +218,9 @@ export const createEnrolments = ({
       sourceAddress: string | null;
     }): Promise<Host> => {
       await attempts.check(sourceAddress);
-      const rejectSecret = async (): Promise<never> => {
+      const rejectSecret = async (failure = invalidSecret()): Promise<never> => {
         await attempts.recordFailure(sourceAddress);
-        throw invalidSecret();
+        throw failure;
       };
       const [, id, token] = secretPattern.exec(secret) ?? [];
       if (id === undefined || token === undefined) return rejectSecret();
@@ -278,7 +278,7 @@ export const createEnrolments = ({
       );
       if (!enrolled) {
         await assertNotRevoked(id, sha256(token));
-        return rejectSecret();
+        return rejectSecret(await explainRejection(id, sha256(token), now));
       }
       await failpoint('enrolment.beforeAnswer');
       return enrolled;

@@ -6,6 +6,7 @@ import { startAgent } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
 import { queryDatabase } from '../support/database.ts';
 import { createEngineApi } from '../support/engine-api.ts';
+import { createAgentKey, enrolFakeAgent } from '../support/fake-agent.ts';
 import { createPerform } from '../support/perform.ts';
 import { extractReleaseProgram, releases } from '../support/releases.ts';
 import { type CliRunner, createAdminCli } from '../support/skep.ts';
@@ -93,6 +94,40 @@ it.each(['this version', ...releases])('the agent of %s logs that its line is re
     () => readFileSync(agent.logPath, 'utf8').includes(`secret is revoked (enrolment ${getId(enrolment)})`),
     'the agent logs the cause',
   );
+});
+
+it('tells only the holder of a secret that it is used up or expired', async () => {
+  const create = async (): Promise<string> => (await skep('host enrol')).out.trim();
+  const [used, expired] = [await create(), await create()];
+  await enrolFakeAgent(system.server.agentUrl, createAgentKey(), used, { engineId: null });
+  await queryDatabase(
+    system.dir,
+    'UPDATE "Enrolment" SET "expiresAt" = ? WHERE "id" = ?',
+    new Date(0).toISOString(),
+    getId(expired),
+  );
+  const mistyped = expired.replace(/\.(.)/, (_, first) => (first === 'A' ? '.B' : '.A'));
+  for (const [index, [enrolment, cause]] of (
+    [
+      [used, `used up (enrolment ${getId(used)})`],
+      [expired, `expired (enrolment ${getId(expired)})`],
+      [mistyped, 'unknown, used or expired'],
+    ] as const
+  ).entries()) {
+    const agent = await startAgent({
+      dir: system.dir,
+      host: at(system.members, 0).host,
+      server: system.server.agentUrl,
+      enrolment,
+      env: { SKEP_AGENT_STATE: join(system.dir, `ended-${index}`) },
+    });
+    onTestFinished(() => agent.kill9());
+    await until(
+      () => readFileSync(agent.logPath, 'utf8').includes(`enrolment secret is ${cause}`),
+      `the agent logs: ${cause}`,
+    );
+    await agent.kill9();
+  }
 });
 
 it('rotates a token or unlock key for a caller that may not read it', async () => {
