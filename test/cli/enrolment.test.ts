@@ -190,3 +190,10 @@ it('prints the command that revokes the open line of a host in a swarm', async (
   // Callers that are limited to the cluster can read the operation.
   expect(out).not.toContain(id);
 });
+
+it('does not find a host outside a swarm for an admin of one cluster', async () => {
+  const secret = (await skep('host enrol outsider')).out.trim();
+  await enrolFakeAgent(system.server.agentUrl, createAgentKey(), secret, { engineId: null });
+  const scoped = await withNewKey('joiner', { role: 'ADMIN', clusters: [cluster] });
+  expect((await skep('swarm join --host outsider', scoped)).err).toContain('There is no host outsider');
+});
