@@ -3,11 +3,12 @@
 const { SKEP_HOST = '127.0.0.1', SKEP_PORT = '4000', SKEP_TLS, SKEP_TLS_CERT } = process.env;
 const hasTls = SKEP_TLS === 'self-signed' || Boolean(SKEP_TLS_CERT);
 const anywhere = { '0.0.0.0': '127.0.0.1', '::': '::1' };
+const host = SKEP_HOST.replace(/^\[(.*)\]$/, '$1');
 
 require(hasTls ? 'node:https' : 'node:http')
   .get(
     {
-      host: anywhere[SKEP_HOST] ?? SKEP_HOST,
+      host: anywhere[host] ?? host,
       port: SKEP_PORT,
       path: '/healthz',
       // It asks itself whether it answers, not who it is.

@@ -58,6 +58,9 @@ const parseHooks = (list: string, context: z.RefinementCtx): ReadonlyMap<string,
   return hooks;
 };
 
+/** URLs have an IPv6 address in brackets, but `listen` would take that for a name. */
+const removeIpv6Brackets = (host: string): string => host.replace(/^\[(.*:.*)\]$/, '$1');
+
 const environment = z.object({
   /** Data folder: database, keys, sealed audit log. */
   SKEP_DATA_DIR: z.string().min(1).default('data'),
@@ -70,7 +73,7 @@ const environment = z.object({
     })
     .optional(),
   /** Address to listen on. Other machines need TLS or a proxy. */
-  SKEP_HOST: z.string().min(1).default('127.0.0.1'),
+  SKEP_HOST: z.string().min(1).overwrite(removeIpv6Brackets).default('127.0.0.1'),
   /** TCP port; `0` takes a free one. */
   SKEP_PORT: z.coerce.number().int().min(0).max(65_535).default(4_000),
   /** Unix socket for agents on this machine. */
@@ -272,7 +275,7 @@ export const readConfig = (env: NodeJS.ProcessEnv): Config => {
   const tls = parseCertificateSource(data);
   if (!isLoopbackHost(data.SKEP_HOST) && !data.SKEP_BEHIND_PROXY && tls === null)
     throw new Error(
-      'SKEP_HOST: without TLS, the server listens only on 127.0.0.1. Set SKEP_TLS=self-signed, or SKEP_TLS_CERT and SKEP_TLS_KEY, or SKEP_BEHIND_PROXY=yes if a proxy terminates TLS',
+      'SKEP_HOST: without TLS, the server listens only on a loopback address, such as 127.0.0.1 or ::1. Set SKEP_TLS=self-signed, or SKEP_TLS_CERT and SKEP_TLS_KEY, or SKEP_BEHIND_PROXY=yes if a proxy terminates TLS',
     );
   // The OpenID provider redirects browsers to the console's address, which must match exactly.
   const isReachedElsewhere =

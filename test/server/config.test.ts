@@ -64,3 +64,8 @@ it.each([
 ])('SKEP_HOST=%s is this machine, and needs no TLS', (host) => {
   expect(readConfig({ SKEP_HOST: host })).toMatchObject({ host, tls: null });
 });
+
+it('SKEP_HOST takes an IPv6 address in brackets', () => {
+  expect(readConfig({ SKEP_HOST: '[::1]' })).toMatchObject({ host: '::1', tls: null });
+  expect(() => readConfig({ SKEP_HOST: '[::]' })).toThrow('only on a loopback address');
+});
