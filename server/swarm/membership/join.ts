@@ -116,7 +116,7 @@ const checkJoin = (deps: MembershipDeps, host: Host, clusterId: string): void =>
 };
 
 const findRoleRefusal = (deps: MembershipDeps, actor: Actor, plan: Plan): Failure | null =>
-  findJoinRoleRefusal(deps, actor, plan, `joining as a ${plan.role.toLowerCase()}`);
+  findJoinRoleRefusal(deps, actor, plan, 'join');
 
 /** A repeated join adds no node, so it requires no permission for the role. */
 const authorizeRole = (deps: MembershipDeps, actor: Actor, plan: Plan): void => {

@@ -106,6 +106,7 @@ describe('new managers (SIMULATED engines)', () => {
 
   it('refuses the manager token, and still reveals the worker token', async () => {
     const refused = await expectRefusal(joiner, 'revealJoinToken', { cluster, role: 'MANAGER' });
+    expect(refused.failure.hint).toMatch(/^the worker token needs no such permission.*node:promote/);
     expect(refused.payload).toEqual({ token: null, command: null });
     const { JoinTokens: tokens } = await leader.get('/swarm');
     expect((await joiner('revealJoinToken', { cluster, role: 'WORKER' })).payload.token).toBe(tokens.Worker);

@@ -18,18 +18,23 @@ export const joinRolePermissions: Readonly<Record<NodeRole, readonly Permission[
 /**
  * Every action that uses or reveals a join token calls this in its validation, so that dry runs and queued
  * operations are checked too.
- * @param subject what requires the permission. It starts the message.
+ * @param use whether Skep joins hosts with the token, or the caller reads it.
  * @returns a FORBIDDEN failure, or null if the actor may add nodes in this role.
  */
 export const findJoinRoleRefusal = (
   deps: JoinPermissionDeps,
   actor: Actor,
   { cluster, role }: { cluster: string; role: NodeRole },
-  subject: string,
+  use: 'join' | 'reveal',
 ): Failure | null => {
   const place = wholeCluster(cluster);
   const missing = joinRolePermissions[role].filter((permission) => !deps.authorize(actor, permission, place));
   if (missing.length === 0) return null;
+  const name = role.toLowerCase();
+  const [subject, alternative] =
+    use === 'join'
+      ? [`joining as a ${name}`, 'join as a worker instead. To add managers']
+      : [`reading the ${name} token`, 'the worker token needs no such permission. To read the manager token'];
   const { code, message, hint } = needsPermission(deps, actor, place, subject, ...missing);
-  return new Failure(code, message, `join as a worker instead. To add managers, ${hint}`);
+  return new Failure(code, message, `${alternative}, ${hint}`);
 };

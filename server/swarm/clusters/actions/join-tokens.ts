@@ -70,7 +70,7 @@ export const revealJoinTokenAction = (deps: SpecDeps & JoinPermissionDeps) =>
     ...tokenActionBase(deps),
     affectsTasks: false,
     validate: async (plan, { actor }) => {
-      const refusal = findJoinRoleRefusal(deps, actor, plan, `reading the ${plan.role.toLowerCase()} token`);
+      const refusal = findJoinRoleRefusal(deps, actor, plan, 'reveal');
       if (refusal) throw refusal;
       const cluster = deps.clusters.find(plan.cluster);
       if (cluster) deps.managers.requireFirst(cluster);
