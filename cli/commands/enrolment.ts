@@ -62,7 +62,7 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
       aliases: ['list'],
       examples: ['enrolment ls', 'enrolment ls --all --format json'],
     },
-    (command) => command.option('-a, --all', 'also list used, expired and revoked lines'),
+    (command) => command.option('-a, --all', 'also list used, expired and revoked install lines'),
     async (session, _, { all = false }) => {
       const { enrolments } = await session.request(EnrolmentsDocument, { onlyOpen: !all });
       if (
@@ -76,9 +76,10 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
           'Use a key or an account that is not limited to clusters',
         );
       printList(session, enrolments, columns);
-      if (enrolments.length === maxListed) session.err(`Only the newest ${maxListed} lines are listed.`);
+      if (enrolments.length === maxListed)
+        session.err(`Only the newest ${maxListed} install lines are listed.`);
       if (enrolments.length === 0 && !all)
-        session.hint('List lines that have ended: skep enrolment ls --all');
+        session.hint('List install lines that have ended: skep enrolment ls --all');
       return 'succeeded';
     },
   );
@@ -88,7 +89,7 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
     enrolment,
     'revoke [enrolment...]',
     {
-      summary: 'Revoke install lines by id or name; the hosts that they added stay',
+      summary: 'Revoke install lines by name or id (at least 4 characters); their hosts stay',
       isAction: true,
       examples: [
         "enrolment revoke 3f9a1c07b2e4 --reason 'it was in a log'",
@@ -98,14 +99,22 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
     (command) =>
       command.option(
         '--from-file <file>',
-        'revoke every line or secret in this file; - reads standard input',
+        'revoke every install line or secret in this file; - reads standard input',
       ),
     async (session, args, { fromFile, ...options }) => {
+      if (args.some((arg) => arg.trim() === ''))
+        throw usageError(
+          'The id or name of an install line is empty.',
+          'List install lines: skep enrolment ls',
+        );
       // A secret that was pasted as an argument is exposed already, so refusing it would only leave it valid.
       const named = args.flatMap((arg) => (extractIds(arg).length > 0 ? extractIds(arg) : [arg]));
       const references = [...new Set([...named, ...(fromFile === undefined ? [] : readIds(fromFile))])];
       if (references.length === 0)
-        throw usageError('Name an install line, or use --from-file.', 'List lines: skep enrolment ls');
+        throw usageError(
+          'Name an install line, or use --from-file.',
+          'List install lines: skep enrolment ls',
+        );
       return runForEach(session, references, options, (id, actionOptions) =>
         runAction(session, RevokeEnrolmentDocument, { id }, actionOptions, ({ targets }) =>
           targets.map((target) => target.id ?? target.name),

@@ -128,7 +128,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       return reportResult(session, result, (_, { installCommand, enrolment }) =>
         outputSecret(session, installCommand ?? null, options.output, [
           `Run this as root on ${hosts === undefined ? 'the host' : `each host, at most ${hosts}`}. Valid until ${enrolment?.expiresAt}.`,
-          `To revoke the line: skep enrolment revoke ${enrolment?.id}`,
+          `To revoke the install line: skep enrolment revoke ${enrolment?.id}`,
           ...(allow?.length
             ? []
             : [

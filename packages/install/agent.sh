@@ -243,7 +243,7 @@ wait_until_connected() {
     # The first line is about the server that sent this script. Waiting does not help against these causes.
     reason=$(sed -n '1s/^failed [^ ]* //p' "$status" 2> /dev/null || true)
     case $reason in
-      *'enrolment secret is revoked'*) fail "Not enrolled: this line was revoked. Print a new one with 'skep host add'." ;;
+      *'enrolment secret is revoked'*) fail "Not enrolled: this install line was revoked. Print a new one with 'skep host add'." ;;
       *'enrolment secret is'*) fail "Not enrolled: $reason. Print a new line with 'skep host add'; for several hosts, add --hosts 5." ;;
       *'unknown or revoked'*) fail "Not connected: $reason. To add this host again, uninstall its agent and run a new line." ;;
       *quarantine*) fail "Not connected: $reason. 'skep host ls' says what to do." ;;

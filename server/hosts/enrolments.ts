@@ -33,7 +33,8 @@ export const getEnrolmentState = (
 const whereOpen = (now: Date) => ({ revokedAt: null, usedAt: null, expiresAt: { gt: now } });
 
 /** A shorter prefix of an id could match a mistyped name. */
-const idPrefixPattern = /^[0-9a-f]{4,12}$/;
+export const minIdPrefixLength = 4;
+const idPrefixPattern = new RegExp(`^[0-9a-f]{${minIdPrefixLength},12}$`);
 
 export const newEnrolmentId = (): string => randomBytes(6).toString('hex');
 const sha256 = (token: string): string => createHash('sha256').update(token).digest('hex');

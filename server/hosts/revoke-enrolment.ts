@@ -11,7 +11,7 @@ import type { Warning } from '../operations/operation.ts';
 import { Failure } from '../platform/failure.ts';
 import { formatNames } from '../platform/format-names.ts';
 import type { GetClusterScope } from './actions.ts';
-import type { Enrolment, Enrolments } from './enrolments.ts';
+import { type Enrolment, type Enrolments, minIdPrefixLength } from './enrolments.ts';
 import type { Host } from './host.ts';
 import { formatHosts, listJoinTokenWarnings, mayNameEnrolments } from './revocation-warnings.ts';
 
@@ -22,11 +22,15 @@ const formatEnrolments = (enrolments: readonly Enrolment[]): string =>
 const selectOne = (reference: string, matches: readonly Enrolment[]): Enrolment => {
   const [first, second] = matches;
   const name = redactText(reference);
-  if (!first) throw new Failure('NOT_FOUND', `no enrolment ${name}`, hints.listEnrolments.api);
+  if (!first) {
+    const isShortPrefix = reference.length < minIdPrefixLength && /^[0-9a-f]+$/.test(reference);
+    const note = isShortPrefix ? `; the start of an id needs at least ${minIdPrefixLength} characters` : '';
+    throw new Failure('NOT_FOUND', `no install line ${name}${note}`, hints.listEnrolments.api);
+  }
   if (second)
     throw new Failure(
       'AMBIGUOUS_REFERENCE',
-      `${name} matches ${matches.length} enrolments: ${formatEnrolments(matches)}`,
+      `${name} matches ${matches.length} install lines: ${formatEnrolments(matches)}`,
       'use the full id',
     );
   return first;
@@ -38,7 +42,7 @@ const listHostWarnings = (id: string, hosts: readonly Host[]): Warning[] => {
   if (active.length > 0)
     warnings.push({
       code: 'HOSTS_REMAIN',
-      message: `the line added ${plural(active.length, 'host')}, which Skep still accepts: ${formatHosts(active)}. Revoke any that you do not know: skep host revoke HOST`,
+      message: `the install line added ${plural(active.length, 'host')}, which Skep still accepts: ${formatHosts(active)}. Revoke any that you do not know: skep host revoke HOST`,
       target: id,
     });
   return [...warnings, ...listJoinTokenWarnings(id, hosts)];
@@ -87,7 +91,7 @@ export const revokeEnrolmentAction = ({
       plan.knownHostIds = hosts.map((host) => host.id);
       const warnings = listHostWarnings(id, hosts);
       if (enrolment?.revokedAt) {
-        const message = `the line was already revoked at ${enrolment.revokedAt.toISOString()}, so nothing changes`;
+        const message = `the install line was already revoked at ${enrolment.revokedAt.toISOString()}, so nothing changes`;
         warnings.unshift({ code: 'NOTHING_CHANGED', message, target: id });
       }
       return { warnings };
@@ -104,7 +108,7 @@ export const revokeEnrolmentAction = ({
         if (late.length > 0)
           run.warn({
             code: 'HOSTS_REMAIN',
-            message: `just before it was revoked, the line added ${formatHosts(late)}. Revoke any host that you do not know: skep host revoke HOST`,
+            message: `just before it was revoked, the install line added ${formatHosts(late)}. Revoke any host that you do not know: skep host revoke HOST`,
             target: null,
           });
       }),
@@ -124,7 +128,7 @@ export const withOpenEnrolmentsWarning = <Input, Plan extends { id: string }>(
       if (open.length === 0) return validation;
       const creator = operation.targets[0]?.name ?? plan.id;
       const message = mayNameEnrolments(principals, operation)
-        ? `${creator} created ${plural(open.length, 'install line')} that can still add hosts: ${formatEnrolments(open)}. To revoke one, run: skep enrolment revoke ID`
+        ? `${creator} created ${plural(open.length, 'install line')} that can still add hosts: ${formatEnrolments(open)}. To revoke ${open.length === 1 ? 'it' : 'them'}, run: skep enrolment revoke ${open.map(({ id }) => id).join(' ')}`
         : `${creator} created install lines that can still add hosts. Ask an admin of all clusters to check them: skep enrolment ls`;
       return {
         ...validation,

@@ -67,7 +67,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   revealJoinToken: ['read', 'reading', 'read', 'a join token'],
   revealUnlockKey: ['read', 'reading', 'read', 'the unlock key of {}'],
   revokeApiKey: ['revoke', 'revoking', 'revoked', 'the API key {}'],
-  revokeEnrolment: ['revoke', 'revoking', 'revoked', 'the install line {}'],
+  revokeEnrolment: ['revoke', 'revoking', 'revoked', 'the install command {}'],
   revokeHost: ['revoke', 'revoking', 'revoked', 'the host {}'],
   revokeSession: ['end', 'ending', 'ended', 'the session of {}'],
   revokeStackApprovals: ['revoke', 'revoking', 'revoked', 'approvals of {}'],

@@ -71,6 +71,10 @@ it('shows in the audit log which line added a host', async () => {
 
 it('says what to do if nothing matches', async () => {
   expect(await skep('enrolment revoke')).toMatchObject({ code: 2 });
+  expect(await skep("enrolment revoke ''")).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('install line is empty'),
+  });
   expect(await skep('enrolment revoke --from-file -', { input: 'hunter2' })).toMatchObject({
     code: 2,
     err: expect.stringMatching(/Standard input contains no install line/),

@@ -124,7 +124,10 @@ it('finds a line by a prefix or by its name, and prefers the open one', async ()
     code: 'AMBIGUOUS_REFERENCE',
     message: expect.stringContaining(older.id),
   });
-  expect((await revoke(newer.id.slice(0, 3))).failure.code).toBe('NOT_FOUND');
+  expect((await revoke(newer.id.slice(0, 3))).failure).toMatchObject({
+    code: 'NOT_FOUND',
+    message: expect.stringContaining('at least 4 characters'),
+  });
   expect((await revoke(newer.id.slice(0, 8))).targets).toMatchObject([{ id: newer.id }]);
   expect((await revoke('pool')).targets).toMatchObject([{ id: older.id }]);
 });
@@ -193,7 +196,12 @@ it('names the open lines of a key that is revoked, except to an admin of one clu
     { code: 'OPEN_ENROLMENTS', message: expect.not.stringContaining(open.id) },
   ]);
   expect((await perform('revokeApiKey', { id })).warnings).toMatchObject([
-    { code: 'OPEN_ENROLMENTS', message: expect.stringContaining(`hosts: ${open.id} (web).`) },
+    {
+      code: 'OPEN_ENROLMENTS',
+      message: expect.stringContaining(
+        `hosts: ${open.id} (web). To revoke it, run: skep enrolment revoke ${open.id}`,
+      ),
+    },
   ]);
   expect(await findLine(open.id)).toMatchObject({ state: 'OPEN', createdBy: { name: 'terraform' } });
 });
