@@ -82,10 +82,11 @@ const useCachedQuery = <Data,>(
   const { data, errors, isLoading } = useSyncExternalStore(subscribe, () =>
     cache.get(key),
   ) as QueryState<Data>;
-  // Each key has its own reference, because a fetch that is still pending for the previous key must keep its variables.
+  // Each key has its own holder, because a fetch that is still pending for the previous key must keep its variables.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the key identifies the query
-  const latestRun = useMemo(() => ({ current: run }), [key]);
-  latestRun.current = run;
+  const latest = useMemo(() => ({ run }), [key]);
+  latest.run = run;
+  const runLatest = useCallback((cached: unknown) => latest.run(cached), [latest]);
   /** Whether all changes between the two states concern objects outside `onlyIds`. */
   const areChangesUnrelated = (before: LiveState, now: LiveState): boolean =>
     onlyIds !== undefined &&
@@ -98,7 +99,7 @@ const useCachedQuery = <Data,>(
   useEffect(() => {
     if (pause) return;
     handledState.current = store.get();
-    cache.fetch(key, (cached) => latestRun.current(cached));
+    cache.fetch(key, runLatest);
   }, [cache, key, pause]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: only a new tick triggers this, with the options that are current then
   useEffect(() => {
@@ -106,23 +107,23 @@ const useCachedQuery = <Data,>(
     const before = handledState.current;
     handledState.current = store.get();
     if (areChangesUnrelated(before, handledState.current)) return;
-    cache.scheduleFetch(key, (cached) => latestRun.current(cached));
+    cache.scheduleFetch(key, runLatest);
   }, [cache, key, tick, pause]);
   useEffect(() => {
     if (pollSeconds === undefined || pause || !isLive) return;
     const timer = setInterval(() => {
       if (document.visibilityState === 'visible')
-        cache.scheduleFetch(key, (cached) => latestRun.current(cached), { needsFullFetch: true });
+        cache.scheduleFetch(key, runLatest, { needsFullFetch: true });
     }, pollSeconds * 1_000);
     return () => clearInterval(timer);
-  }, [cache, key, pollSeconds, pause, isLive]);
+  }, [cache, key, runLatest, pollSeconds, pause, isLive]);
   // No event reports that the cause of an error has ended.
   useEffect(() => {
     if (pause || !isLive || !errors.some(({ retryable }) => retryable)) return;
-    const timer = setTimeout(() => cache.fetch(key, (cached) => latestRun.current(cached)), retryMs);
+    const timer = setTimeout(() => cache.fetch(key, runLatest), retryMs);
     return () => clearTimeout(timer);
-  }, [cache, key, errors, pause, isLive]);
-  const reload = (): void => cache.fetch(key, (cached) => latestRun.current(cached));
+  }, [cache, key, runLatest, errors, pause, isLive]);
+  const reload = (): void => cache.fetch(key, runLatest);
   return { data, errors, loading: isLoading && !pause, reload };
 };
 
