@@ -8,8 +8,8 @@ import type { Session } from './session.ts';
 type Refusal = { code?: string; message: string; hint?: string | null };
 
 /**
- * Reading needs other permissions than rotating, so a caller that may only rotate still succeeds. Any other failure
- * to read fails the command, because a script would otherwise save an empty secret.
+ * Reading needs other permissions than rotating, so a caller that may only rotate still succeeds. With --quiet or
+ * JSON, and after any other failure to read, the command fails, because a script would otherwise save an empty secret.
  *
  * @param name what the secret is called in a message, such as `unlock key`
  * @param rotate runs first if `options.rotate` is set
@@ -29,7 +29,8 @@ export const revealSecret = async <Payload>(
     lines: (operation: ActionResult<Payload>['operation'], payload: Payload) => readonly string[];
   },
 ): Promise<ExitStatus> => {
-  if (!options.rotate) return reportResult(session, await reveal(), lines);
+  const revealOrFail = async (): Promise<ExitStatus> => reportResult(session, await reveal(), lines);
+  if (!options.rotate) return revealOrFail();
   const reportNotShown = ({ message, hint }: Refusal): ExitStatus => {
     session.err(`The ${name} was rotated, but the new one is not shown: ${toCliWording(message)}`);
     if (hint) for (const line of formatHint(hint)) session.err(line);
@@ -47,5 +48,7 @@ export const revealSecret = async <Payload>(
         return reportNotShown(error);
       },
     );
-  return runInSequence(session, options, options.dryRun ? [rotate] : [rotate, revealIfPermitted]);
+  const isOutputParsed = session.quiet || session.format === 'json';
+  const show = isOutputParsed ? revealOrFail : revealIfPermitted;
+  return runInSequence(session, options, options.dryRun ? [rotate] : [rotate, show]);
 };

@@ -146,13 +146,14 @@ it('rotates a token or unlock key for a caller that may not read it', async () =
     [reader, 'manager', 'Manager', 'node:promote'],
   ] as const) {
     const before = (await engine.get('/swarm')).JoinTokens[field];
-    expect(await skep(`swarm join-token --rotate -q ${role}`, caller)).toEqual({
+    expect(await skep(`swarm join-token --rotate ${role}`, caller)).toEqual({
       code: 0,
-      out: '',
+      out: `Successfully rotated ${role} join token.\n\n`,
       err: expect.stringMatching(`^The ${role} token was rotated, but .* not shown: .*${permission}\nHint: `),
     });
     expect((await engine.get('/swarm')).JoinTokens[field]).not.toBe(before);
     expect((await skep(`swarm join-token ${role}`, caller)).code).toBe(5);
+    expect(await skep(`swarm join-token --rotate -q ${role}`, caller)).toMatchObject({ code: 1, out: '' });
   }
   expect((await skep('swarm join-token --rotate -q worker', reader)).out).toMatch(/^SWMTKN-/);
 
