@@ -18,6 +18,15 @@ export const confirmAction = async (dialog: Locator, title: string, reason: stri
   await dialog.getByRole('button', { name: title, exact: true }).click();
 };
 
+/**
+ * Replaces the text in the editor of stack files. Playwright's `fill` selects the old text in the DOM only, and the
+ * editor puts its own selection back at its next update, so the new text could be added to the old one.
+ */
+export const fillStackFile = async (page: Page, text: string): Promise<void> => {
+  await page.getByRole('textbox', { name: 'Stack file' }).press('ControlOrMeta+a');
+  await page.keyboard.insertText(text);
+};
+
 const finalStates = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED'];
 
 /**

@@ -10,7 +10,7 @@ import {
   openBrowserSession,
   signIn,
 } from '../support/browser.ts';
-import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { confirmAction, fillStackFile, waitForOutcome } from '../support/console-actions.ts';
 import { createPerform } from '../support/perform.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { createUnadoptedSwarm } from '../support/unadopted-swarm.ts';
@@ -100,7 +100,7 @@ describe.skipIf(browserSkipReason)(`approvals in the console${browserSkipReason 
     for (const { page } of [team, owner]) {
       await goto(page, `/deploy/${cluster}`);
       await page.getByRole('textbox', { name: /^Name/ }).fill('blog');
-      await page.getByRole('textbox', { name: 'Stack file' }).fill(blogFile);
+      await fillStackFile(page, blogFile);
       await page.getByText('Not approved for blog').waitFor();
     }
     const refusal = team.page.getByText('blog_web cannot be deployed');

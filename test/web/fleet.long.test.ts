@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason } from '../support/browser.ts';
-import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { chooseAction, confirmAction, fillStackFile, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { until } from '../support/until.ts';
@@ -69,12 +69,12 @@ describe.skipIf(browserSkipReason)(
       const name = page.getByRole('textbox', { name: 'Name' });
       const editor = page.getByRole('textbox', { name: 'Stack file' });
       await name.fill('shop');
-      await editor.fill('services: {web: {imag: bb:1}}');
+      await fillStackFile(page, 'services: {web: {imag: bb:1}}');
       await page.locator('.cm-lint-marker-error').waitFor();
-      await editor.fill(file(', placement: {constraints: [node.labels.disk==ssd]}'));
+      await fillStackFile(page, file(', placement: {constraints: [node.labels.disk==ssd]}'));
       await page.getByLabel('COUNT').fill('2');
       await page.getByText('shop_web will not start').waitFor();
-      await editor.fill(file());
+      await fillStackFile(page, file());
       await page.getByText('shop_web will not start').waitFor({ state: 'detached' });
       await page.locator('[data-step="shop_web"][data-action="CREATE"]').waitFor();
       await page.reload();
@@ -94,9 +94,7 @@ describe.skipIf(browserSkipReason)(
       await goto('/stacks');
       await page.getByRole('link', { name: 'Deploy a stack' }).click();
       await page.getByRole('textbox', { name: 'Name' }).fill('large');
-      await page
-        .getByRole('textbox', { name: 'Stack file' })
-        .fill(`configs: {${names.map((name) => `${name}: {file: ${name}}`).join(', ')}}`);
+      await fillStackFile(page, `configs: {${names.map((name) => `${name}: {file: ${name}}`).join(', ')}}`);
       await attach(names, 1_000_000);
       await page.getByRole('button', { name: 'Leave out c9' }).waitFor();
       await attach(['huge'], 9_000_000);

@@ -10,7 +10,7 @@ import { findRealEngineBlocker } from '../../lab/machines.ts';
 import { at } from '../support/at.ts';
 import { type BareServer, installCurl, pasteOnHost, startBareServer } from '../support/bare-hosts.ts';
 import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../support/browser.ts';
-import { chooseAction, confirmAction, openPage } from '../support/console-actions.ts';
+import { chooseAction, confirmAction, fillStackFile, openPage } from '../support/console-actions.ts';
 import { createEngineApi, type EngineApi } from '../support/engine-api.ts';
 import { engines } from '../support/engines.ts';
 import { connectToLabServer, type LabServerClient } from '../support/lab-server-client.ts';
@@ -120,7 +120,7 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
       expect(nodes.map(({ Spec }) => Spec.Role)).toEqual(['manager', 'manager', 'manager']);
       await pressPrimary('Deploy a stack');
       await page.getByRole('textbox', { name: 'Name' }).fill('shop');
-      await page.getByRole('textbox', { name: 'Stack file' }).fill(stackFile);
+      await fillStackFile(page, stackFile);
       await page.locator('[data-step="shop_web"][data-action="CREATE"]').waitFor();
       await deploy('first release');
       await waitForTasks(3);

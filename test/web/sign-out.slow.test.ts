@@ -8,6 +8,7 @@ import {
   openBrowserSession,
   signIn,
 } from '../support/browser.ts';
+import { fillStackFile } from '../support/console-actions.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
@@ -41,9 +42,7 @@ describe.skipIf(browserSkipReason)(
       const { payload } = await perform('createApiKey', { name, role: 'OPERATOR' });
       const { page } = await openBrowserSession(browser);
       await signIn(page, editorUrl, payload.key);
-      await page
-        .getByRole('textbox', { name: 'Stack file' })
-        .fill(`services: {web: {image: x, environment: {PASS: ${password}}}}`);
+      await fillStackFile(page, `services: {web: {image: x, environment: {PASS: ${password}}}}`);
       await page.evaluate("localStorage.setItem('skep-drain-minutes', '7')");
       await until(async () => (await stored(page)).includes(password), 'the draft is stored');
       return { page, keyId: payload.apiKey.id };

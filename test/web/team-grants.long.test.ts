@@ -2,7 +2,13 @@
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { browserSkipReason } from '../support/browser.ts';
-import { chooseAction, confirmAction, openPage, waitForOutcome } from '../support/console-actions.ts';
+import {
+  chooseAction,
+  confirmAction,
+  fillStackFile,
+  openPage,
+  waitForOutcome,
+} from '../support/console-actions.ts';
 import {
   startTeamFixture,
   type TeamFixture,
@@ -94,7 +100,7 @@ describe.skipIf(browserSkipReason)(`grants for stacks in the console${browserSki
     it('deploys a new stack only under a granted name', async () => {
       await session.goto(`/deploy/${fixture.cluster}`);
       await page.getByLabel('Name').fill('blog');
-      await page.locator('.cm-content').fill('services: {web: {image: "bb:1"}}');
+      await fillStackFile(page, 'services: {web: {image: "bb:1"}}');
       await session.expectPage(
         'You need the permission service:write for blog, but have it only for shop and shop-*',
       );

@@ -2,7 +2,13 @@
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
-import { chooseAction, confirmAction, openPage, waitForOutcome } from '../support/console-actions.ts';
+import {
+  chooseAction,
+  confirmAction,
+  fillStackFile,
+  openPage,
+  waitForOutcome,
+} from '../support/console-actions.ts';
 import {
   createStackFile,
   startTeamFixture,
@@ -18,7 +24,7 @@ describe.skipIf(browserSkipReason)(`a person who has only stacks${browserSkipRea
 
   const deployInEditor = async (content: string, change: string | RegExp): Promise<string> => {
     await page.getByRole('link', { name: 'Edit', exact: true }).click();
-    await page.locator('.cm-content').fill(content);
+    await fillStackFile(page, content);
     await page.locator('[data-step="shop_web"]').getByText(change).first().waitFor();
     await page.getByRole('checkbox', { name: /^Restore the previous state/ }).uncheck();
     await page.getByRole('button', { name: 'Deploy', exact: true }).click();
