@@ -231,7 +231,7 @@ describe(`logs, on ${enginesLabel}`, () => {
 
   it('name the node whose engine is stopped, and skip the tasks of a removed node', async () => {
     const manager = createEngineApi(at(system.members, 0).host);
-    const { host } = at(system.members, 1);
+    const { host, hostId } = at(system.members, 1);
     const perform = createPerform(system.server.url, system.server.adminKey);
     const { ID: nodeId } = (await manager.nodes())[host.hostname];
     const hasRunningTask = async () =>
@@ -244,8 +244,13 @@ describe(`logs, on ${enginesLabel}`, () => {
 
     await host.start();
     await until(async () => (await page('last: 1')).notices.length === 0, 'the worker’s logs');
+    // Logs are read live, but the decommission relies on the agent's report, which can be a poll behind.
+    await until(async () => {
+      const { swarm } = (await system.graphql(`{ host(id: "${hostId}") { swarm { localState } } }`)).host;
+      return swarm?.localState === 'ACTIVE';
+    }, 'the agent has reported the running engine');
     const decommissioned = await perform('decommissionNodes', { cluster, nodes: [nodeId], waitSeconds: 120 });
-    expect(decommissioned.state).toBe('SUCCEEDED');
+    expect(decommissioned).toMatchObject({ state: 'SUCCEEDED', failure: null });
     expect((await manager.get('/tasks')).some((task: any) => task.NodeID === nodeId)).toBe(true);
     expect(await skep('service logs --tail 1 talk')).toMatchObject({ code: 0, err: '' });
   });
