@@ -43,6 +43,16 @@ export const createProblemLog = (system: System, skep: CliRunner) => {
     (await list()).find(
       (problem) => problem.kind === kind && (subject ?? problem.subject.name) === problem.subject.name,
     );
+  /** The server lists a change before it has stored its event, so this waits until the two agree. */
+  const history = (): Promise<ProblemEvent[]> =>
+    until(async () => {
+      const { problems } = await system.graphql('{ problems { id } }');
+      const events = await readProblemHistory(system.dir);
+      const lastChanges = new Map(events.map(({ id, change }) => [id, change]));
+      const openIds = [...lastChanges].flatMap(([id, change]) => (change === 'REMOVED' ? [] : [id]));
+      expect(openIds.sort()).toEqual(problems.map(({ id }: ListedProblem) => id).sort());
+      return events;
+    }, 'the events of the listed problems are stored');
   return {
     list,
     find,
@@ -57,7 +67,7 @@ export const createProblemLog = (system: System, skep: CliRunner) => {
       until(() => find(kind), `${kind} is listed`, timeoutMs),
     waitForNone: (timeoutMs = 60_000): Promise<unknown> =>
       until(async () => expect(await list()).toEqual([]) ?? true, 'no problem is listed', timeoutMs),
-    history: (): Promise<ProblemEvent[]> => readProblemHistory(system.dir),
+    history,
     /** Runs `skep` commands that are joined by `&&`, and returns the result of the last one that ran. */
     runStep: async ({ command }: Step): Promise<CliRunResult> => {
       let result: CliRunResult = { code: 0, out: '', err: '' };
