@@ -16,7 +16,14 @@ const filesIn = (folder: string, extension: string): string[] =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith(extension) && !path.includes('generated'))
     .map((path) => join(folder, path));
-const documents = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'SECURITY.md', ...filesIn('docs', '.md')];
+const documents = [
+  'README.md',
+  'CONTRIBUTING.md',
+  'CHANGELOG.md',
+  'SECURITY.md',
+  ...filesIn('docs', '.md'),
+  ...filesIn('server', '.md'),
+];
 
 const snippets = documents.flatMap(readSnippets);
 const inLanguage = (language: string): [title: string, snippet: Snippet][] =>
