@@ -179,10 +179,22 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
   }, 400_000);
 
   it('a full ingress network gets its own advice', async () => {
-    const replaceIngress = (create: string) =>
-      until(() => runDockerScript(m1, create).then(() => true), 'the ingress network is replaced', 60_000);
-    await runDockerScript(m1, 'echo y | docker network rm ingress');
-    await replaceIngress('docker network create --driver overlay --ingress --subnet 10.78.0.0/29 ingress');
+    const runUntilAccepted = (command: string) =>
+      until(() => runDockerScript(m1, `echo y | ${command}`).then(() => true), command, 60_000);
+    // Each engine removes its part of the network later. While it has that, it cannot set up the new network.
+    const replaceIngress = async (remove: string, create: string): Promise<void> => {
+      await runUntilAccepted(remove);
+      for (const { host } of system.members)
+        await until(
+          async () => !(await runDockerScript(host, 'docker network ls')).includes('ingress'),
+          `${host.hostname} has removed the ingress network`,
+        );
+      await runUntilAccepted(create);
+    };
+    await replaceIngress(
+      'docker network rm ingress',
+      'docker network create --driver overlay --ingress --subnet 10.78.0.0/29 ingress',
+    );
     const publish = (port: number) => ({ Ports: [{ TargetPort: 80, PublishedPort: port }] });
     const ids: string[] = [];
     for (const port of [8_001, 8_002, 8_003])
@@ -200,10 +212,15 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
 
     for (const port of [8_001, 8_002, 8_003])
       await runDockerScript(m1, `docker service update -d --publish-rm 80 site${port}`);
-    for (const id of ids)
-      await until(async () => (await countTasks(id, 'running')) === 1, 'it runs without its port', 60_000);
-    for (const command of problem.nextStep.command?.split(' && ') ?? [])
-      await replaceIngress(`echo y | ${command}`);
+    // The old task counts as running too, and an engine cannot remove a network that a container still uses.
+    const runsWithoutPort = async (id: string): Promise<boolean> => {
+      const tasks = await callDocker<any[]>(m1, 'GET', '/tasks');
+      const running = tasks.filter(({ ServiceID, Status }) => ServiceID === id && Status.State === 'running');
+      return running.length === 1 && !running[0].NetworksAttachments?.length;
+    };
+    for (const id of ids) await until(() => runsWithoutPort(id), 'it runs without its port', 60_000);
+    const [remove = '', create = ''] = problem.nextStep.command?.split(' && ') ?? [];
+    await replaceIngress(remove, create);
     for (const port of [8_001, 8_002, 8_003])
       await succeed(`service update --publish-add ${port}:80 site${port}`);
     await problems.waitForNone();
