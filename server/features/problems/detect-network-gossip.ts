@@ -45,17 +45,29 @@ const listMembers = (cluster: Cluster, hosts: Pick<Hosts, 'findByMember'>): Goss
     ];
   });
 
-/** Picks the few nodes that explain all gaps: those with the most gaps, and workers before managers. */
-const findCutOffNodes = (gaps: readonly Gap[]): GossipMember[] => {
+const countGapsByMember = (gaps: readonly Gap[]): Map<GossipMember, number> => {
+  const counts = new Map<GossipMember, number>();
+  for (const member of gaps.flatMap(({ viewer, missing }) => [viewer, missing]))
+    counts.set(member, (counts.get(member) ?? 0) + 1);
+  return counts;
+};
+
+/**
+ * Picks the few nodes that explain `gaps`: those with the most of them, and workers before managers.
+ * @param allGaps decide a tie. Agents report at different times, so the first lasting gap is often the only one, and
+ * it does not show which of its two nodes is cut off.
+ */
+const findCutOffNodes = (gaps: readonly Gap[], allGaps: readonly Gap[]): GossipMember[] => {
+  const totals = countGapsByMember(allGaps);
   const cutOff: GossipMember[] = [];
   for (let rest = gaps; rest.length > 0; ) {
-    const counts = new Map<GossipMember, number>();
-    for (const member of rest.flatMap(({ viewer, missing }) => [viewer, missing]))
-      counts.set(member, (counts.get(member) ?? 0) + 1);
     const [worst] =
-      [...counts].sort(
+      [...countGapsByMember(rest)].sort(
         ([a, countA], [b, countB]) =>
-          countB - countA || Number(a.isManager) - Number(b.isManager) || (a.name < b.name ? -1 : 1),
+          countB - countA ||
+          (totals.get(b) ?? 0) - (totals.get(a) ?? 0) ||
+          Number(a.isManager) - Number(b.isManager) ||
+          (a.name < b.name ? -1 : 1),
       )[0] ?? [];
     if (!worst) break;
     cutOff.push(worst);
@@ -64,10 +76,13 @@ const findCutOffNodes = (gaps: readonly Gap[]): GossipMember[] => {
   return cutOff;
 };
 
-const toFinding = (cluster: Cluster, gaps: readonly Gap[], isLasting: boolean): Finding => {
-  const cutOff = findCutOffNodes(gaps);
-  const names = cutOff.map(({ name }) => name).sort();
-  const others = gaps
+const toFinding = (cluster: Cluster, allGaps: readonly Gap[], lastingGaps: readonly Gap[]): Finding => {
+  const isLasting = lastingGaps.length > 0;
+  const gaps = isLasting ? lastingGaps : allGaps;
+  const cutOff = new Set(findCutOffNodes(gaps, allGaps));
+  const names = [...cutOff].map(({ name }) => name).sort();
+  const others = allGaps
+    .filter(({ viewer, missing }) => cutOff.has(viewer) || cutOff.has(missing))
     .flatMap(({ viewer, missing }) => [viewer.name, missing.name])
     .filter((name) => !names.includes(name));
   return {
@@ -117,7 +132,7 @@ export const createGossipDetector = (hosts: Pick<Hosts, 'findByMember'>) => {
       );
       if (gaps.length === 0) return [];
       const lasting = gaps.filter(({ sinceMs }) => isLasting(sinceMs));
-      return [toFinding(cluster, lasting.length > 0 ? lasting : gaps, lasting.length > 0)];
+      return [toFinding(cluster, gaps, lasting)];
     },
     /** Gaps are timed anew after a period in which they could not be observed. */
     forget: (clusterId: string): void => void observedSince.delete(clusterId),

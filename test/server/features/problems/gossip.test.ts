@@ -40,6 +40,25 @@ it('names a node that stays cut off, also while agents restart, until it is list
   expect(observe(140, healthy)).toBeUndefined();
 });
 
+it.each([
+  ['another worker', { w1: ['m1', 'w1'] }],
+  ['the manager', { m1: ['m1', 'w1'] }],
+  ['the node itself', { w2: ['m1', 'w2'] }],
+])('names the cut-off node from the start if %s reports its first gap earlier', (_, firstViews) => {
+  const observe = createObserver();
+  observe(0, { ...healthy, ...firstViews });
+  observe(20, without('w2'));
+  expect(observe(120, without('w2'))).toBe('overlay networks of shop do not reach w2');
+});
+
+it('does not name a node that restarts while another one is cut off', () => {
+  const observe = createObserver();
+  observe(0, without('w2'));
+  expect(observe(120, { m1: ['m1'], w1: ['w1'], w2: ['w2'] })).toBe(
+    'overlay networks of shop do not reach w2',
+  );
+});
+
 it('finds a cut-off node in a cluster whose other nodes have too many peers to report', () => {
   const observe = createObserver();
   const views = { m1: null, w1: null, w2: ['w2'] };
