@@ -2,7 +2,9 @@
 import { GraphQLError } from 'graphql';
 import { redactText } from '../../shared/redact.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
+import type { FindingDetails } from '../platform/finding.ts';
 import type { Log } from '../platform/log.ts';
+import type { NextStep } from '../platform/next-step.ts';
 
 type HttpExtension = { status: number; headers?: Record<string, string> };
 
@@ -15,8 +17,32 @@ const toHttpExtension = ({ code, retryAfterSeconds }: Failure): HttpExtension | 
   return null;
 };
 
+const toStepExtension = ({ text, command, mutation, view, ask }: NextStep) => ({
+  text,
+  command,
+  mutation,
+  view: view ?? null,
+  ask: ask ?? null,
+});
+
+/** Subjects and steps have the fields of the types `Subject` and `NextStep`. */
+const toFindingExtensions = ({ title, subjects, nextSteps }: FindingDetails) => ({
+  ...(title !== undefined && { title }),
+  ...(subjects && {
+    subjects: subjects.map(({ kind, id, name, detail, nextStep }) => ({
+      kind,
+      subjectId: id,
+      name,
+      detail: detail ?? null,
+      nextStep: nextStep ? toStepExtension(nextStep) : null,
+    })),
+  }),
+  ...(nextSteps && { nextSteps: nextSteps.map(toStepExtension) }),
+});
+
 const toGraphqlError = (failure: Failure): GraphQLError => {
-  const { code, message, hint, retryable } = toFailureInfo(failure);
+  const info = toFailureInfo(failure);
+  const { code, message, hint, retryable } = info;
   const http = toHttpExtension(failure);
   const { retryAfterSeconds, details } = failure;
   const stackErrors = details.stackErrors?.map((error) => ({
@@ -30,6 +56,7 @@ const toGraphqlError = (failure: Failure): GraphQLError => {
       code,
       hint,
       retryable,
+      ...toFindingExtensions(info),
       ...(retryAfterSeconds === null ? {} : { retryAfter: retryAfterSeconds }),
       ...(stackErrors && { stackErrors }),
       ...(http === null ? {} : { http }),

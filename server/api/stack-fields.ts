@@ -36,6 +36,7 @@ const legacyTypes: ReadonlySet<string> = new Set([
   'ServiceImpact',
   'LocalData',
   'Progress',
+  'Subject',
   'NextStep',
   'StepView',
   'MutationCall',

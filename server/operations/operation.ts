@@ -5,6 +5,7 @@ import type { OperationState } from '../../shared/operation-states.ts';
 import type { Actor } from '../audit/actor.ts';
 import type { Change } from '../platform/events/event.ts';
 import type { FailureInfo } from '../platform/failure.ts';
+import type { FindingDetails } from '../platform/finding.ts';
 import type { ServiceImpact } from './service-impact.ts';
 
 export const targetStates = ['PENDING', 'RUNNING', 'SUCCEEDED', 'FAILED', 'SKIPPED', 'UNKNOWN'] as const;
@@ -59,8 +60,8 @@ export const guardNames = [
   'MANAGER_OUTAGE',
 ] as const;
 export type GuardName = (typeof guardNames)[number];
-export type Guard = { guard: GuardName; message: string };
-export type Warning = { code: string; message: string; target: string | null };
+export type Guard = FindingDetails & { guard: GuardName; message: string };
+export type Warning = FindingDetails & { code: string; message: string; target: string | null };
 
 /** The effect of an operation in numbers. A field is null if it is unknown or was not computed. */
 export type Impact = {

@@ -1,7 +1,6 @@
 // The GraphQL schema for operations: types, queries, subscriptions and mutation helpers.
 import './schema/enums.ts';
 import './schema/impact.ts';
-import './schema/next-step.ts';
 import './schema/operation.ts';
 import './schema/visible-operations.ts';
 import './schema/backlinks.ts';

@@ -1,5 +1,6 @@
 // Validates an operation and checks its guards.
 import { Failure } from '../platform/failure.ts';
+import { mergeFindings } from '../platform/finding.ts';
 import type { Trace } from '../platform/trace.ts';
 import type { AnyAction, ValidationResult, ValidationWithEffect } from './action.ts';
 import type { Guard, GuardName, Operation } from './operation.ts';
@@ -14,11 +15,13 @@ export const checkGuards = (
   const first = blocking[0];
   if (!first) return;
   const names = [...new Set(blocking.map(({ guard }) => guard))].join(', ');
+  const { message, ...details } = mergeFindings(blocking);
   throw new Failure(
     // Clients know this refusal by the code that it had before it could be overridden.
     first.guard === 'MANAGER_OUTAGE' ? 'WOULD_LOSE_QUORUM' : first.guard,
-    blocking.map(({ message }) => message).join('; '),
+    message,
     `to do it anyway, use override: [${names}] with a reason`,
+    details,
   );
 };
 
@@ -55,13 +58,11 @@ export const validateOperation = (
     }
   });
 
-/** Merges guards of the same name into one, joining their distinct messages. */
+/** Merges guards of the same name into one. */
 export const mergeGuards = (guards: readonly Guard[]): Guard[] =>
   [...new Set(guards.map(({ guard }) => guard))].map((guard) => ({
     guard,
-    message: [...new Set(guards.filter((other) => other.guard === guard).map(({ message }) => message))].join(
-      '; ',
-    ),
+    ...mergeFindings(guards.filter((other) => other.guard === guard)),
   }));
 
 /** The failure for a requester who lost the permission while the operation was queued. */

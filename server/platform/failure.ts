@@ -1,6 +1,7 @@
 // The server's error type. Its code determines what the caller sees, what is recorded and whether a retry can
 // help.
-import { redactText } from '../../shared/redact.ts';
+import { redact, redactText } from '../../shared/redact.ts';
+import { type FindingDetails, pickFindingDetails } from './finding.ts';
 
 /**
  * Every value of an operation's `failure.code` or an error's `extensions.code`, with its meaning. Guard names
@@ -169,7 +170,7 @@ const retryableCodes: ReadonlySet<FailureCode> = new Set<FailureCode>([
 ]);
 
 /** A failure as it appears in audit records, responses and events. */
-export type FailureInfo = {
+export type FailureInfo = FindingDetails & {
   code: FailureCode;
   message: string;
   hint: string | null;
@@ -191,8 +192,11 @@ export type MissingAccess = {
 /** The task that made a change fail. `exitCode` is null if its program never started. */
 export type FailedTask = { id: string; serviceId: string; serviceName: string; exitCode: number | null };
 
-/** Facts of a failure that other code needs, so that it does not have to read them from the message. The first two are stored. */
-export type FailureDetails = {
+/**
+ * Facts of a failure that other code needs, so that it does not have to read them from the message. All but the last
+ * two are stored.
+ */
+export type FailureDetails = FindingDetails & {
   task?: FailedTask;
   missingAccess?: MissingAccess;
   /** The name of the service that has the same port or name, if the caller may see it. */
@@ -272,6 +276,7 @@ export const toFailureInfo = (error: unknown): FailureInfo =>
         message: redactText(error.message),
         hint: error.hint,
         retryable: retryableCodes.has(error.code),
+        ...redact(pickFindingDetails(error.details)),
         ...(error.details.task && { task: error.details.task }),
         ...(error.details.missingAccess && { missingAccess: error.details.missingAccess }),
       }

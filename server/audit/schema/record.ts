@@ -4,10 +4,12 @@ import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder, deprecateId } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
+import { addFindingFields } from '../../graphql/finding.ts';
 import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
 import { validatePageSize } from '../../graphql/pagination.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { FailedTask } from '../../platform/failure.ts';
+import type { FindingDetails } from '../../platform/finding.ts';
 import type { Actor } from '../actor.ts';
 import type { AuditTarget } from '../record.ts';
 import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
@@ -55,7 +57,7 @@ const AuditTargetRef = builder.objectRef<AuditTarget>('AuditTarget').implement({
   }),
 });
 
-export type FailureView = {
+export type FailureView = FindingDetails & {
   code: string;
   message: string;
   hint: string | null;
@@ -95,6 +97,7 @@ export const FailureRef = builder.objectRef<FailureView>('Failure').implement({
     }),
   }),
 });
+addFindingFields(FailureRef);
 
 const toActor = (row: Row): Actor => ({
   kind: row.actorKind as Actor['kind'],

@@ -1,5 +1,5 @@
 // Builds the stored body of a notification for each type of channel. A body contains no secret.
-import type { NextStep } from '../../operations/next-step.ts';
+import type { NextStep } from '../../platform/next-step.ts';
 import type { ChannelType } from '../webhooks/channel.ts';
 import {
   formatSteps,

@@ -1,5 +1,5 @@
 // The content of a notification, independent of the service that receives it.
-import { formatNextStep, type NextStep } from '../../operations/next-step.ts';
+import { formatNextStep, type NextStep } from '../../platform/next-step.ts';
 import type { Problem, Symptom } from '../problems/problem.ts';
 
 export type ProblemNotification = {

@@ -2,11 +2,11 @@
 // data behind says so, and a promotion avoids it.
 import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { quoteForShell } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getFateRank } from '../../operations/service-impact.ts';
 import { getNames, withEffectWarnings } from '../../operations/task-effect.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';

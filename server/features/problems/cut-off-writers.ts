@@ -1,6 +1,7 @@
 // Names the tasks on a cut-off node that write to shared storage, as their replacements do.
-import { nextStep } from '../../operations/next-step.ts';
+
 import { formatNames } from '../../platform/format-names.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';

@@ -1,7 +1,7 @@
 // Detects tasks that keep data in an anonymous volume, such as one that their image declares.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import {
   disposableLabel,
   formatAnonymousData,

@@ -2,8 +2,8 @@
 // server's own.
 import { X509Certificate } from 'node:crypto';
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
 import { formatTime } from '../../platform/format-time.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';
 import type { Finding } from './problem.ts';

@@ -2,7 +2,7 @@
 
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { type Cluster, getClusterQuorum, getClusterState } from '../../swarm/clusters/cluster.ts';
 import { getClusterAdvice } from '../../swarm/clusters/health/advice.ts';
 import { findOfflineMajority, listManagers } from '../../swarm/clusters/health/manager-states.ts';

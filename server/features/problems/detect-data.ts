@@ -1,8 +1,8 @@
 // Detects tasks that run on another node than the one with their data.
 
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { matchesAllConstraints, matchesConstraint } from '../../swarm/nodes/constraints.ts';

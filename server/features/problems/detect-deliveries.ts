@@ -1,6 +1,6 @@
 // Detects notification channels and webhooks that cannot deliver. The other channels report it.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Finding } from './problem.ts';
 
 /** The fields of a webhook or channel that are needed here. Their slice comes after this one. */

@@ -1,8 +1,8 @@
 // Detects disks that are nearly full. Only such a disk is measured, to name what fills it.
 import { sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
 import { Failure } from '../../platform/failure.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';

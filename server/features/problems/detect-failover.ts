@@ -1,6 +1,6 @@
 // Detects hosts whose agents would not find the other server after a takeover.
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Finding } from './problem.ts';
 
 /** @param agentUrls the addresses of all servers (SKEP_AGENT_URL). */

@@ -1,8 +1,8 @@
 // Detects a node that keeps dropping out. The warning has the id of the node's other problems, so all its short
 // outages are one problem and one notification.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep } from '../../operations/next-step.ts';
 import type { Operation } from '../../operations/operation.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';
 import { findOutageManagerId, mapNodesInMaintenance } from './link-causes.ts';

@@ -5,7 +5,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { getEngineError } from '../../hosts/engine-error.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
 import type { HostUsage } from '../usage/usage.ts';

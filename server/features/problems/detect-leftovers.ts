@@ -7,9 +7,9 @@ import {
   toConstraint,
   toTemporaryLabel,
 } from '../../../shared/temporary-changes.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { NodeChangeEntry, NodeChangeHistory } from '../../swarm/nodes/change-history.ts';

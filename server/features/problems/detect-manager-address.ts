@@ -3,7 +3,7 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import { findAddressInSameSubnet, listCandidateAddresses } from '../../hosts/addresses.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
 import { type Finding, getProblemId } from './problem.ts';

@@ -2,8 +2,8 @@
 // each engine where the tasks of overlay networks are.
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
 import { formatSortedNames } from '../../platform/format-names.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { Finding } from './problem.ts';
 

@@ -4,7 +4,7 @@ import { formatDirections } from '../../hosts/format-directions.ts';
 import type { DataPathFault } from '../../hosts/preflight/data-path-faults.ts';
 import { mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { Finding } from './problem.ts';
 

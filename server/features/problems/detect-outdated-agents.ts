@@ -2,8 +2,8 @@
 import { quoteForShell } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { allowsUpdate } from '../../hosts/update-agents.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { compareVersions } from '../../swarm/clusters/managers/suitable-managers.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { Finding } from './problem.ts';

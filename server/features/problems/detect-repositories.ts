@@ -1,5 +1,5 @@
 // Detects git repositories that cannot be fetched.
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { FetchErrorKind } from '../git/repository/fetch-error.ts';
 import type { StoredRepository } from '../git/repository/store.ts';
 import type { Finding } from './problem.ts';

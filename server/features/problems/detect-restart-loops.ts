@@ -1,7 +1,7 @@
 // Recognizes a slot whose tasks end again and again, however they end, and also while its current task runs.
 // All functions are pure.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cause } from '../../swarm/nodes/task-cause.ts';
 import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import { kindLabel, restartsAfterSuccess } from '../../swarm/services/kinds/service-kind.ts';

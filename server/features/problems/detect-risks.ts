@@ -2,8 +2,8 @@
 // that fit nowhere else.
 import type { Clock } from '../../../shared/clock.ts';
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';

@@ -1,6 +1,6 @@
 // Detects failed and overdue runs of periodic and one-time services.
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import { hasCompleted, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
 import { suggestForcedUpdate } from '../../swarm/services/kinds/exited-server.ts';
 import { listSlotRuns, type SlotRuns } from '../../swarm/services/kinds/run-status.ts';

@@ -1,6 +1,6 @@
 // Detects problems of the server itself and of the agents that it rejected.
 import type { RejectedAgent } from '../../hosts/agents/rejected-agents.ts';
-import { nextStep } from '../../operations/next-step.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { Finding } from './problem.ts';
 
 const capitalize = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());

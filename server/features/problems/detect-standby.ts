@@ -1,7 +1,8 @@
 // Detects that the second server of a shared PostgreSQL has gone.
-import { nextStep } from '../../operations/next-step.ts';
+
 import { readSetting, writeSetting } from '../../platform/database/metadata.ts';
 import { createLoop } from '../../platform/loop.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Finding } from './problem.ts';
 

@@ -1,8 +1,8 @@
 // Detects stacks whose sync failed or waits. What a bad commit does to its services is listed under that problem.
 import { shortenCommitId } from '../../../shared/git-wording.ts';
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import type { Operation } from '../../operations/operation.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
 import type { GitSource, SyncAttempt, SyncIssue } from '../git/follow/source.ts';
 import { getIssue, getSyncState } from '../git/follow/sync-state.ts';

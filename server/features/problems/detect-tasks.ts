@@ -2,7 +2,7 @@
 // has not started yet gets a grace period.
 
 import { sh } from '../../../shared/shell-quote.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
 import { awaitRestartText, type Cause } from '../../swarm/nodes/task-cause.ts';

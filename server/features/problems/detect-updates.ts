@@ -1,6 +1,6 @@
 // Detects updates of a service that are paused or make no progress.
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
 import { listSlotRuns } from '../../swarm/services/kinds/run-status.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';

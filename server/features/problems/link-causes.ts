@@ -1,7 +1,7 @@
 // Links findings to the problem that causes them, and marks those that a running maintenance explains.
 import type { Hosts } from '../../hosts/registry.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import type { Operation } from '../../operations/operation.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';

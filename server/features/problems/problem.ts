@@ -1,6 +1,6 @@
 // Defines the problems that are reported to operators. The console, `skep problems`, webhooks and metrics all
 // use the same list.
-import type { NextStep } from '../../operations/next-step.ts';
+import type { NextStep } from '../../platform/next-step.ts';
 import { reminderCodes } from '../../swarm/clusters/health/reminders.ts';
 
 /**

@@ -1,7 +1,7 @@
 // Corrects the cause and next step of a host's or cluster's outage with facts that its detector does not have.
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
-import { nextStep, stepView } from '../../operations/next-step.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { listManagers } from '../../swarm/clusters/health/manager-states.ts';
 import type { Finding } from './problem.ts';

@@ -1,6 +1,7 @@
 // Shows a problem to a caller whose grant is limited to stacks: without other stacks, and with steps that it can take.
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+
 import { formatNames } from '../../platform/format-names.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { Explanation, Problem } from './problem.ts';
 
 /** Matches a `skep` command about nodes, hosts or anything else outside a stack. */

@@ -1,8 +1,8 @@
 // Lists the steps that lead to `skep cluster rebuild`.
 
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { hasSwarmError, type ObservedManager } from '../../swarm/clusters/health/manager-states.ts';
 import { classifyMounts, hasLocalData } from '../../swarm/nodes/impact/local-data.ts';

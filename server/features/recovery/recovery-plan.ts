@@ -3,7 +3,7 @@
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { stripPort } from '../../hosts/addresses.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
 import {

@@ -2,7 +2,7 @@
 
 import { posix } from 'node:path';
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import { isRunning } from '../../swarm/nodes/tasks.ts';
 import { type DataRecord, formatRecord } from '../../swarm/services/inventory/record.ts';
 import { getReferencedIds } from '../stacks/references.ts';

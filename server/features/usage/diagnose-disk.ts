@@ -2,7 +2,7 @@
 import { formatBytes } from '../../../shared/format-bytes.ts';
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { getDockerBytes, type HostDisk, readHostDisk, sumBytes } from './disk.ts';
 import { type HostLogs, type LogUsage, readLogSizes, summarizeLogs } from './log-usage.ts';
 import { type PruneDeps, planHostPrune } from './prune.ts';

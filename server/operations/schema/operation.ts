@@ -6,6 +6,7 @@ import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.
 import { builder, deprecateId, withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
+import { addFindingFields } from '../../graphql/finding.ts';
 import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
@@ -68,6 +69,7 @@ const GuardResult = builder.objectRef<Guard>('GuardResult').implement({
     message: t.string({ resolve: ({ message }, _, context) => filterEngineMessage(context, message) }),
   }),
 });
+addFindingFields(GuardResult);
 
 export const WarningRef = builder.objectRef<Warning>('Warning').implement({
   description: 'Something to know about a change that does not prevent it.',
@@ -84,6 +86,7 @@ export const WarningRef = builder.objectRef<Warning>('Warning').implement({
     }),
   }),
 });
+addFindingFields(WarningRef);
 
 const ProgressRef = builder.objectRef<Progress>('Progress').implement({
   description: 'How much of an operation is done.',

@@ -1,7 +1,7 @@
 // Suggests the smallest change that lets an unschedulable task run. All functions are pure.
 
 import { sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { ExcludedNode, Placement } from './explain-placement.ts';
 import type { Refusal } from './placement.ts';
 

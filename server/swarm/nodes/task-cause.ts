@@ -5,7 +5,7 @@
 import { formatBytes } from '../../../shared/format-bytes.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { allocationGraceMs, explainAllocationWait, type ServiceEndpoints } from './allocation-wait.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';

@@ -2,8 +2,8 @@
 
 import type { Network } from '../../../protocol/results/networks.ts';
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
-import { type NextStep, nextStep, stepView } from '../../operations/next-step.ts';
 import { formatSortedNames } from '../../platform/format-names.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { subnetsOverlap } from '../../platform/subnet.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { Clusters } from '../clusters/registry.ts';

@@ -1,6 +1,6 @@
 // The query `adoptionReport`.
 import { builder, withPermission } from '../../../graphql/builder.ts';
-import { NextStepRef } from '../../../operations/schema/next-step.ts';
+import { NextStepRef } from '../../../graphql/next-step.ts';
 import type { ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { listQueriedClusters } from '../../../swarm/clusters/query-scope.ts';
 import { type AdoptionReport, readAdoptionReport } from '../report.ts';

@@ -1,6 +1,6 @@
 // GraphQL types for a problem, with its cause and next step.
 import { builder, deprecateId, toEnumValues } from '../../../graphql/builder.ts';
-import { NextStepRef } from '../../../operations/schema/next-step.ts';
+import { NextStepRef } from '../../../graphql/next-step.ts';
 import { type Problem, type ProblemSubject, problemKinds, type Symptom, severities } from '../problem.ts';
 import { seesWholeCluster } from './visible-problems.ts';
 

@@ -1,7 +1,7 @@
 // Adds `Cluster.recoveryPlan`.
 import { wholeCluster } from '../../../../shared/grants.ts';
 import { builder } from '../../../graphql/builder.ts';
-import { NextStepRef } from '../../../operations/schema/next-step.ts';
+import { NextStepRef } from '../../../graphql/next-step.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
 import { type Loss, lossKinds } from '../losses.ts';
 import { planRecovery, type RecoveryPlan } from '../recovery-plan.ts';

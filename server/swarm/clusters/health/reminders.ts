@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { formatNextStep, type NextStep, nextStep, stepView } from '../../../operations/next-step.ts';
+import { formatNextStep, type NextStep, nextStep, stepView } from '../../../platform/next-step.ts';
 import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';
 import type { Cluster, TokenRole } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';

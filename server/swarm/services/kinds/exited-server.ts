@@ -1,6 +1,6 @@
 // Explains a server that exited with code 0 and is not restarted, as after a reboot. All functions are pure.
 import { sh } from '../../../../shared/shell-quote.ts';
-import { type NextStep, nextStep } from '../../../operations/next-step.ts';
+import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { Cause } from '../../nodes/task-cause.ts';
 import type { Task } from '../../nodes/tasks.ts';
 import { hasExitedForGood } from '../rollout/rollout-status.ts';

@@ -1,6 +1,6 @@
 // Adds `Task.cause`, which explains why a task is not running.
 import { builder, deprecateId } from '../../../graphql/builder.ts';
-import { NextStepRef } from '../../../operations/schema/next-step.ts';
+import { NextStepRef } from '../../../graphql/next-step.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
 import type { ExcludedNode } from '../../nodes/explain-placement.ts';
 import { placementRules, type Refusal } from '../../nodes/placement.ts';

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createProblemTracker } from '../../../../server/features/problems/lifecycle.ts';
 import type { LinkedFinding } from '../../../../server/features/problems/link-causes.ts';
 import { getProblemId, type Problem } from '../../../../server/features/problems/problem.ts';
-import { nextStep } from '../../../../server/operations/next-step.ts';
+import { nextStep } from '../../../../server/platform/next-step.ts';
 import { at } from '../../../support/at.ts';
 import { type EngineInterceptor, startEngineInterceptor } from '../../../support/engine-interceptor.ts';
 import { engines } from '../../../support/engines.ts';

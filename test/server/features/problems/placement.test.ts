@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { toStackExplanation } from '../../../../server/features/problems/stack-view.ts';
-import { nextStep } from '../../../../server/operations/next-step.ts';
+import { nextStep } from '../../../../server/platform/next-step.ts';
 import {
   type NodeObservation,
   nodeObservationSchema,

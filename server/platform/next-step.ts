@@ -1,4 +1,4 @@
-// A suggested fix for a problem, as text, as a command to paste, and as a mutation or a view to open.
+// A suggested fix, as text, as a command to paste, and as a mutation or a view to open.
 import type { Json } from '../../shared/json.ts';
 
 export const stepViewKinds = [
@@ -42,6 +42,8 @@ export type NextStep = {
   mutation: { name: string; input: Json } | null;
   /** The page or form for a step that only reads, or that needs input. */
   view?: StepView;
+  /** Whom the reader has to ask, such as `an owner`. It is set for each reader, and never stored. */
+  ask?: string;
 };
 
 export const nextStep = (

@@ -1,6 +1,7 @@
-// The `NextStep` type: a suggested fix for a problem.
-import { builder } from '../../graphql/builder.ts';
-import { type NextStep, type StepView, stepViewKinds } from '../next-step.ts';
+// The `NextStep` type: a suggested fix for a problem, a warning or a failure.
+
+import { type NextStep, type StepView, stepViewKinds } from '../platform/next-step.ts';
+import { builder } from './builder.ts';
 
 const MutationCall = builder.objectRef<NonNullable<NextStep['mutation']>>('MutationCall').implement({
   description: 'A mutation that can be sent as it is. Add a `reason` to its input.',
@@ -28,7 +29,7 @@ const StepViewRef = builder.objectRef<StepView>('StepView').implement({
 });
 
 export const NextStepRef = builder.objectRef<NextStep>('NextStep').implement({
-  description: 'What to do about a problem or a failure.',
+  description: 'What to do about a problem, a warning or a failure.',
   fields: (t) => ({
     text: t.exposeString('text'),
     command: t.exposeString('command', {
@@ -37,5 +38,11 @@ export const NextStepRef = builder.objectRef<NextStep>('NextStep').implement({
     }),
     mutation: t.expose('mutation', { type: MutationCall, nullable: true }),
     view: t.field({ type: StepViewRef, nullable: true, resolve: ({ view }) => view }),
+    ask: t.string({
+      nullable: true,
+      description:
+        'Null if you may run the step. Otherwise whom to ask, such as `an owner`; `command` is what to pass on.',
+      resolve: ({ ask }) => ask,
+    }),
   }),
 });
