@@ -37,7 +37,7 @@ it.skipIf(browserSkipReason)('leads from the install line to an adopted swarm', 
   await system.enrol(worker);
   await dialog.getByText('without an agent').waitFor({ state: 'detached' });
 
-  await dialog.getByRole('textbox', { name: /^Name/ }).fill('production');
+  await dialog.getByRole('textbox', { name: /^Name/ }).and(page.locator(':focus')).fill('production');
   await dialog.getByRole('button', { name: /^Adopt/ }).click();
   await page.getByRole('heading', { name: 'Add it to production' }).waitFor();
 

@@ -181,6 +181,21 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     await page.getByRole('row', { name: /^2 .*Saved the changes since the last deployment/ }).waitFor();
   });
 
+  it('folds the steps of the objects that a deployment left unchanged', async () => {
+    const { page, goto } = fixture;
+    const deploy = (content: string) =>
+      perform('deployStack', { stack: 'blog', files: [{ name: 'blog.yml', content }] });
+    await deploy('services: {api: {image: "bb:1"}}');
+    const { id } = await deploy('services: {api: {image: "bb:1"}, web: {image: "bb:1"}}');
+    await goto(`/activity/${id}`);
+    await page.getByText('Wait for tasks: blog_web').waitFor();
+    const unchanged = page.getByText('Send to Docker: blog_api');
+    expect(await unchanged.isVisible()).toBe(false);
+    await page.getByText('3 steps for 2 unchanged objects').click();
+    await unchanged.waitFor();
+    await perform('removeStack', { stack: 'blog' });
+  });
+
   it('names a rollback, and shows an undo as one row that cannot be imitated', async () => {
     const { goto } = fixture;
     await perform('updateService', { service: 'db', image: 'bb:2' });

@@ -81,7 +81,8 @@ describe.skipIf(browserSkipReason)(
       await dialog.getByRole('heading', { name: `Pause ${second}?` }).waitFor();
       // The button is enabled when the dry run has returned.
       await dialog.getByRole('button', { name: 'Pause', exact: true, disabled: false }).waitFor();
-      await page.keyboard.type('a look at the disk');
+      // The optional reason never gets the focus, and Enter still confirms.
+      expect(await page.locator('dialog:focus').count()).toBe(1);
       await page.keyboard.press('Enter');
       expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
       // The paused node changes its position in the list when the list has been refetched.
@@ -91,6 +92,44 @@ describe.skipIf(browserSkipReason)(
       const first = await rows().nth(0).locator('a').innerText();
       await page.keyboard.press('Enter');
       await page.getByRole('heading', { level: 1, name: first }).waitFor();
+    });
+
+    it('types into the first real field of a dialog', async () => {
+      const name = names[0] ?? '';
+      await page.goto(`${getConsoleUrl(system)}nodes`);
+      await page.getByRole('link', { name, exact: true }).click();
+      for (const label of ['disk=ssd', 'zone=a']) {
+        await page.getByRole('button', { name: 'Edit labels' }).press('Enter');
+        const dialog = page.getByRole('dialog');
+        await dialog.waitFor();
+        await page.keyboard.type(label);
+        await dialog.getByRole('button', { name: 'Change labels', disabled: false }).click();
+        await page.locator('.tag', { hasText: label }).waitFor();
+      }
+      const { node } = await system.graphql(`{ node(ref: "${name}") { labels { key value } } }`);
+      expect(node.labels).toEqual([
+        { key: 'disk', value: 'ssd' },
+        { key: 'zone', value: 'a' },
+      ]);
+    });
+
+    it('finds the join token, and shows the outcome in a bar below the end of the page', async () => {
+      await page.keyboard.press('Control+k');
+      await page.keyboard.type('token');
+      await page.getByRole('option', { name: 'Show join command' }).waitFor();
+      await page.getByRole('option', { name: 'Rotate join token' }).click();
+      const dialog = page.getByRole('dialog', { name: 'Rotate join token of test?' });
+      await dialog.getByRole('button', { name: 'Rotate join token', exact: true, disabled: false }).waitFor();
+      const coveredPx = page.waitForFunction(() => {
+        const toast = document.querySelector('.toast:has([data-operation])');
+        if (!toast) return null;
+        window.scrollTo(0, document.documentElement.scrollHeight);
+        const end = document.querySelector('main > :last-child')?.getBoundingClientRect().bottom;
+        return [Math.max(0, Number(end) - toast.getBoundingClientRect().top)];
+      });
+      await dialog.getByRole('button', { name: 'Rotate join token', exact: true }).press('Enter');
+      expect(await (await coveredPx).jsonValue()).toEqual([0]);
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
     });
 
     it('closes a dialog when its page is left, and runs a double-pressed action once', async () => {

@@ -53,6 +53,10 @@ describe.skipIf(browserSkipReason)(
         expect(await item.isDisabled()).toBe(true);
         expect(await item.textContent()).toMatch(/Viewers cannot .* \(permission \w+:\w+\)/);
       }
+      // The reasons make the menu longer than the room on either side of its button.
+      const { y = -1, height = 0 } = (await page.getByRole('menu').boundingBox()) ?? {};
+      expect(y).toBeGreaterThanOrEqual(0);
+      expect(y + height).toBeLessThanOrEqual(900);
       await page.keyboard.press('Escape');
     });
 
@@ -87,7 +91,7 @@ describe.skipIf(browserSkipReason)(
       await other.getByRole('link', { name: 'Nodes', exact: true }).click();
       await other.getByRole('checkbox', { name: host.hostname }).check();
       await other.getByRole('button', { name: 'More actions' }).click();
-      await other.getByRole('menuitem', { name: 'Join swarm' }).press('Enter');
+      await other.getByRole('menuitem', { name: 'Join swarm' }).click();
       await expectWorkersOnly();
     });
 

@@ -1,16 +1,17 @@
 // A message that shows an operation's progress and then its outcome.
 
 import { useEffect } from 'react';
-import { Link } from 'wouter';
 import { describeAction, isRotation, type VerbTense } from '../../../shared/activity/verbs.ts';
 import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationProgressDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
+import { LinkButton } from '../ui/button.tsx';
 import { capitalize } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { showMessage } from '../ui/message.tsx';
 import { splitFailure } from '../ui/split-failure.ts';
+import { State } from '../ui/state.tsx';
 import type { Action } from './action.ts';
 
 /** A success message closes by itself after this time, because it needs no response. */
@@ -54,14 +55,16 @@ export const OperationMessage = ({
           }`;
   return (
     <span data-operation={state}>
-      {text} <Link href={`/activity/${id}`}>Details</Link>
+      <span className="outcome">
+        <State is={state === 'SUCCEEDED' ? (retained ? 'warn' : 'ok') : hasEnded ? 'bad' : 'busy'}>
+          {text}
+        </State>
+      </span>
+      <LinkButton href={`/activity/${id}`}>Details</LinkButton>
       {hasEnded && cluster && failedService && (
-        <>
-          {' '}
-          <Link href={`/services/${cluster.id}/${encodeURIComponent(failedService.name)}`}>
-            Open {failedService.name}
-          </Link>
-        </>
+        <LinkButton href={`/services/${cluster.id}/${encodeURIComponent(failedService.name)}`}>
+          Open {failedService.name}
+        </LinkButton>
       )}
     </span>
   );

@@ -104,9 +104,7 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
             description={`This undoes what ${formatActor(actor)} did: ${describeRecord(record)}.`}
           />
         )}
-        <LinkButton variant="bare" href={operationId ? `/activity/${operationId}` : `/activity/${seq}`}>
-          Details
-        </LinkButton>
+        <LinkButton href={operationId ? `/activity/${operationId}` : `/activity/${seq}`}>Details</LinkButton>
         {durationMs !== null && <span className="small quiet">Took {formatDuration(durationMs)}</span>}
       </div>
     </ExpandableRow>

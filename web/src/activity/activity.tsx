@@ -178,7 +178,7 @@ export default () => {
         />
         <DateFilter />
         {activeFilters.length > 0 && (
-          <Button variant="bare" icon="close" onClick={() => setSearch({})}>
+          <Button icon="close" onClick={() => setSearch({})}>
             Only one {activeFilters[0]}
           </Button>
         )}

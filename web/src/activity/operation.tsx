@@ -14,7 +14,7 @@ import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
 import { anywhere } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { FailureText } from '../ui/failure-text.tsx';
-import { capitalize, formatDuration, formatEnum, parseTargetName } from '../ui/format.ts';
+import { capitalize, formatDuration, formatEnum, parseTargetName, plural } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
@@ -64,32 +64,66 @@ const StepDetail = ({ detail, childOperationId }: { detail: string; childOperati
     <span className="quiet"> {detail}</span>
   );
 
-const Steps = ({ operation: { action, steps, targets } }: { operation: Operation }) => {
-  if (steps.length === 0) return null;
+type Step = Operation['steps'][number];
+
+const StepList = ({
+  operation: { action, targets },
+  steps,
+}: {
+  operation: Operation;
+  steps: readonly Step[];
+}) => {
   const findTargetName = (id: string | null): string | undefined => {
     const found = targets.find((target) => target.id !== null && target.id === id);
     return found && parseTargetName(action, found.name).name;
   };
   return (
+    <ul className="lately">
+      {steps.map(({ name, state, detail, childOperationId, target, startedAt, endedAt }) => {
+        const subject = findTargetName(target);
+        return (
+          <ChangeRow
+            key={`${name} ${target} ${startedAt}`}
+            at={endedAt ?? startedAt}
+            end={<State is={toStateName(state)}>{formatEnum(state)}</State>}
+          >
+            {capitalize(formatStepName(name))}
+            {subject && !name.endsWith(`:${subject}`) && `${name.includes(':') ? '' : ':'} ${subject}`}
+            {detail && (
+              <StepDetail detail={detail} childOperationId={state === 'FAILED' ? null : childOperationId} />
+            )}
+          </ChangeRow>
+        );
+      })}
+    </ul>
+  );
+};
+
+/** Nothing was sent to Docker for these objects, and none of their steps failed or still runs. */
+const findUnchangedTargets = (steps: readonly Step[]): Set<string | null> => {
+  const skipped = steps.filter(({ name, state, target }) => name === 'send' && state === 'SKIPPED' && target);
+  const targets = new Set(skipped.map(({ target }) => target));
+  for (const { name, state, target } of steps)
+    if (state !== 'SKIPPED' && (name === 'send' || state !== 'SUCCEEDED')) targets.delete(target);
+  return targets;
+};
+
+const Steps = ({ operation }: { operation: Operation }) => {
+  const { steps } = operation;
+  if (steps.length === 0) return null;
+  const unchanged = findUnchangedTargets(steps);
+  const folded = steps.filter(({ target }) => unchanged.has(target));
+  return (
     <Section title="Steps">
-      <ul className="lately">
-        {steps.map(({ name, state, detail, childOperationId, target, startedAt, endedAt }) => {
-          const subject = findTargetName(target);
-          return (
-            <ChangeRow
-              key={`${name} ${target} ${startedAt}`}
-              at={endedAt ?? startedAt}
-              end={<State is={toStateName(state)}>{formatEnum(state)}</State>}
-            >
-              {capitalize(formatStepName(name))}
-              {subject && !name.endsWith(`:${subject}`) && `${name.includes(':') ? '' : ':'} ${subject}`}
-              {detail && (
-                <StepDetail detail={detail} childOperationId={state === 'FAILED' ? null : childOperationId} />
-              )}
-            </ChangeRow>
-          );
-        })}
-      </ul>
+      <StepList operation={operation} steps={steps.filter(({ target }) => !unchanged.has(target))} />
+      {folded.length > 0 && (
+        <details className="past after">
+          <summary>
+            {plural(folded.length, 'step')} for {plural(unchanged.size, 'unchanged object')}
+          </summary>
+          <StepList operation={operation} steps={folded} />
+        </details>
+      )}
     </Section>
   );
 };

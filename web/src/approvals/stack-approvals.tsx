@@ -42,7 +42,6 @@ const RevokeButton = ({
   );
   return (
     <Button
-      variant="bare"
       label={`Revoke ${description}`}
       disabledReason={permissionError}
       onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}

@@ -1,9 +1,10 @@
 // The menu of actions on a cluster, with their dialogs.
 
-import { useState } from 'react';
+import { type ComponentType, useState } from 'react';
 import { RenameClusterDocument, RotateJoinTokenDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { wholeCluster } from '../session/grants.ts';
@@ -32,7 +33,7 @@ const RenameDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) =>
   const isComplete = newName.trim() !== '' && newName.trim() !== name;
   return (
     <ActionDialog action={action} onClose={onClose} isComplete={isComplete}>
-      <TextField label="Name" value={newName} onChange={setNewName} required data-focus />
+      <TextField label="Name" value={newName} onChange={setNewName} required />
     </ActionDialog>
   );
 };
@@ -44,8 +45,8 @@ const RotateTokenDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProp
     RotateJoinTokenDocument,
     { cluster: id, role },
     {
-      title: 'Rotate the join token of',
-      subject: name,
+      title: 'Rotate join token',
+      subject: `of ${name}`,
       meaning: 'Old join commands stop working. Current nodes are not affected.',
       permission: 'secret:rotate',
     },
@@ -57,25 +58,28 @@ const RotateTokenDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProp
   );
 };
 
-const menuActions = [
-  { title: 'Show join command', permission: 'secret:reveal', Content: JoinCommandDialog },
-  { title: 'Rotate join token', permission: 'secret:rotate', Content: RotateTokenDialog },
-  { title: 'Rename', permission: 'cluster:update', Content: RenameDialog },
-];
+const menuActions = {
+  'join-command': { title: 'Show join command', permission: 'secret:reveal', Content: JoinCommandDialog },
+  'rotate-token': { title: 'Rotate join token', permission: 'secret:rotate', Content: RotateTokenDialog },
+  rename: { title: 'Rename', permission: 'cluster:update', Content: RenameDialog },
+};
 
 export const ClusterMenu = ({ cluster }: { cluster: ClusterSummary }) => {
   const checkPermission = usePermission(wholeCluster(cluster.id));
   const openDialog = useDialog();
+  const open = (Content: ComponentType<ClusterDialogProps>): void =>
+    openDialog((close) => <Content cluster={cluster} onClose={close} />);
+  useActionFromUrl(menuActions, { isTargetLoaded: true, start: (name) => open(menuActions[name].Content) });
   return (
     <Menu
       label={`Actions for ${cluster.name}`}
       items={[
         { title: 'Fleet document', text: 'Describe the cluster in a file', onChoose: '/fleet' },
         null,
-        ...menuActions.map(({ title, permission: requiredPermission, Content }) => ({
+        ...Object.values(menuActions).map(({ title, permission: requiredPermission, Content }) => ({
           title,
           disabledReason: checkPermission(requiredPermission),
-          onChoose: () => openDialog((close) => <Content cluster={cluster} onClose={close} />),
+          onChoose: () => open(Content),
         })),
       ]}
     />

@@ -33,7 +33,6 @@ export default function UnlockDialog({
         type="password"
         value={key}
         onChange={setKey}
-        data-focus
       />
     </ActionDialog>
   );

@@ -8,6 +8,7 @@ import {
   SearchServicesDocument,
 } from '../../generated/documents.ts';
 import { RequestError, type RequestFn } from '../live/transport.ts';
+import { wholeCluster } from '../session/grants.ts';
 import type { StateName } from '../ui/state.tsx';
 import { findActions, getServiceHref, type SearchResult, type SearchScope } from './find-actions.ts';
 import { allPages, secondaryPages } from './pages.ts';
@@ -15,6 +16,12 @@ import { type ClusterSummary, isWholeCluster, type WholeClusterSummary } from '.
 
 const getClusterState = ({ isHealthy, watcher }: WholeClusterSummary): StateName =>
   watcher.stale ? 'off' : isHealthy ? 'ok' : 'bad';
+
+/** `action` names an item of the cluster's menu on Overview. */
+const joinTokenActions = [
+  { name: 'Show join command and token', action: 'join-command', permission: 'secret:reveal' },
+  { name: 'Rotate join token', action: 'rotate-token', permission: 'secret:rotate' },
+];
 
 /** Returns the results that need no request: clusters, pages and fixed actions. */
 export const getLocalResults = (
@@ -45,6 +52,15 @@ export const getLocalResults = (
     href: `/deploy/${id}`,
     ...(clusters.length > 1 && { note: name }),
   })),
+  ...clusters.flatMap(({ id, name }) =>
+    joinTokenActions.map(({ action, ...result }) => ({
+      ...result,
+      place: wholeCluster(id),
+      kind: 'action',
+      href: `/?cluster=${id}&do=${action}`,
+      ...(clusters.length > 1 && { note: name }),
+    })),
+  ),
 ];
 
 /** @param text part of a name, an address, or a label such as `disk=ssd`. */

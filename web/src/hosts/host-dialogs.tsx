@@ -42,7 +42,7 @@ export const RenameDialog = ({ host, onClose }: HostDialogProps) => {
       isComplete={newName !== '' && newName !== host.name}
       onClose={onClose}
     >
-      <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
+      <TextField label="Name" value={name} onChange={setName} maxLength={100} required />
     </ActionDialog>
   );
 };

@@ -35,7 +35,6 @@ const RevokeButton = ({ enrolment: { id, hostName } }: { enrolment: Enrolment })
   );
   return (
     <Button
-      variant="bare"
       label={`Revoke ${subject}`}
       onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
     >

@@ -51,7 +51,7 @@ export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onC
   );
   return (
     <ActionDialog action={action} isComplete={name.trim() !== ''} onClose={onClose}>
-      <TextField label="Name" value={name} onChange={setName} spellCheck={false} required data-focus />
+      <TextField label="Name" value={name} onChange={setName} spellCheck={false} required />
       {(Object.keys(optionLabels) as NetworkOption[]).map((option) => (
         <Checkbox
           key={option}

@@ -62,7 +62,6 @@ export const RemoveNetworkButton = ({ network }: { network: NetworkSummary }) =>
   );
   return (
     <Button
-      variant="bare"
       label={`Remove ${network.name}`}
       disabledReason={disabledReason}
       onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}

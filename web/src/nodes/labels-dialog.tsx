@@ -21,6 +21,12 @@ const toLabelRows = (nodes: readonly NodeSummary[]): LabelRow[] => {
   });
 };
 
+/** Accepts Docker's `disk=ssd` in the first field of a new row. */
+const splitKeyAndValue = (row: LabelRow): LabelRow => {
+  const [key = '', ...value] = row.key.split('=');
+  return row.isNew && row.value === '' ? { ...row, key, value: value.join('=') } : row;
+};
+
 export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSummary[]; onClose: () => void }) => {
   const [initialRows] = useState(() => toLabelRows(nodes));
   const [rows, setRows] = useState<LabelRow[]>(() => [
@@ -29,7 +35,7 @@ export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSummary[]
   ]);
   const updateRow = (id: number, patch: Partial<LabelRow>): void =>
     setRows(rows.map((row) => (row.id === id ? { ...row, ...patch } : row)));
-  const filledRows = rows.filter(({ key }) => key.trim() !== '');
+  const filledRows = rows.map(splitKeyAndValue).filter(({ key }) => key.trim() !== '');
   const set = filledRows.flatMap(({ key, value }) =>
     value === null || initialRows.some((row) => row.key === key.trim() && row.value === value)
       ? []
@@ -59,6 +65,7 @@ export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSummary[]
               placeholder="zone"
               value={key}
               readOnly={!isNew}
+              data-focus={isNew || undefined}
               onChange={({ currentTarget }) => updateRow(id, { key: currentTarget.value })}
             />
             <input
@@ -77,7 +84,6 @@ export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSummary[]
         ))}
         <div>
           <Button
-            variant="bare"
             icon="plus"
             onClick={() =>
               setRows([

@@ -81,7 +81,6 @@ const SilenceButton = ({ problem }: { problem: ProblemSummary }) => {
   if (severity === 'NOTE' || causedById !== null || silencedUntil !== null) return null;
   return (
     <Button
-      variant="bare"
       label={`Silence: ${what}`}
       disabledReason={permissionError}
       onClick={() => openDialog((close) => <SilenceDialog problem={problem} onClose={close} />)}

@@ -17,7 +17,7 @@ import { getStepLink, type ProblemStep } from './step-link.ts';
 export const isSelfExplanatory = ({ text, mutation, view }: ProblemStep): boolean =>
   view?.kind === 'SERVICE_LOGS' || (mutation !== null && text.length <= 36 && !/[.,] |\(/.test(text));
 
-type Props = { problem: ProblemSummary; step: ProblemStep; variant?: 'main' | 'bare' | undefined };
+type Props = { problem: ProblemSummary; step: ProblemStep; variant?: 'main' | undefined };
 
 const CommandButton = ({ step: { text, command }, variant }: Omit<Props, 'problem'>) => {
   const openDialog = useDialog();
@@ -113,7 +113,7 @@ export const StepButton = ({ problem, step, variant }: Props) => {
           {link.label}
         </LinkButton>
       )}
-      {link.needsInput && <CommandButton step={step} variant="bare" />}
+      {link.needsInput && <CommandButton step={step} />}
     </>
   );
 };

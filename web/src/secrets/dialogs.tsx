@@ -49,7 +49,6 @@ const ValueField = ({
           value={draft.value}
           onChange={({ currentTarget: { value } }) => onChange({ value, edits: draft.edits + 1 })}
           required
-          data-focus
         />
       </Field>
       {kind === 'secret' && <Checkbox label="Show what I type" isOn={isRevealed} onChange={setRevealed} />}
@@ -88,15 +87,7 @@ export const CreateSecretOrConfigDialog = ({
       isComplete={input.name !== '' && hasValidSize(kind, draft)}
       onClose={onClose}
     >
-      <TextField
-        label="Name"
-        value={name}
-        onChange={setName}
-        maxLength={64}
-        spellCheck={false}
-        required
-        data-focus
-      />
+      <TextField label="Name" value={name} onChange={setName} maxLength={64} spellCheck={false} required />
       <ValueField label="Value" kind={kind} draft={draft} onChange={setDraft} />
       <details className="past">
         <summary>Labels</summary>

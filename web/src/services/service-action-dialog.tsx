@@ -56,7 +56,6 @@ export const ServiceActionDialog = ({
             value={replicaTexts.get(service.id) ?? ''}
             onChange={(text) => setReplicaTexts(new Map(replicaTexts).set(service.id, text))}
             required
-            data-focus
           />
         ))}
     </ActionDialog>

@@ -38,7 +38,6 @@ export default ({ onClose }: { onClose: () => void }) => {
         onChange={setName}
         maxLength={100}
         required
-        data-focus
       />
       <NewPasswordField value={password} onChange={setPassword} />
     </OneTimeResultDialog>

@@ -252,7 +252,7 @@ export const CreateChannelDialog = ({ onClose }: { onClose: () => void }) => {
       onClose={onClose}
     >
       <Choice label="Type" value={type} choices={typeChoices} onChange={setType} />
-      <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
+      <TextField label="Name" value={name} onChange={setName} maxLength={100} required />
       <ChannelFields type={type} form={form} isNew onChange={setForm} />
     </OneTimeResultDialog>
   );

@@ -73,7 +73,6 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
         onChange={setName}
         maxLength={100}
         required
-        data-focus
       />
       <GrantFields grants={grants} onChange={setGrants} />
       <Field label="Ends after">
@@ -114,7 +113,6 @@ const EditButton = ({ apiKey }: { apiKey: ApiKey }) => {
   const openDialog = useDialog();
   return (
     <Button
-      variant="bare"
       label={`Edit ${apiKey.name}`}
       disabledReason={useOwnerError(apiKey)}
       onClick={() => openDialog((close) => <KeyGrantsDialog apiKey={apiKey} onClose={close} />)}
@@ -151,12 +149,7 @@ const RevokeButton = ({ apiKey }: { apiKey: ApiKey }) => {
     </ActionDialog>
   );
   return (
-    <Button
-      variant="bare"
-      label={`Revoke ${name}`}
-      disabledReason={ownerError}
-      onClick={() => openDialog(renderDialog)}
-    >
+    <Button label={`Revoke ${name}`} disabledReason={ownerError} onClick={() => openDialog(renderDialog)}>
       Revoke
     </Button>
   );
@@ -216,7 +209,6 @@ export default () => {
         text="For scripts and pipelines"
         end={
           <Button
-            variant="bare"
             disabledReason={permissionError}
             onClick={() => openDialog((close) => <CreateKeyDialog onClose={close} />)}
           >

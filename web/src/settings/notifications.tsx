@@ -136,7 +136,6 @@ const Channels = () => {
       text="Where problems are sent"
       end={
         <Button
-          variant="bare"
           disabledReason={checkPermission('webhook:write')}
           onClick={() => openDialog((close) => <CreateChannelDialog onClose={close} />)}
         >
@@ -192,7 +191,7 @@ const Silences = () => {
     {
       title: '',
       cell: (silence) => (
-        <Button variant="bare" disabledReason={permissionError} onClick={() => confirmEnd(silence)}>
+        <Button disabledReason={permissionError} onClick={() => confirmEnd(silence)}>
           End
         </Button>
       ),

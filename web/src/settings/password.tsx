@@ -58,7 +58,6 @@ export const PasswordDialog = ({ account, onClose }: { account: string | null; o
           value={current}
           onChange={setCurrent}
           required
-          data-focus
         />
       )}
       <NewPasswordField value={password} onChange={setPassword} />

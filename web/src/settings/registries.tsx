@@ -76,7 +76,6 @@ export default () => {
         text="Credentials that nodes get images with"
         end={
           <Button
-            variant="bare"
             disabledReason={permissionError}
             onClick={() => openDialog((close) => <SaveRegistryDialog saved={null} onClose={close} />)}
           >

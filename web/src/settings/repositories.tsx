@@ -112,7 +112,6 @@ export default () => {
         text="Git repositories that stacks can follow"
         end={
           <Button
-            variant="bare"
             disabledReason={permissionError}
             onClick={() => openDialog((close) => <RepositoryDialog current={null} onClose={close} />)}
           >

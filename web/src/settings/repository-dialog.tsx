@@ -127,7 +127,7 @@ export const RepositoryDialog = ({
           onChange={(id) => change({ cluster: id })}
         />
       )}
-      {!current && <TextField label="Name" {...bindText('name')} maxLength={60} required data-focus />}
+      {!current && <TextField label="Name" {...bindText('name')} maxLength={60} required />}
       <TextField
         label="URL"
         placeholder="git@github.com:example/infra.git"

@@ -55,7 +55,7 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
       )}
       onClose={onClose}
     >
-      <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
+      <TextField label="Name" value={name} onChange={setName} maxLength={100} required />
       <NewPasswordField value={password} onChange={setPassword} />
       <GrantFields grants={grants} onChange={setGrants} />
     </OneTimeResultDialog>
@@ -169,7 +169,7 @@ const Accounts = () => {
       title="Accounts"
       text="For people who sign in with a name and a password"
       end={
-        <Button variant="bare" onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
+        <Button onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
           Add an account
         </Button>
       }
@@ -207,7 +207,6 @@ const SignOutButton = ({ session, openDialog }: { session: Session; openDialog: 
   );
   return (
     <Button
-      variant="bare"
       label={`Sign out ${getActorName(session)}`}
       disabledReason={ownerError}
       onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}

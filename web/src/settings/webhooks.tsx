@@ -95,7 +95,7 @@ const CreateWebhookDialog = ({ onClose }: { onClose: () => void }) => {
       renderResult={(secret) => <WebhookSecret secret={secret} />}
       onClose={onClose}
     >
-      <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
+      <TextField label="Name" value={name} onChange={setName} maxLength={100} required />
       <TextField
         label="Address"
         type="url"
@@ -288,7 +288,6 @@ export default () => {
         text="Messages when something goes wrong"
         end={
           <Button
-            variant="bare"
             disabledReason={checkPermission('webhook:write')}
             onClick={() => openDialog((close) => <CreateWebhookDialog onClose={close} />)}
           >

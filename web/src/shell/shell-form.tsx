@@ -42,7 +42,7 @@ export const ShellForm = ({
   onOpen: () => void;
 }) => {
   const formRef = useRef<HTMLFormElement>(null);
-  useEffect(() => formRef.current?.querySelector<HTMLElement>('[data-focus]')?.focus(), []);
+  useEffect(() => formRef.current?.querySelector('input')?.focus(), []);
   const permissionError = usePermission()('task:exec', place);
   const update = (patch: Partial<ShellOptions>): void => onChange({ ...options, ...patch });
   const disabledReason =

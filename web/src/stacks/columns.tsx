@@ -92,7 +92,6 @@ export const groupIntoStacks = (
 const EditLink = ({ cluster, stack }: { cluster: string; stack: string }) => (
   <LinkButton
     href={getEditorPath(cluster, stack)}
-    variant="bare"
     label={`Edit ${stack}`}
     disabledReason={usePermission()('service:write', { cluster, stack })}
   >

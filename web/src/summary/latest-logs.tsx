@@ -25,7 +25,7 @@ export const LatestLogs = ({ service }: { service: ServiceSummary }): ReactNode 
     <Section
       title="Latest logs"
       end={
-        <Button variant="bare" disabledReason={permissionError} onClick={reload}>
+        <Button disabledReason={permissionError} onClick={reload}>
           Refresh
         </Button>
       }

@@ -5,7 +5,7 @@ import { Icon, type IconName } from './icon.tsx';
 import { showMessage } from './message.tsx';
 
 type ButtonAppearance = {
-  /** `main` marks the primary action, at most one per page. `bare` has no border. */
+  /** `main` marks the primary action, at most one per page. `bare` has no border, and is only for icons. */
   variant?: 'main' | 'bare' | undefined;
   /** Marks an action that destroys or interrupts something. */
   isRisky?: boolean | undefined;

@@ -50,6 +50,19 @@ export const useDialog = (): OpenDialog => {
   return open;
 };
 
+/** In order of preference. `data-focus` marks an exception, such as the empty row below filled ones. */
+const firstFieldSelectors = [
+  '[data-focus]',
+  'input:not([type=checkbox], [type=radio]), select, textarea',
+  '[type=radio]:checked, [type=checkbox], [aria-pressed=true]',
+];
+const skippedFieldSelector = '[data-skip-focus], [readonly], :disabled, details:not([open]) *';
+
+const findFirstField = (dialog: HTMLElement): HTMLElement | undefined =>
+  firstFieldSelectors
+    .flatMap((selector) => [...dialog.querySelectorAll<HTMLElement>(selector)])
+    .find((field) => !field.matches(skippedFieldSelector));
+
 /**
  * A dialog closes through its buttons or Esc, but not by a click outside it, so that input is not lost.
  * @param footer the buttons, with the primary one last.
@@ -78,9 +91,7 @@ export const Dialog = ({
   useLayoutEffect(() => {
     const dialog = dialogRef.current;
     dialog?.showModal();
-    // A long form focuses its first field, because the reason field is at its end.
-    const firstField = dialog?.querySelector<HTMLElement>('.fields :is(input, select, textarea)');
-    (firstField ?? dialog?.querySelector<HTMLElement>('[data-focus]'))?.focus();
+    if (dialog) (findFirstField(dialog) ?? dialog).focus();
     return () => dialog?.close();
   }, []);
   const submit = (event: FormEvent): void => {
@@ -92,6 +103,12 @@ export const Dialog = ({
       ref={dialogRef}
       aria-labelledby={id}
       className={aside ? 'wide' : undefined}
+      // Without a field, the dialog has the focus. On the submit button, a typed space would start the action.
+      tabIndex={-1}
+      onKeyDown={({ key, repeat, target, currentTarget }) => {
+        if (key === 'Enter' && !repeat && target === currentTarget)
+          currentTarget.querySelector('form')?.requestSubmit();
+      }}
       onCancel={(event) => {
         event.preventDefault();
         onClose();

@@ -61,7 +61,7 @@ export const ReasonField = ({
     onChange={onChange}
     required={isRequired}
     maxLength={500}
-    data-focus
+    data-skip-focus={isRequired ? undefined : true}
   />
 );
 

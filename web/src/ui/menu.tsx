@@ -1,5 +1,5 @@
 // A dropdown menu of actions. Disabled items stay visible and show the reason.
-import { type KeyboardEvent, type ReactNode, useEffect, useRef, useState } from 'react';
+import { type KeyboardEvent, type ReactNode, useEffect, useLayoutEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { Icon, type IconName } from './icon.tsx';
 
@@ -11,6 +11,23 @@ export type MenuItem = {
   /** Why the item is disabled. A function is called when the menu opens. */
   disabledReason?: string | null | (() => Promise<string | null>) | undefined;
   onChoose: (() => void) | string;
+};
+
+/** The room that the bars at the top and bottom of the window can take. */
+const barHeightPx = 64;
+const sideMarginPx = 8;
+
+/** Opens the list upwards if it has more room there. It scrolls if it fits neither way. */
+const fitIntoViewport = (list: HTMLElement, trigger: DOMRect): void => {
+  const roomAbove = trigger.top - barHeightPx;
+  const roomBelow = window.innerHeight - trigger.bottom - barHeightPx;
+  const opensUp = list.scrollHeight > roomBelow && roomAbove > roomBelow;
+  list.classList.toggle('up', opensUp);
+  list.style.maxHeight = `${opensUp ? roomAbove : roomBelow}px`;
+  list.style.translate = '';
+  const { left, right } = list.getBoundingClientRect();
+  const maxRight = document.documentElement.clientWidth - sideMarginPx;
+  list.style.translate = `${Math.max(sideMarginPx - left, Math.min(0, maxRight - right))}px`;
 };
 
 /** @param items the menu items. Null renders a separator. */
@@ -33,6 +50,12 @@ export const Menu = ({
   const getItemElements = () => [
     ...(containerRef.current?.querySelectorAll<HTMLElement>('[role=menuitem]') ?? []),
   ];
+  // This runs after every render, because a reason that arrives later makes the list longer.
+  useLayoutEffect(() => {
+    const container = containerRef.current;
+    const list = container?.querySelector<HTMLElement>('[role=menu]');
+    if (container && list) fitIntoViewport(list, container.getBoundingClientRect());
+  });
   useEffect(() => {
     if (!isOpen) return;
     containerRef.current?.querySelector<HTMLElement>('[role=menuitem]')?.focus();
@@ -105,7 +128,7 @@ export const Menu = ({
                 key={item.title}
                 type="button"
                 role="menuitem"
-                tabIndex={-1}
+                tabIndex={index === 0 ? 0 : -1}
                 className={item.isRisky ? 'bad' : undefined}
                 aria-disabled={disabledReason ? true : undefined}
                 onClick={() => !disabledReason && choose(item)}

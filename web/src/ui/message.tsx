@@ -1,4 +1,4 @@
-// Toast messages at the bottom of the window, which report a result or why an action is not possible.
+// Messages in a bar at the bottom of the window, which report a result or why an action is not possible.
 import { type ReactNode, useEffect, useSyncExternalStore } from 'react';
 
 let currentMessage: { text: ReactNode; durationMs: number | null } | null = null;
@@ -27,7 +27,7 @@ export const MessageToast = () => {
       {message && (
         <div className="toast">
           <span>{message.text}</span>
-          <button type="button" onClick={() => showMessage(null)}>
+          <button type="button" className="b" onClick={() => showMessage(null)}>
             OK
           </button>
         </div>

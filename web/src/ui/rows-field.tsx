@@ -37,7 +37,6 @@ export const RowsField = <Row extends { id: number }>({
     ))}
     <div>
       <Button
-        variant="bare"
         icon="plus"
         onClick={() =>
           onChange([...rows, { ...blank, id: Math.max(-1, ...rows.map(({ id }) => id)) + 1 } as Row])

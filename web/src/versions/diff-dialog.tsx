@@ -40,7 +40,7 @@ export const VersionDiffDialog = ({
       footer={<Button onClick={onClose}>Close</Button>}
     >
       <Field label="Compared with">
-        <select value={from} onChange={({ currentTarget: { value } }) => setFrom(Number(value))} data-focus>
+        <select value={from} onChange={({ currentTarget: { value } }) => setFrom(Number(value))}>
           {numbers
             .filter((number) => number !== to)
             .map((number) => (

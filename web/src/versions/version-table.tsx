@@ -115,7 +115,6 @@ export const VersionTable = ({
       cell: (row) => (
         <div className="acts version-actions">
           <Button
-            variant="bare"
             label={`Changes in version ${row.number}`}
             disabledReason={permissionError ?? (row.previous ? null : 'No earlier version is stored')}
             onClick={() => row.previous && showChanges(row.previous.number, row.number)}

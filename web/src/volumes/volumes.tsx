@@ -107,7 +107,7 @@ export default () => {
       actions={
         <>
           {node && (
-            <Button variant="bare" icon="close" onClick={() => setNode(null)}>
+            <Button icon="close" onClick={() => setNode(null)}>
               Only one node
             </Button>
           )}
