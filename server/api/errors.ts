@@ -4,7 +4,7 @@ import { redactText } from '../../shared/redact.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { FindingDetails } from '../platform/finding.ts';
 import type { Log } from '../platform/log.ts';
-import type { NextStep } from '../platform/next-step.ts';
+import { completeMutation, type NextStep } from '../platform/next-step.ts';
 
 type HttpExtension = { status: number; headers?: Record<string, string> };
 
@@ -17,12 +17,12 @@ const toHttpExtension = ({ code, retryAfterSeconds }: Failure): HttpExtension | 
   return null;
 };
 
-const toStepExtension = ({ text, command, mutation, view, ask }: NextStep) => ({
-  text,
-  command,
-  mutation,
-  view: view ?? null,
-  ask: ask ?? null,
+const toStepExtension = (step: NextStep) => ({
+  text: step.text,
+  command: step.command,
+  mutation: completeMutation(step, null),
+  view: step.view ?? null,
+  ask: step.ask ?? null,
 });
 
 /** Subjects and steps have the fields of the types `Subject` and `NextStep`. */

@@ -1,10 +1,22 @@
 // The fields that `Warning`, `GuardResult` and `Failure` share: a title, subjects and next steps.
-import type { FindingDetails, Subject } from '../platform/finding.ts';
+import type { Place } from '../../shared/grants.ts';
+import type { Subject } from '../platform/finding.ts';
+import { getServicePlace } from '../swarm/clusters/object-rules/stack-scope.ts';
 import { builder } from './builder.ts';
+import type { Context } from './context.ts';
 import { filterEngineMessage } from './engine-messages.ts';
-import { NextStepRef } from './next-step.ts';
+import { type FindingSource, viewFinding } from './finding-view.ts';
+import { NextStepRef, withPlace } from './next-step.ts';
 
-const SubjectRef = builder.objectRef<Subject>('Subject').implement({
+type SubjectSource = Subject & { place?: Place };
+
+/** A change of nodes concerns the services of many stacks. */
+const findSubjectPlace = ({ state }: Context, { kind, id, place }: SubjectSource): Place | undefined => {
+  const service = kind === 'SERVICE' && id !== null && place?.cluster && state.service(place.cluster, id);
+  return service && place?.cluster ? getServicePlace(place.cluster, service) : place;
+};
+
+const SubjectRef = builder.objectRef<SubjectSource>('Subject').implement({
   description: 'An object that a warning, safety check or failure is about.',
   fields: (t) => ({
     kind: t.exposeString('kind', {
@@ -21,28 +33,36 @@ const SubjectRef = builder.objectRef<Subject>('Subject').implement({
       type: NextStepRef,
       nullable: true,
       description: 'The remedy for this object alone.',
-      resolve: ({ nextStep }) => nextStep,
+      resolve: (subject, _, context) =>
+        subject.nextStep && withPlace(subject.nextStep, findSubjectPlace(context, subject)),
     }),
   }),
 });
 
-type FindingSource = FindingDetails & { message: string };
+export const resolveFindingMessage = (finding: FindingSource, _: unknown, context: Context): string =>
+  filterEngineMessage(context, viewFinding(context, finding).message);
+
 type Ref<Source> = ReturnType<ReturnType<typeof builder.objectRef<Source>>['implement']>;
 
 export const addFindingFields = <Source extends FindingSource>(ref: Ref<Source>): void =>
   builder.objectFields(ref as unknown as Ref<FindingSource>, (t) => ({
     title: t.string({
       description: 'The finding or cause, without advice. The same as `message` if there is no shorter form.',
-      resolve: ({ title, message }, _, context) => filterEngineMessage(context, title ?? message),
+      resolve: (finding, _, context) => {
+        const { title, message } = viewFinding(context, finding);
+        return filterEngineMessage(context, title ?? message);
+      },
     }),
     subjects: t.field({
       type: [SubjectRef],
       description: 'The objects that it is about. Empty if only `message` names them.',
-      resolve: ({ subjects = [] }) => subjects,
+      resolve: (finding, _, context) =>
+        (viewFinding(context, finding).subjects ?? []).map((subject) => withPlace(subject, finding.place)),
     }),
     nextSteps: t.field({
       type: [NextStepRef],
       description: 'What to do about it as a whole. The step that keeps the data comes first.',
-      resolve: ({ nextSteps = [] }) => nextSteps,
+      resolve: (finding, _, context) =>
+        (viewFinding(context, finding).nextSteps ?? []).map((step) => withPlace(step, finding.place)),
     }),
   }));

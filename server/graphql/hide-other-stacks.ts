@@ -1,7 +1,10 @@
-// Messages are written for the actor of an operation. This removes the names that a reader with fewer stacks may not see.
+// Texts are written for the actor of an operation. This removes the names that a reader with fewer stacks may not see.
+// It covers what no subject declares (finding-view.ts): stored records, and names that an engine or a placement quotes.
+
 import { isInStackScope } from '../../shared/grants.ts';
 import { haveSameGrants } from '../access/grants.ts';
 import type { Actor } from '../audit/actor.ts';
+import { type FindingDetails, maskFindingDetails } from '../platform/finding.ts';
 import { getStackName, isInStacks } from '../swarm/clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../swarm/clusters/object-rules/visible-names.ts';
 import type { Context } from './context.ts';
@@ -15,7 +18,9 @@ const messageKeys: ReadonlySet<string> = new Set([
   'reason',
 ]);
 /** Matches the name of an object or a task, without the full stop that may follow it. */
-const namePattern = /\w+(?:[.-]+\w+)*/g;
+export const namePattern = /\w+(?:[.-]+\w+)*/g;
+
+export const hiddenObjectName = '[of another stack]';
 
 const mapMessages = (value: unknown, map: (message: string) => string): unknown => {
   if (Array.isArray(value)) return value.map((item) => mapMessages(item, map));
@@ -24,9 +29,10 @@ const mapMessages = (value: unknown, map: (message: string) => string): unknown 
     key,
     typeof item === 'string' && messageKeys.has(key) ? map(item) : mapMessages(item, map),
   ]);
-  // The hint of this refusal lists all grants of its actor.
+  const details = 'message' in value && maskFindingDetails(value as FindingDetails, map);
+  // The hint and the steps of this refusal list all grants of its actor.
   const isForbidden = 'hint' in value && 'code' in value && value.code === 'FORBIDDEN';
-  return { ...Object.fromEntries(entries), ...(isForbidden && { hint: null }) };
+  return { ...Object.fromEntries(entries), ...details, ...(isForbidden && { hint: null, nextSteps: [] }) };
 };
 
 /**
@@ -58,7 +64,7 @@ export const hideOtherStacks = <Value>(
     const owner = [...name.matchAll(/_/g)]
       .map(({ index }) => name.slice(0, index))
       .findLast((prefix) => stackNames.has(prefix));
-    return owner === undefined || isInStackScope(stacks, owner) ? name : '[of another stack]';
+    return owner === undefined || isInStackScope(stacks, owner) ? name : hiddenObjectName;
   };
   return mapMessages(value, (message) => message.replace(namePattern, hideName)) as Value;
 };

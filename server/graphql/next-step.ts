@@ -1,6 +1,8 @@
 // The `NextStep` type: a suggested fix for a problem, a warning or a failure.
 
-import { type NextStep, type StepView, stepViewKinds } from '../platform/next-step.ts';
+import type { Place } from '../../shared/grants.ts';
+import { findWhomToAsk } from '../access/step-access.ts';
+import { completeMutation, type NextStep, type StepView, stepViewKinds } from '../platform/next-step.ts';
 import { builder } from './builder.ts';
 
 const MutationCall = builder.objectRef<NonNullable<NextStep['mutation']>>('MutationCall').implement({
@@ -28,7 +30,11 @@ const StepViewRef = builder.objectRef<StepView>('StepView').implement({
   }),
 });
 
-export const NextStepRef = builder.objectRef<NextStep>('NextStep').implement({
+/** Tells the resolvers of a step or finding where it belongs, which decides who may run a step. */
+export const withPlace = <Value extends object>(value: Value, place: Place | undefined): Value =>
+  place ? { ...value, place } : value;
+
+export const NextStepRef = builder.objectRef<NextStep & { place?: Place }>('NextStep').implement({
   description: 'What to do about a problem, a warning or a failure.',
   fields: (t) => ({
     text: t.exposeString('text'),
@@ -36,13 +42,18 @@ export const NextStepRef = builder.objectRef<NextStep>('NextStep').implement({
       nullable: true,
       description: 'A command to paste into a shell. Replace words in capitals. Null: none.',
     }),
-    mutation: t.expose('mutation', { type: MutationCall, nullable: true }),
+    mutation: t.field({
+      type: MutationCall,
+      nullable: true,
+      resolve: (step) => completeMutation(step, step.place?.cluster ?? null),
+    }),
     view: t.field({ type: StepViewRef, nullable: true, resolve: ({ view }) => view }),
     ask: t.string({
       nullable: true,
       description:
         'Null if you may run the step. Otherwise whom to ask, such as `an owner`; `command` is what to pass on.',
-      resolve: ({ ask }) => ask,
+      resolve: (step, _, { principals, requester }) =>
+        findWhomToAsk(principals.getGrants(requester.actor), step, step.place),
     }),
   }),
 });

@@ -1,5 +1,13 @@
 // Turns the predicted effect of an action on tasks into the impact and the warnings of its operation.
+import {
+  type FindingDetails,
+  formatSubject,
+  maxSubjects,
+  type Subject,
+  serviceSubject,
+} from '../platform/finding.ts';
 import { formatNames } from '../platform/format-names.ts';
+import { type NextStep, nextStep, stepView } from '../platform/next-step.ts';
 import type { Impact, Warning } from './operation.ts';
 import type { ServiceImpact } from './service-impact.ts';
 
@@ -34,7 +42,7 @@ export const noImpact: Impact = {
 };
 
 /** This many services get a warning or a reason of their own. The impact lists all of them. */
-export const maxDetailed = 10;
+const maxDetailed = 10;
 
 export const getNames = (services: readonly ServiceImpact[]): string[] =>
   services.map(({ name }) => name).sort();
@@ -43,8 +51,63 @@ export const hasGap = ({ mode, fate, minRunning, tasksStopping }: ServiceImpact)
   !mode.startsWith('GLOBAL') && fate !== 'UNAFFECTED' && tasksStopping > 0 && minRunning === 0;
 export const isUnplaceable = ({ tasksUnplaced }: ServiceImpact): boolean => tasksUnplaced > 0;
 
-export const warnIfAny = (code: string, items: readonly unknown[], message: string): Warning[] =>
-  items.length === 0 ? [] : [{ code, message, target: null }];
+export const warnIfAny = (
+  code: string,
+  items: readonly unknown[],
+  message: string,
+  details: FindingDetails = {},
+): Warning[] => (items.length === 0 ? [] : [{ code, message, target: null, ...details }]);
+
+/** Lists the services in the order of `getNames`, so that those which a message names are among them. */
+export const listSubjects = <Service extends { name: string }>(
+  services: readonly Service[],
+  toSubject: (service: Service) => Subject,
+): Subject[] =>
+  [...services]
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .slice(0, maxSubjects)
+    .map(toSubject);
+
+/** Gives each of the first services a warning of its own, and the others one together. */
+export const warnAboutEach = <Service extends { name: string }>(
+  services: readonly Service[],
+  warn: (service: Service) => Warning,
+  restText: string,
+): Warning[] => {
+  const warnings = services.slice(0, maxDetailed).map(warn);
+  const rest = services.slice(maxDetailed).sort((a, b) => (a.name < b.name ? -1 : 1));
+  if (!warnings[0] || rest.length === 0) return warnings;
+  const message = `${formatNames(rest.map(({ name }) => name))} ${restText}`;
+  const subjects = rest.slice(0, maxSubjects).flatMap((service) => warn(service).subjects ?? []);
+  return [...warnings, { code: warnings[0].code, message, target: null, subjects }];
+};
+
+export const suggestPlacement = ({ name }: Pick<ServiceImpact, 'name'>): NextStep =>
+  nextStep(`Let ${name} run on another node`, null, stepView('SERVICE_EDITOR', name));
+
+/** Several guards and warnings report a service that stays down. They describe it alike, so that clients show it once. */
+export const describeStop = (service: ServiceImpact): { title: string; subjects: [Subject] } => {
+  const { name, isCertain, reason } = service;
+  const outcome = isCertain ? 'stops and stays down' : 'may stop and stay down';
+  const detail = `${outcome}: ${reason ?? 'no other active node matches it'}`;
+  return {
+    title: `${name} ${outcome}`,
+    subjects: [serviceSubject(service, detail, suggestPlacement(service))],
+  };
+};
+
+/** Describes a service that has no task until its node returns from maintenance. */
+const toWaitingSubject = (service: ServiceImpact): Subject =>
+  serviceSubject(service, 'is down until its node is back');
+
+/** @param isTemporary see `TaskEffect`. */
+export const toUnplacedSubject = (service: ServiceImpact, isTemporary = false): Subject => {
+  const { staysDown, isCertain, tasksUnplaced, reason } = service;
+  if (staysDown) return isTemporary ? toWaitingSubject(service) : describeStop(service).subjects[0];
+  const tasks = `${tasksUnplaced} ${tasksUnplaced === 1 ? 'task' : 'tasks'}`;
+  const detail = `${isCertain ? 'has' : 'may have'} no node for ${tasks}${reason ? `: ${reason}` : ''}`;
+  return serviceSubject(service, detail, isTemporary ? undefined : suggestPlacement(service));
+};
 
 /** Lists everything that could not be checked, each with its service. */
 export const listUnchecked = ({ services, unchecked }: TaskAnalysis): string[] => [
@@ -52,7 +115,7 @@ export const listUnchecked = ({ services, unchecked }: TaskAnalysis): string[] =
   ...services.flatMap(({ name, unchecked: items }) => items.map((item) => `${item} (${name})`)),
 ];
 
-const warnAboutUnplaceable = ({ services }: TaskAnalysis): Warning[] => {
+const warnAboutUnplaceable = ({ services }: TaskAnalysis, isTemporary = false): Warning[] => {
   const unplaceable = services.filter(isUnplaceable);
   const reasons = unplaceable.slice(0, maxDetailed).map(({ name, reason }) => `${name}: ${reason}`);
   const condition = unplaceable.some(({ isCertain }) => isCertain)
@@ -63,6 +126,10 @@ const warnAboutUnplaceable = ({ services }: TaskAnalysis): Warning[] => {
     'UNPLACEABLE',
     unplaceable,
     `not all tasks of ${formatNames(getNames(unplaceable))} can start${place}${condition}. ${reasons.join('; ')}`,
+    {
+      title: `not all tasks of ${formatNames(getNames(unplaceable), 3)} can start${place}`,
+      subjects: listSubjects(unplaceable, (service) => toUnplacedSubject(service, isTemporary)),
+    },
   );
 };
 
@@ -71,18 +138,18 @@ const warnAboutUnchecked = (analysis: TaskAnalysis): Warning[] => {
   return warnIfAny('PREVIEW_INCOMPLETE', unchecked, `Skep could not check ${formatNames(unchecked, 5)}`);
 };
 
-const warnAboutStops = ({ services }: TaskAnalysis): Warning[] => {
-  const stopping = services.filter(({ staysDown }) => staysDown);
-  const rest = stopping.slice(maxDetailed);
-  return [
-    ...stopping.slice(0, maxDetailed).map(({ serviceId, name, isCertain, reason }) => ({
-      code: 'SERVICE_STOPS',
-      message: `${name} ${isCertain ? 'stops and stays' : 'may stop and stay'} down: ${reason ?? 'no other active node matches it'}`,
-      target: serviceId,
-    })),
-    ...warnIfAny('SERVICE_STOPS', rest, `${formatNames(getNames(rest))} also stay down`),
-  ];
+const warnAboutStop = (service: ServiceImpact): Warning => {
+  const details = describeStop(service);
+  const message = formatSubject(details.subjects[0]);
+  return { code: 'SERVICE_STOPS', message, target: service.serviceId, ...details };
 };
+
+const warnAboutStops = ({ services }: TaskAnalysis): Warning[] =>
+  warnAboutEach(
+    services.filter(({ staysDown }) => staysDown),
+    warnAboutStop,
+    'also stay down',
+  );
 
 /** The codes of the warnings that `withEffectWarnings` derives from an analysis. */
 export const derivedCodes: readonly string[] = ['SERVICE_STOPS', 'UNPLACEABLE', 'PREVIEW_INCOMPLETE'];
@@ -97,7 +164,7 @@ export const withEffectWarnings = (others: readonly Warning[], effect: TaskEffec
     isVerified && warnings.some(({ code }) => code === 'NO_NODE_FITS' || code === 'TOO_LITTLE_ROOM');
   return [
     ...warnings,
-    ...(isExplained ? [] : warnAboutUnplaceable(analysis)),
+    ...(isExplained ? [] : warnAboutUnplaceable(analysis, isTemporary)),
     ...(isTemporary ? [] : warnAboutStops(analysis)),
     ...(isVerified ? [] : warnAboutUnchecked(analysis)),
   ];

@@ -6,7 +6,7 @@ export type Subject = {
   kind: string;
   id: string | null;
   name: string;
-  /** One short line on what happens to this object, without its name and without advice. */
+  /** What happens to this object, without advice. It continues a sentence that starts with the name. */
   detail?: string;
   /** The remedy for this object alone. */
   nextStep?: NextStep;
@@ -21,6 +21,36 @@ export type FindingDetails = {
   nextSteps?: readonly NextStep[];
 };
 
+/** A finding is stored with every save of its operation, and a drain can affect thousands of services. */
+export const maxSubjects = 50;
+const maxMergedTitles = 3;
+
+const toSubject = (object: Subject, detail?: string, nextStep?: NextStep): Subject => ({
+  ...object,
+  ...(detail !== undefined && { detail }),
+  ...(nextStep && { nextStep }),
+});
+
+export const serviceSubject = (
+  { serviceId, name }: { serviceId: string | null; name: string },
+  detail?: string,
+  nextStep?: NextStep,
+): Subject => toSubject({ kind: 'SERVICE', id: serviceId, name }, detail, nextStep);
+
+export const nodeSubject = (
+  { id, hostname }: { id: string; hostname: string },
+  detail?: string,
+  nextStep?: NextStep,
+): Subject => toSubject({ kind: 'NODE', id, name: hostname }, detail, nextStep);
+
+export const hostSubject = (
+  { id, name }: { id: string | null; name: string },
+  detail?: string,
+  nextStep?: NextStep,
+): Subject => toSubject({ kind: 'HOST', id, name }, detail, nextStep);
+
+export const formatSubject = ({ name, detail }: Subject): string => (detail ? `${name} ${detail}` : name);
+
 /** Returns only the details that have a value, to be spread into another finding. */
 export const pickFindingDetails = ({ title, subjects, nextSteps }: FindingDetails): FindingDetails => ({
   ...(title !== undefined && { title }),
@@ -32,18 +62,61 @@ const removeDuplicates = <Item>(items: readonly Item[]): Item[] => [
   ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),
 ];
 
+const mergeTitles = (all: readonly string[]): string => {
+  const titles = [...new Set(all)];
+  const rest = titles.length - maxMergedTitles;
+  return [...titles.slice(0, maxMergedTitles), ...(rest > 0 ? [`and ${rest} more`] : [])].join('; ');
+};
+
+/** The first steps of all findings come first, so that no step which gives up data precedes one that keeps it. */
+const mergeSteps = (lists: readonly (readonly NextStep[])[]): NextStep[] =>
+  removeDuplicates([
+    ...lists.flatMap((steps) => steps.slice(0, 1)),
+    ...lists.flatMap((steps) => steps.slice(1)),
+  ]);
+
 /** Combines findings into one. The message of a finding stands in for its missing title. */
 export const mergeFindings = (
   findings: readonly (FindingDetails & { message: string })[],
 ): FindingDetails & { message: string } => {
-  const join = (texts: readonly string[]): string => [...new Set(texts)].join('; ');
   const hasTitle = findings.some(({ title }) => title !== undefined);
   return {
-    message: join(findings.map(({ message }) => message)),
+    message: [...new Set(findings.map(({ message }) => message))].join('; '),
     ...pickFindingDetails({
-      ...(hasTitle && { title: join(findings.map(({ title, message }) => title ?? message)) }),
-      subjects: removeDuplicates(findings.flatMap(({ subjects = [] }) => subjects)),
-      nextSteps: removeDuplicates(findings.flatMap(({ nextSteps = [] }) => nextSteps)),
+      ...(hasTitle && { title: mergeTitles(findings.map(({ title, message }) => title ?? message)) }),
+      subjects: removeDuplicates(findings.flatMap(({ subjects = [] }) => subjects)).slice(0, maxSubjects),
+      nextSteps: mergeSteps(findings.slice(0, maxSubjects).map(({ nextSteps = [] }) => nextSteps)),
     }),
+  };
+};
+
+/**
+ * Applies `mask` to every text of the details. A step whose command or input would change keeps only its text, because
+ * it could no longer be run.
+ */
+export const maskFindingDetails = (
+  { title, subjects, nextSteps }: FindingDetails,
+  mask: (text: string) => string,
+): FindingDetails => {
+  const isUnchanged = (value: unknown): boolean =>
+    typeof value === 'string'
+      ? mask(value) === value
+      : value === null || typeof value !== 'object' || Object.values(value).every(isUnchanged);
+  const maskStep = (step: NextStep): NextStep =>
+    isUnchanged([step.command, step.mutation?.input, step.view?.ref])
+      ? { ...step, text: mask(step.text) }
+      : { text: mask(step.text), command: null, mutation: null };
+  return {
+    ...(title !== undefined && { title: mask(title) }),
+    ...(subjects && {
+      subjects: subjects.map(({ kind, id, name, detail, nextStep }) =>
+        toSubject(
+          isUnchanged(name) ? { kind, id, name } : { kind, id: null, name: mask(name) },
+          detail && mask(detail),
+          nextStep && maskStep(nextStep),
+        ),
+      ),
+    }),
+    ...(nextSteps && { nextSteps: nextSteps.map(maskStep) }),
   };
 };

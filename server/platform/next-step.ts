@@ -42,7 +42,7 @@ export type NextStep = {
   mutation: { name: string; input: Json } | null;
   /** The page or form for a step that only reads, or that needs input. */
   view?: StepView;
-  /** Whom the reader has to ask, such as `an owner`. It is set for each reader, and never stored. */
+  /** Whom the reader has to ask, such as `an owner`. The API derives it from the command, if there is one. */
   ask?: string;
 };
 
@@ -54,6 +54,18 @@ export const nextStep = (
   action && 'kind' in action
     ? { text, command, mutation: null, view: action }
     : { text, command, mutation: action };
+
+/** A mutation in the cluster of a warning, guard or failure. The cluster is filled in when the step is read. */
+export const inOwnCluster = (name: NonNullable<NextStep['mutation']>['name'], input: Json) => ({
+  name,
+  input: { cluster: null, ...input },
+});
+
+/** Completes a mutation from `inOwnCluster`. Returns null for one whose cluster is unknown. */
+export const completeMutation = ({ mutation }: NextStep, cluster: string | null): NextStep['mutation'] => {
+  if (mutation?.input.cluster !== null) return mutation;
+  return cluster === null ? null : { ...mutation, input: { ...mutation.input, cluster } };
+};
 
 /** Formats the step as one human-readable line. */
 export const formatNextStep = ({ text, command }: NextStep): string =>

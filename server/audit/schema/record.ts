@@ -3,9 +3,10 @@
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder, deprecateId } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
-import { filterEngineMessage } from '../../graphql/engine-messages.ts';
-import { addFindingFields } from '../../graphql/finding.ts';
+import { addFindingFields, resolveFindingMessage } from '../../graphql/finding.ts';
+import { viewFinding } from '../../graphql/finding-view.ts';
 import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
+import { withPlace } from '../../graphql/next-step.ts';
 import { validatePageSize } from '../../graphql/pagination.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { FailedTask } from '../../platform/failure.ts';
@@ -83,9 +84,13 @@ export const FailureRef = builder.objectRef<FailureView>('Failure').implement({
     }),
     message: t.string({
       description: 'What went wrong. For people; the wording can change.',
-      resolve: ({ message }, _, context) => filterEngineMessage(context, message),
+      resolve: resolveFindingMessage,
     }),
-    hint: t.exposeString('hint', { nullable: true, description: 'What to do.' }),
+    hint: t.string({
+      nullable: true,
+      description: 'What to do.',
+      resolve: (failure, _, context) => viewFinding(context, failure).hint,
+    }),
     retryable: t.exposeBoolean('retryable', {
       description: 'The same request may succeed later without further action.',
     }),
@@ -144,12 +149,15 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
     failure: t.field({
       type: FailureRef,
       nullable: true,
-      resolve: (row, _, context): FailureView | null =>
-        hideOtherStacks(
-          context,
-          { clusterId: row.clusterId, actor: toActor(row) },
-          parseRedactedJson(row.failureJson ?? 'null'),
-        ),
+      resolve: async (row, _, context): Promise<FailureView | null> => {
+        const { seq, clusterId, failureJson } = row;
+        if (!failureJson) return null;
+        const stored: FailureView = parseRedactedJson(failureJson);
+        const failure = hideOtherStacks(context, { clusterId, actor: toActor(row) }, stored);
+        if (!failure.subjects && !failure.nextSteps) return failure;
+        const owner = await context.db.read.auditStack.findUnique({ where: { seq } });
+        return withPlace(failure, { cluster: clusterId, stack: owner?.stack ?? null });
+      },
     }),
     durationMs: t.exposeInt('durationMs', {
       nullable: true,

@@ -1,7 +1,10 @@
 // Warns about the nodes of a maintenance that take no tasks before it starts.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Warning } from '../../operations/operation.ts';
+import { nodeSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { inOwnCluster, nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { BaselineDeps } from '../../swarm/drain/baseline.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
@@ -36,13 +39,25 @@ export const warnOfUnavailableNodes = (
   targets.filter(isNodeUnavailable).map((node) => {
     const { id, hostname, availability, status } = node;
     const reason = (status.state === 'READY' ? availability : status.state).toLowerCase();
-    const counts = `${hostname} takes no tasks already (${reason}), so it counts as one of the nodes at the same time`;
-    if (availability !== 'DRAIN') return { code: 'ALREADY_UNAVAILABLE', message: counts, target: id };
+    const title = `${hostname} takes no tasks already (${reason})`;
+    const detail = 'counts as one of the nodes at the same time';
+    const counts = `${title}, so it ${detail}`;
+    const warning = { code: 'ALREADY_UNAVAILABLE', target: id, title };
+    if (availability !== 'DRAIN')
+      return { ...warning, message: counts, subjects: [nodeSubject(node, detail)] };
     const waiting = listWaitingServers(deps, clusterId, nodes, node);
     const down =
       waiting.length > 0
         ? `, and ${formatNames(waiting)} ${waiting.length === 1 ? 'stays' : 'stay'} down`
         : '';
-    const message = `${counts}. It stays drained afterwards${down}, until you run: ${sh`skep node update --availability active ${hostname}`}`;
-    return { code: 'ALREADY_UNAVAILABLE', message, target: id };
+    const activateStep = nextStep(
+      `Activate ${hostname}`,
+      sh`skep node update --availability active ${hostname}`,
+      inOwnCluster('setNodeAvailability', { nodes: [id], availability: 'ACTIVE' }),
+    );
+    return {
+      ...warning,
+      message: `${counts}. It stays drained afterwards${down}, until you run: ${activateStep.command}`,
+      subjects: [nodeSubject(node, `stays drained afterwards${down}`, activateStep)],
+    };
   });

@@ -1,6 +1,7 @@
 // Pins the services with local data on all nodes for a manager outage. A manager that has restarted marks each node
 // that does not reconnect in time as Down, and Swarm then starts that node's tasks elsewhere
 // (swarmkit manager/dispatcher, markNodesUnknown).
+
 import { sh } from '../../../shared/shell-quote.ts';
 import { isTemporaryConstraint } from '../../../shared/temporary-changes.ts';
 import type { Actor } from '../../audit/actor.ts';
@@ -8,6 +9,8 @@ import type { Run } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
+import { serviceSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
 import { addPin } from '../../swarm/drain/graceful.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
@@ -49,11 +52,17 @@ const toNotPinnedWarning = (
   clusterId: string,
   { id, name }: ServiceWithData['service'],
   reason: string,
-): Warning => ({
-  code: 'NOT_PINNED',
-  message: `${name} is not pinned for the manager outage: ${reason}. If its node reconnects late, Swarm starts it elsewhere without its data. To give nodes more time, an admin can first run: ${sh`skep swarm update --cluster ${requireCluster(clusters, clusterId).name} --dispatcher-heartbeat 20s`}`,
-  target: id,
-});
+): Warning => {
+  const command = sh`skep swarm update --cluster ${requireCluster(clusters, clusterId).name} --dispatcher-heartbeat 20s`;
+  return {
+    code: 'NOT_PINNED',
+    message: `${name} is not pinned for the manager outage: ${reason}. If its node reconnects late, Swarm starts it elsewhere without its data. To give nodes more time, an admin can first run: ${command}`,
+    target: id,
+    title: `${name} starts elsewhere without its data if its node reconnects late`,
+    subjects: [serviceSubject({ serviceId: id, name }, `is not pinned for the manager outage: ${reason}`)],
+    nextSteps: [nextStep('Give nodes more time to reconnect', command)],
+  };
+};
 
 /** Returns the warnings about one service. It can be pinned unless one of them is NOT_PINNED. */
 const checkPin = async (

@@ -1,6 +1,8 @@
 // Predicts what a maintenance does to the services, also on nodes that it does not drain.
+
 import type { Guard, Warning } from '../../operations/operation.ts';
 import type { TaskEffect } from '../../operations/task-effect.ts';
+import { nodeSubject } from '../../platform/finding.ts';
 import type { MovesRequest } from '../../swarm/drain/plan-moves.ts';
 import { validateDrain } from '../../swarm/drain/validate-drain.ts';
 import type { MaintenanceDeps } from './deps.ts';
@@ -32,6 +34,8 @@ export const previewMaintenance = async (
       code: 'NOT_DRAINED',
       message: `${hostname} is not drained, because that would stop the Skep server; its tasks stop when it restarts`,
       target: id,
+      title: `${hostname} is not drained, because that would stop the Skep server`,
+      subjects: [nodeSubject({ id, hostname }, 'keeps its tasks, which stop when it restarts')],
     }),
   );
   const managerIds = batches.flat().flatMap((node) => (causesOutage(nodes, node) ? node.id : []));

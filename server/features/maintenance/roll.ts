@@ -1,10 +1,12 @@
 // The rollMaintenance action: takes a cluster's nodes through drain, go-ahead, recovery and activation, a few
 // at a time and without losing quorum.
 // https://docs.docker.com/engine/swarm/admin_guide/#maintain-the-quorum-of-managers
+
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { mergeGuards } from '../../operations/validation.ts';
+import { pickFindingDetails } from '../../platform/finding.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
@@ -122,7 +124,16 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
         effect: preview.effect,
         guards,
         warnings: [
-          ...(outage ? [{ code: 'MANAGER_OUTAGE', message: outage.message, target: null }] : []),
+          ...(outage
+            ? [
+                {
+                  code: 'MANAGER_OUTAGE',
+                  message: outage.message,
+                  target: null,
+                  ...pickFindingDetails(outage),
+                },
+              ]
+            : []),
           ...getFaultToleranceWarnings(nodes, targets),
           ...warnOfUnavailableNodes(deps, clusterId, nodes, targets),
         ],

@@ -2,6 +2,8 @@
 // node list.
 
 import type { Guard, Warning } from '../../operations/operation.ts';
+import { nodeSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import {
   computeQuorum,
   getCurrentQuorum,
@@ -58,6 +60,9 @@ export const validateFaultTolerance = (nodes: readonly NodeObservation[], node: 
         {
           guard: 'NO_FAULT_TOLERANCE',
           message: `${formatHostnames(missing)} of ${managers} managers cannot be reached; while ${node.hostname} is down too, ${tolerates < 0 ? 'quorum is lost' : 'no other manager may fail'}`,
+          title: `while ${node.hostname} is down, ${tolerates < 0 ? 'quorum is lost' : 'no other manager may fail'}`,
+          subjects: missing.map((other) => nodeSubject(other, 'is an unreachable manager')),
+          nextSteps: [nextStep('Bring the unreachable managers back first')],
         },
       ]
     : [];

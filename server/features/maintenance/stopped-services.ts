@@ -1,8 +1,11 @@
 // Handles servers whose restart policy keeps Swarm from replacing a task that ends with a drain or a restart.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { catchFailure, ignoreFailure } from '../../platform/failure.ts';
+import { serviceSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
 import type { Baseline, BaselineDeps } from '../../swarm/drain/baseline.ts';
 import type { MovesRequest } from '../../swarm/drain/plan-moves.ts';
@@ -65,8 +68,22 @@ export const validateRestartPolicies = async (
       ? sh`skep service update --label-add ${`${kindLabel}=server`} ${name}`
       : sh`skep service update --restart-condition any ${name}`;
     const message = `${name} has the restart condition ${restartPolicy?.condition}, so its task on ${node.hostname} ${isNeverRestarted ? 'would' : 'may'} not start again; if it ends by itself, such as a migration, wait for its end; if it is a server, run: ${command}`;
-    if (isNeverRestarted) guards.push({ guard: 'WORKLOAD_INCOMPLETE', message });
-    else warnings.push({ code: 'WORKLOAD_INCOMPLETE', message, target: id });
+    const finding = {
+      message,
+      title: `the task of ${name} on ${node.hostname} ${isNeverRestarted ? 'would' : 'may'} not start again`,
+      subjects: [
+        serviceSubject(
+          { serviceId: id, name },
+          `has the restart condition ${restartPolicy?.condition}, so its task stays stopped`,
+        ),
+      ],
+      nextSteps: [
+        nextStep(`If ${name} ends by itself, such as a migration, wait for its end`),
+        nextStep(`If ${name} is a server, let it start again`, command),
+      ],
+    };
+    if (isNeverRestarted) guards.push({ guard: 'WORKLOAD_INCOMPLETE', ...finding });
+    else warnings.push({ code: 'WORKLOAD_INCOMPLETE', ...finding, target: id });
   }
   return { guards, warnings };
 };
@@ -121,6 +138,14 @@ export const warnOfStoppedServers = async (
     if (!read?.service.replicas || listLiveTasks(read).length > 0 || getServiceKind(read).kind !== 'server')
       continue;
     const message = `${read.service.name} has stopped during the maintenance, and Docker does not restart it; for the cause and the next step, run: skep problems`;
-    run.warn({ code: 'WORKLOAD_INCOMPLETE', message, target: id });
+    const { name } = read.service;
+    run.warn({
+      code: 'WORKLOAD_INCOMPLETE',
+      message,
+      target: id,
+      title: `${name} has stopped during the maintenance`,
+      subjects: [serviceSubject({ serviceId: id, name }, 'is not restarted by Docker')],
+      nextSteps: [nextStep('See the cause and the next step', 'skep problems')],
+    });
   }
 };

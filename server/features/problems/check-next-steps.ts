@@ -1,10 +1,12 @@
 // Passes each suggested command through the impact analysis, on cached state. A step that stops a service or leaves
 // data behind says so, and a promotion avoids it.
+
 import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getFateRank } from '../../operations/service-impact.ts';
 import { getNames, withEffectWarnings } from '../../operations/task-effect.ts';
+import { formatSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -88,9 +90,13 @@ const choosePromotion = async (
   );
 };
 
-/** The first sentence of a warning is its finding, and the others are advice. */
+/** A warning about several services names them in its message, and gives no advice there. */
 const toRisks = (warnings: readonly Warning[]): string[] =>
-  warnings.filter(requiresConfirmation).flatMap(({ message }) => message.split('. ', 1));
+  warnings
+    .filter(requiresConfirmation)
+    .flatMap(({ target, message, subjects = [] }) =>
+      target === null ? message : subjects.map(formatSubject),
+    );
 
 const findRemovalRisks = ({ dataTracker }: Context, { id, name }: Finding['subject']): string[] => {
   const data = dataTracker.listStoredData(id).map(formatRecord);
@@ -107,7 +113,7 @@ const findUpdateRisks = async (
   const service = model.services.get(serviceId)?.spec;
   if (!service) return [];
   const analysis = await analyzeChange(model, { kind: 'REPLACE', service, replacesAll: true }, true);
-  return toRisks(warnAboutLocalData(analysis, ''));
+  return toRisks(warnAboutLocalData(analysis));
 };
 
 const findNodeRisks = async (

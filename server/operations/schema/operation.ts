@@ -6,8 +6,9 @@ import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.
 import { builder, deprecateId, withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
-import { addFindingFields } from '../../graphql/finding.ts';
+import { addFindingFields, resolveFindingMessage } from '../../graphql/finding.ts';
 import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
+import { withPlace } from '../../graphql/next-step.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
 import { ImpactRef } from './impact.ts';
@@ -66,7 +67,7 @@ const GuardResult = builder.objectRef<Guard>('GuardResult').implement({
   description: 'A safety check that failed.',
   fields: (t) => ({
     guard: t.expose('guard', { type: GuardEnum }),
-    message: t.string({ resolve: ({ message }, _, context) => filterEngineMessage(context, message) }),
+    message: t.string({ resolve: resolveFindingMessage }),
   }),
 });
 addFindingFields(GuardResult);
@@ -77,7 +78,7 @@ export const WarningRef = builder.objectRef<Warning>('Warning').implement({
     code: t.exposeString('code', {
       description: 'Does not change between versions. More values may be added.',
     }),
-    message: t.string({ resolve: ({ message }, _, context) => filterEngineMessage(context, message) }),
+    message: t.string({ resolve: resolveFindingMessage }),
     target: t.exposeID('target', { nullable: true, description: 'Id of the target. Null: all targets.' }),
     requiresConfirmation: t.boolean({
       description:
@@ -110,6 +111,11 @@ const redactedField =
       ? operation[name]
       : hideOtherStacks(context, operation, redact(operation[name]));
 
+const inPlaceOf =
+  ({ clusterId, stack }: Operation) =>
+  <Finding extends object>(finding: Finding): Finding =>
+    withPlace(finding, { cluster: clusterId, stack });
+
 export const OperationRef = builder.objectRef<Operation>('Operation').implement({
   description: 'One run of a mutation: its targets, steps and result.',
   fields: (t) => ({
@@ -137,15 +143,26 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
       description: 'When Skep began the read that confirmed the result.',
       resolve: ({ observedAt }) => observedAt && new Date(observedAt),
     }),
-    targets: t.field({ type: [OperationTargetRef], resolve: redactedField('targets') }),
+    targets: t.field({
+      type: [OperationTargetRef],
+      resolve: (operation, args, context) =>
+        redactedField('targets')(operation, args, context).map((target) =>
+          target.failure ? { ...target, failure: inPlaceOf(operation)(target.failure) } : target,
+        ),
+    }),
     steps: t.field({ type: [StepRef], resolve: redactedField('steps') }),
     guards: t.field({
       type: [GuardResult],
       description: 'All safety checks that failed, including overridden ones.',
-      resolve: (operation, _, context) => hideOtherStacks(context, operation, operation.guards),
+      resolve: (operation, _, context) =>
+        hideOtherStacks(context, operation, operation.guards).map(inPlaceOf(operation)),
     }),
     overrides: t.expose('overrides', { type: [GuardEnum] }),
-    warnings: t.field({ type: [WarningRef], resolve: redactedField('warnings') }),
+    warnings: t.field({
+      type: [WarningRef],
+      resolve: (operation, args, context) =>
+        redactedField('warnings')(operation, args, context).map(inPlaceOf(operation)),
+    }),
     impact: t.field({
       type: ImpactRef,
       nullable: true,
@@ -155,7 +172,10 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
     failure: t.field({
       type: FailureRef,
       nullable: true,
-      resolve: redactedField('failure'),
+      resolve: (operation, args, context) => {
+        const failure = redactedField('failure')(operation, args, context);
+        return failure && inPlaceOf(operation)(failure);
+      },
       description: 'Set if FAILED, REFUSED or UNRESOLVED, or if CANCELLED before it began.',
     }),
     auditRecords: t.field({

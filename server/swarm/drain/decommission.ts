@@ -18,6 +18,8 @@ import type { Operation, Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { nodeSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { hasLeft } from '../membership/cleanup.ts';
@@ -124,6 +126,9 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
           code: 'ENGINE_NOT_TOLD',
           message: `the engine of ${hostname} cannot be reached and will still think it is a member; when it is back, run on it: docker swarm leave --force`,
           target: id,
+          title: `the engine of ${hostname} cannot be reached`,
+          subjects: [nodeSubject({ id, hostname }, 'will still think it is a member')],
+          nextSteps: [nextStep(`When ${hostname} is back, run on it`, 'docker swarm leave --force')],
         })),
       ],
       impact: roles.impact,

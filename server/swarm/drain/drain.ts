@@ -10,6 +10,7 @@ import { skipTarget } from '../../operations/skip-targets.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { nodeSubject } from '../../platform/finding.ts';
 import { awaitEmpty } from '../nodes/empty.ts';
 import { requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
@@ -116,6 +117,8 @@ export const drainNodesAction = (deps: DrainDeps) => {
           code: 'NODE_NOT_READY',
           message: `${hostname} is ${status.state}; its tasks cannot end until it is back`,
           target: id,
+          title: `${hostname} is ${status.state}`,
+          subjects: [nodeSubject({ id, hostname }, 'cannot end its tasks until it is back')],
         }));
       return {
         effect: preview.effect,

@@ -1,14 +1,20 @@
 // Decides for each service on a node what a graceful drain does with it: move it, pin it, or leave it to the drain.
+
 import type { Actor } from '../../audit/actor.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import type { ServiceImpact } from '../../operations/service-impact.ts';
+import { describeStop, toUnplacedSubject } from '../../operations/task-effect.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
+import { serviceSubject } from '../../platform/finding.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { computeImpact } from '../nodes/impact/impact.ts';
 import { disposableLabel } from '../nodes/impact/local-data.ts';
+import { copyDataStep, suggestMaintenance } from '../nodes/impact/remedies.ts';
 import type { ImpactState } from '../nodes/impact/state.ts';
+import { describeMissedData, suggestKeepingData } from '../nodes/impact/warnings.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
 import { listTasksWithOlderCredentials } from '../services/moved-tasks.ts';
 import type { ServiceRead } from '../services/read.ts';
@@ -53,15 +59,28 @@ const describeData = ({ localData }: ServiceImpact): string =>
     )
     .join(' and ');
 
-const toLocalDataGuard = (impact: ServiceImpact, obstacle: string): Guard => ({
+const toLocalDataGuard = (impact: ServiceImpact, obstacle: string, remedy: NextStep): Guard => ({
   guard: 'LOCAL_DATA',
+  ...describeMissedData(impact, { steps: [remedy] }),
   message: `${impact.name} would leave ${describeData(impact)} behind${obstacle}; if it needs no old data, label it in its stack file, or run: skep service update --label-add ${disposableLabel}=true ${impact.name}`,
 });
 
 /** Only access is missing for a pin, so the message does not suggest giving up the data. */
-const toPinDeniedGuard = (impact: ServiceImpact, { message, hint }: Failure): Guard => ({
-  guard: 'LOCAL_DATA',
-  message: `to keep ${impact.name} with its data, ${hint}; until then it cannot be pinned (${message}), and would leave ${describeData(impact)} behind`,
+const toPinDeniedGuard = (impact: ServiceImpact, { message, hint }: Failure): Guard => {
+  const remedy = nextStep(`To keep ${impact.name} with its data, ${hint}`);
+  return {
+    guard: 'LOCAL_DATA',
+    ...describeMissedData(impact, { steps: [remedy] }),
+    message: `to keep ${impact.name} with its data, ${hint}; until then it cannot be pinned (${message}), and would leave ${describeData(impact)} behind`,
+    nextSteps: [remedy],
+  };
+};
+
+/** A service that is tied to the node does not start elsewhere. */
+const toStrandedDataGuard = (impact: ServiceImpact): Guard => ({
+  ...toLocalDataGuard(impact, '', copyDataStep),
+  title: `${impact.name} would leave its data behind`,
+  subjects: [serviceSubject(impact, `leaves ${describeData(impact)} behind`, copyDataStep)],
 });
 
 const runsOnlyOn = ({ tasks }: ServiceRead, nodeIds: ReadonlySet<string>): boolean =>
@@ -126,11 +145,24 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
   const moves: Moves = { moved: [], pinned: [], plain: [], leavingData: [], guards: [], warnings: [] };
   const limit = createConcurrencyLimit(maxConcurrentReads);
   const candidates = new Map<string, Promise<Candidate | null>>();
-  const leaveToDrain = ({ serviceId, name }: ServiceImpact, reason: string): void => {
+  const options = {
+    graceful: true,
+    isTemporary: purpose === 'MAINTENANCE',
+    isRemoval: purpose === 'DECOMMISSION',
+  };
+  const targets = batches.flat();
+  const leaveToDrain = (impact: ServiceImpact, reason: string): void => {
+    const { serviceId, name } = impact;
     if (moves.plain.includes(serviceId)) return;
     moves.plain.push(serviceId);
     const message = `the tasks of ${name} stop before they are replaced: ${reason}`;
-    moves.warnings.push({ code: 'NOT_GRACEFUL', message, target: serviceId });
+    moves.warnings.push({
+      code: 'NOT_GRACEFUL',
+      message,
+      target: serviceId,
+      title: `the tasks of ${name} stop before they are replaced`,
+      subjects: [serviceSubject(impact, `cannot move gracefully: ${reason}`)],
+    });
   };
 
   const planService = async (impact: ServiceImpact, nodeIds: ReadonlySet<string>): Promise<void> => {
@@ -140,7 +172,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     // A service that is tied to the node stops with it, which is expected only if the node is known to return.
     if (isTied) {
       if (purpose === 'MAINTENANCE') return;
-      if (hasData && purpose === 'DECOMMISSION') moves.guards.push(toLocalDataGuard(impact, ''));
+      if (hasData && purpose === 'DECOMMISSION') moves.guards.push(toStrandedDataGuard(impact));
       const advice =
         purpose === 'DRAIN'
           ? '; to stop it only until its node is back, use: skep maintenance roll --graceful'
@@ -148,6 +180,8 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
       moves.guards.push({
         guard: 'WORKLOAD_INCOMPLETE',
         message: `${name} can run on no other node${advice}`,
+        ...describeStop(impact),
+        nextSteps: purpose === 'DRAIN' ? [suggestMaintenance(targets)] : [],
       });
       return;
     }
@@ -170,7 +204,11 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
       moves.guards.push(
         needsPin && denial?.hint
           ? toPinDeniedGuard(impact, denial)
-          : toLocalDataGuard(impact, purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : ''),
+          : toLocalDataGuard(
+              impact,
+              purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : '',
+              suggestKeepingData(impact, targets, options),
+            ),
       );
     }
     if (denial) return leaveToDrain(impact, [denial.message, denial.hint].filter(Boolean).join('; '));
@@ -187,6 +225,8 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
         moves.guards.push({
           guard: 'WORKLOAD_INCOMPLETE',
           message: `the tasks of ${name} would stop, and ${reason}`,
+          title: `no other node can take the tasks of ${name}`,
+          subjects: [toUnplacedSubject(impact, options.isTemporary)],
         });
       return leaveToDrain(impact, reason);
     }
@@ -201,7 +241,18 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     );
     if (others.length > 0 && !moves.moved.includes(serviceId)) {
       const message = `Docker may also replace ${others.length} of the tasks of ${name} on other nodes, because they started before its registry credentials were renewed`;
-      moves.warnings.push({ code: 'CREDENTIALS_RESTART_TASKS', message, target: serviceId });
+      moves.warnings.push({
+        code: 'CREDENTIALS_RESTART_TASKS',
+        message,
+        target: serviceId,
+        title: `tasks of ${name} on other nodes may restart`,
+        subjects: [
+          serviceSubject(
+            impact,
+            `may restart ${others.length} of its other tasks for new registry credentials`,
+          ),
+        ],
+      });
     }
     moves[isPinned ? 'pinned' : 'moved'].push(serviceId);
   };

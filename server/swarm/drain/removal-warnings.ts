@@ -1,7 +1,11 @@
 // Names the data and the waiting services that depend on nodes which leave the cluster.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { getNames, warnIfAny } from '../../operations/task-effect.ts';
+import { getNames, listSubjects, suggestPlacement, warnIfAny } from '../../operations/task-effect.ts';
+import { nodeSubject, serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import { requireCluster } from '../clusters/find.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -19,8 +23,20 @@ const warnAboutStoredData = async (
   await dataTracker.refresh(clusterId, nodes, ({ isExempt }) => !isExempt);
   return nodes.flatMap(({ id, hostname }) => {
     const data = dataTracker.listStoredData(id).map(formatRecord);
-    const message = `data stays on ${hostname}: ${formatNames(data)}. Copy what you need before you erase the machine`;
-    return data.length === 0 ? [] : [{ code: 'DATA_STAYS', message, target: id }];
+    if (data.length === 0) return [];
+    const title = `data stays on ${hostname}`;
+    const copyStep = nextStep(
+      'Copy what you need before you erase the machine',
+      sh`skep volume ls --node ${hostname}`,
+      stepView('NODE_DISK', id),
+    );
+    return {
+      code: 'DATA_STAYS',
+      message: `${title}: ${formatNames(data)}. ${copyStep.text}`,
+      target: id,
+      title,
+      subjects: [nodeSubject({ id, hostname }, `keeps its data: ${formatNames(data)}`, copyStep)],
+    };
   });
 };
 
@@ -34,12 +50,19 @@ export const warnAboutNodeRemoval = async (
   const dataWarnings = await warnAboutStoredData(dataTracker, clusterId, nodes);
   if (nodes.every(isSchedulable)) return dataWarnings;
   const model = await buildClusterModel(await workload.getLastObserved(requireCluster(clusters, clusterId)));
-  const names = getNames(
-    findStrandedServices(
-      model,
-      nodes.map(({ id }) => id),
-    ),
+  const stranded = findStrandedServices(
+    model,
+    nodes.map(({ id }) => id),
   );
+  const names = getNames(stranded);
   const message = `${formatNames(names)} can run on no other node, and will stay down until you change the constraints or add a node that matches them`;
-  return [...dataWarnings, ...warnIfAny('UNPLACEABLE', names, message)];
+  return [
+    ...dataWarnings,
+    ...warnIfAny('UNPLACEABLE', names, message, {
+      title: `${formatNames(names, 3)} can run on no other node`,
+      subjects: listSubjects(stranded, (service) =>
+        serviceSubject(service, 'stays down until a node matches its constraints', suggestPlacement(service)),
+      ),
+    }),
+  ];
 };

@@ -1,8 +1,10 @@
 // Validates a plain or graceful drain: its impact, its warnings, and the guards of a graceful one.
+
 import type { Guard, Warning } from '../../operations/operation.ts';
-import type { TaskEffect } from '../../operations/task-effect.ts';
+import { listSubjects, type TaskEffect } from '../../operations/task-effect.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
+import { serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { previewRoll } from '../nodes/preview.ts';
 import { isActiveJobTask } from '../nodes/tasks.ts';
@@ -22,10 +24,15 @@ const warnAboutJobs = async (
   const warnings = batches.flat().map(async ({ id, hostname }): Promise<Warning[]> => {
     const tasks = (await limit(() => workload.ofNode(clusterId, id)).catch(ignoreFailure)) ?? [];
     const activeIds = new Set(tasks.filter(isActiveJobTask).map(({ serviceId }) => serviceId));
-    const names = jobs.filter((job) => activeIds.has(job.id)).map(({ name }) => name);
+    const active = jobs.filter((job) => activeIds.has(job.id));
+    const names = active.map(({ name }) => name);
     if (names.length === 0) return [];
     const message = `Swarm does not move running jobs, so the drain of ${hostname} waits for ${formatNames(names.sort())} to end`;
-    return [{ code: 'JOB_RUNNING', message, target: id }];
+    const subjects = listSubjects(active, ({ id: serviceId, name }) =>
+      serviceSubject({ serviceId, name }, `is a running job, and must end before ${hostname} is empty`),
+    );
+    const title = `the drain of ${hostname} waits for running jobs`;
+    return [{ code: 'JOB_RUNNING', message, target: id, title, subjects }];
   });
   return (await Promise.all(warnings)).flat();
 };
@@ -36,14 +43,18 @@ const warnAboutHealthChecks = (
   clusterId: string,
   movedIds: readonly string[],
 ): Warning[] => {
-  const names = state
+  const unchecked = state
     .services(clusterId)
     .filter(({ id, healthCheck }) => healthCheck === null && movedIds.includes(id))
-    .filter(({ ports, networks }) => ports.length + networks.length > 0)
-    .map(({ name }) => name);
+    .filter(({ ports, networks }) => ports.length + networks.length > 0);
+  const names = unchecked.map(({ name }) => name);
   if (names.length === 0) return [];
   const message = `no health check is set for ${formatNames(names)}; unless the image has one, a new task gets requests before it listens, also with start-first`;
-  return [{ code: 'NO_HEALTH_CHECK', message, target: null }];
+  const subjects = listSubjects(unchecked, ({ id: serviceId, name }) =>
+    serviceSubject({ serviceId, name }, 'has no health check, so a new task may get requests too early'),
+  );
+  const title = `no health check is set for ${formatNames(names, 3)}`;
+  return [{ code: 'NO_HEALTH_CHECK', message, target: null, title, subjects }];
 };
 
 export const validateDrain = async (
@@ -57,7 +68,11 @@ export const validateDrain = async (
     ? { graceful, plainServiceIds: new Set(moves.plain), pinnedServiceIds: new Set(moves.pinned) }
     : {};
   const isTemporary = request.purpose === 'MAINTENANCE';
-  const effect = await previewRoll(deps.workload, clusterId, nodes, batches, { ...options, isTemporary });
+  const effect = await previewRoll(deps.workload, clusterId, nodes, batches, {
+    ...options,
+    isTemporary,
+    isRemoval: request.purpose === 'DECOMMISSION',
+  });
   return {
     effect: {
       ...effect,

@@ -1,11 +1,14 @@
 // The dissolveCluster action makes every host with an agent leave: workers first, then all managers by force.
 // https://docs.docker.com/reference/cli/docker/swarm/leave/
+
 import * as z from 'zod';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationWithEffect } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { maxSubjects, nodeSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { toNodeScalars } from '../clusters/changes/publish.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
@@ -107,13 +110,18 @@ export const dissolveClusterAction = (deps: MembershipDeps & NodeEffectDeps) => 
         'start the agents, or run forgetCluster',
       );
     const behind = findNodesLeftBehind(cluster);
-    const alive = behind.filter(({ status }) => status.state !== 'DOWN').map(({ hostname }) => hostname);
+    const alive = behind.filter(({ status }) => status.state !== 'DOWN');
     const guards: Guard[] =
       alive.length > 0
         ? [
             {
               guard: 'MEMBERS_LEFT_BEHIND',
-              message: `${alive.join(', ')} would not leave, because they have no connected agent; managers among them keep the cluster running`,
+              message: `${alive.map(({ hostname }) => hostname).join(', ')} would not leave, because they have no connected agent; managers among them keep the cluster running`,
+              title: 'some members would not leave, and managers among them keep the cluster running',
+              subjects: alive
+                .slice(0, maxSubjects)
+                .map((node) => nodeSubject(node, 'has no connected agent')),
+              nextSteps: [nextStep('Start their agents first')],
             },
           ]
         : [];
@@ -121,6 +129,9 @@ export const dissolveClusterAction = (deps: MembershipDeps & NodeEffectDeps) => 
       code: 'LEFT_BEHIND',
       message: `node ${hostname} (${status.state}) has no connected agent; run on it: docker swarm leave --force`,
       target,
+      title: `node ${hostname} (${status.state}) would not leave`,
+      subjects: [nodeSubject({ id: target, hostname }, 'has no connected agent')],
+      nextSteps: [nextStep(`Run on ${hostname}`, 'docker swarm leave --force')],
     }));
     const services = assessDissolution(await deps.workload.getLastObserved(cluster));
     const before = getCurrentQuorum([...cluster.nodes.values()]);

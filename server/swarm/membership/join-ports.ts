@@ -14,7 +14,10 @@ import { buildProbeLinks, defaultDataPathPort, managerPort } from '../../hosts/p
 import type { ProbeEnd, ProbeLink, ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import type { Finding } from '../../hosts/preflight/readiness.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
+import { capitalize } from '../../platform/capitalize.ts';
 import { Failure } from '../../platform/failure.ts';
+import { type FindingDetails, hostSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { isReachable } from '../clusters/health/quorum.ts';
 import type { SwarmObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
@@ -85,14 +88,20 @@ const toJoiningEndpoint = (
   };
 };
 
-const toGuard = ({ code, message, remedy }: Finding): Guard => ({
-  guard: code === 'CLOCK_DIFFERENCE' || code === 'ADDRESS_FAMILY' ? code : 'PORT_BLOCKED',
-  message: remedy === null ? message : `${message}; ${remedy}`,
+const describeFinding = ({ message, remedy }: Finding): FindingDetails & { message: string } =>
+  remedy === null
+    ? { message }
+    : { message: `${message}; ${remedy}`, title: message, nextSteps: [nextStep(capitalize(remedy))] };
+
+const toGuard = (finding: Finding): Guard => ({
+  guard:
+    finding.code === 'CLOCK_DIFFERENCE' || finding.code === 'ADDRESS_FAMILY' ? finding.code : 'PORT_BLOCKED',
+  ...describeFinding(finding),
 });
-export const toWarning = ({ code, message, remedy, hostId }: Finding): Warning => ({
-  code,
-  message: remedy === null ? message : `${message}; ${remedy}`,
-  target: hostId,
+export const toWarning = (finding: Finding): Warning => ({
+  code: finding.code,
+  target: finding.hostId,
+  ...describeFinding(finding),
 });
 
 /**
@@ -166,6 +175,9 @@ export const validateJoinPorts = async ({
         code: 'NOT_PROBED',
         message: `the ports of host ${name} were not tested, because it has several addresses; set one with --advertise-addr`,
         target: hostId,
+        title: `the ports of host ${name} were not tested`,
+        subjects: [hostSubject({ id: hostId, name }, 'has several addresses')],
+        nextSteps: [nextStep('Choose one with --advertise-addr')],
       })),
       ...checkTakenPorts(ends, found).map(toWarning),
       ...unprobedWarnings,

@@ -1,8 +1,11 @@
 // Finds the labels and availability of a host's previous node in the same cluster. A host that joins again is
 // a new node without them.
 
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Warning } from '../../operations/operation.ts';
+import { hostSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 
@@ -49,6 +52,11 @@ export const warnAboutLostSettings = (
           code: 'PREVIOUS_NODE',
           message: `host ${host.name} was node ${nodeId} before and now joins without ${lost.join(', ')}. To restore this, run: skep swarm join --restore --host ${host.name}`,
           target: host.id,
+          title: `host ${host.name} joins without its earlier settings`,
+          subjects: [hostSubject(host, `loses ${lost.join(', ')}`)],
+          nextSteps: [
+            nextStep('Join with the earlier settings', sh`skep swarm join --restore --host ${host.name}`),
+          ],
         },
       ];
 };

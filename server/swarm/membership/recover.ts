@@ -10,6 +10,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { checkAddressIsLocal, defaultListenAddr, joinAddressFields } from '../clusters/actions/init.ts';
 import { getRotationCount } from '../clusters/changes/ca-rotation.ts';
 import type { Cluster } from '../clusters/cluster.ts';
@@ -132,6 +133,14 @@ export const recoverClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
           down.length > 0
             ? `${down.join(', ')} have connected agents; if you start their engines, ${recoverable.length} of ${managers.length} managers are up and nothing is lost`
             : `${recoverable.length} of ${managers.length} managers are up; check the network between them first`,
+        title: `${recoverable.length} of ${managers.length} managers can come back, so nothing has to be lost`,
+        nextSteps: [
+          nextStep(
+            down.length > 0
+              ? `Start the engines of ${down.join(', ')}`
+              : 'Check the network between the managers',
+          ),
+        ],
       },
     ];
   };

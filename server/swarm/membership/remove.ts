@@ -3,6 +3,7 @@
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -11,6 +12,8 @@ import type { Warning } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { nodeSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
@@ -63,6 +66,12 @@ export const mayStillRunWarning = ({ id, hostname }: NodeObservation): Warning =
   code: 'ENGINE_NOT_TOLD',
   message: `${hostname} is Down and its engine cannot be reached. If the machine is on, its containers may still run while the swarm starts them elsewhere too. Make sure that it is off. When it is back, run: skep swarm leave --force --host ${hostname}`,
   target: id,
+  title: `${hostname} is Down and its engine cannot be reached`,
+  subjects: [nodeSubject({ id, hostname }, 'may still run containers that the swarm starts elsewhere too')],
+  nextSteps: [
+    nextStep(`Make sure that ${hostname} is off`),
+    nextStep('When it is back, let it leave', sh`skep swarm leave --force --host ${hostname}`),
+  ],
 });
 
 /** Removes one node, and waits until no manager lists it. */

@@ -3,6 +3,8 @@
 import type { IsOwnHost } from '../../hosts/own-host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Guard, Operation } from '../../operations/operation.ts';
+import { nodeSubject } from '../../platform/finding.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 
@@ -28,6 +30,8 @@ export const checkLastActiveNode = (
         {
           guard: 'LAST_ACTIVE_NODE',
           message: 'no Ready node would be ACTIVE, so no new task could start',
+          title: 'no active node would be left to run tasks',
+          nextSteps: [nextStep('Activate or add another node first', 'skep node ls', stepView('NODES'))],
         },
       ]
     : [];
@@ -121,6 +125,22 @@ export const createDrainGuards = ({
               {
                 guard: 'CONCURRENT_DRAIN' as const,
                 message: `operation ${concurrent.id} (${concurrent.action}) is draining other nodes of this cluster; their tasks may move to these nodes`,
+                title: 'another operation is draining nodes of this cluster',
+                subjects: [
+                  {
+                    kind: 'OPERATION',
+                    id: concurrent.id,
+                    name: concurrent.id,
+                    detail: 'may move tasks to these nodes',
+                  },
+                ],
+                nextSteps: [
+                  nextStep(
+                    'Wait until it ends',
+                    `skep op wait ${concurrent.id}`,
+                    stepView('OPERATION', concurrent.id),
+                  ),
+                ],
               },
             ]
           : []),
@@ -129,6 +149,8 @@ export const createDrainGuards = ({
               {
                 guard: 'HOSTS_SKEP' as const,
                 message: `the Skep server runs on the host of node ${ownHostNode.hostname}`,
+                title: `the Skep server runs on ${ownHostNode.hostname}`,
+                subjects: [nodeSubject(ownHostNode, 'runs the Skep server, which may stop')],
               },
             ]
           : []),

@@ -7,6 +7,8 @@ import { resultSchemas } from '../../../protocol/results.ts';
 import { hasEngineFault } from '../../hosts/preflight/engine-faults.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
+import { nodeSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { isReachable } from '../clusters/health/quorum.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 
@@ -102,11 +104,15 @@ export const warnAboutJoinAddresses = (
       .sort();
     if (manager.managerStatus === null || others.length === 0) return [];
     const more = others.length > maxNamedNodes ? ` and ${others.length - maxNamedNodes} more` : '';
+    const names = `${others.slice(0, maxNamedNodes).join(', ')}${more}`;
     return [
       {
         code: 'OTHERS_JOINED_BY_IT',
-        message: `${others.slice(0, maxNamedNodes).join(', ')}${more} joined the swarm through ${manager.hostname}; once it is not a manager, you may have to restart their engines before you can promote them`,
+        message: `${names} joined the swarm through ${manager.hostname}; once it is not a manager, you may have to restart their engines before you can promote them`,
         target: manager.id,
+        title: `other nodes joined the swarm through ${manager.hostname}`,
+        subjects: [nodeSubject(manager, `is the only manager that ${names} can reach when promoted`)],
+        nextSteps: [nextStep('Restart their engines before you promote them')],
       },
     ];
   });

@@ -1,9 +1,11 @@
 // Predicts what a change of the labels, role, availability or membership of nodes does to their tasks.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Warning } from '../../operations/operation.ts';
 import type { ServiceImpact } from '../../operations/service-impact.ts';
-import { noEffect, type TaskEffect } from '../../operations/task-effect.ts';
+import { listSubjects, noEffect, type TaskEffect } from '../../operations/task-effect.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
+import { serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { buildClusterModel, type ClusterModel } from './impact/cluster-model.ts';
@@ -61,14 +63,21 @@ const warnAboutNode = (
   after: NodeObservation,
 ): Warning[] => {
   const tasksOnNode = tasks.filter(({ nodeId }) => nodeId === after.id);
-  const named = services.flatMap((service) => {
+  const moving = services.flatMap((service) => {
     const count = tasksOnNode.filter(({ serviceId }) => serviceId === service.id).length;
     if (count === 0 || isEligibleNode(service, after)) return [];
-    return [`${service.name} (${count} ${count === 1 ? 'task' : 'tasks'})`];
+    return [
+      { serviceId: service.id, name: service.name, tasks: `${count} ${count === 1 ? 'task' : 'tasks'}` },
+    ];
   });
-  if (named.length === 0) return [];
+  if (moving.length === 0) return [];
+  const named = moving.map(({ name, tasks: count }) => `${name} (${count})`);
   const message = `${after.hostname} no longer matches the constraints of ${formatNames(named)}; their tasks move, or wait if no node matches`;
-  return [{ code: 'TASKS_MOVE', message, target: after.id }];
+  const title = `${after.hostname} no longer matches the constraints of its tasks`;
+  const subjects = listSubjects(moving, (service) =>
+    serviceSubject(service, `has ${service.tasks} that must leave ${after.hostname}`),
+  );
+  return [{ code: 'TASKS_MOVE', message, target: after.id, title, subjects }];
 };
 
 /** Nodes change one at a time, so a task that fits nowhere in the end can first start on a node that changes later. */
@@ -101,7 +110,7 @@ export const analyzeNodeEffect = async (
     analysis,
     warnings: [
       ...changed.flatMap((node) => warnAboutNode({ services, tasks: model.state.tasks }, node)),
-      ...warnAboutLocalData({ services: [...analysis.services, ...interimMoves] }, 'Move the data first'),
+      ...warnAboutLocalData({ services: [...analysis.services, ...interimMoves] }),
     ],
   };
 };

@@ -4,6 +4,7 @@ import type { Warning } from '../../operations/operation.ts';
 import { compareServiceImpacts, type ServiceImpact } from '../../operations/service-impact.ts';
 import type { TaskEffect } from '../../operations/task-effect.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
+import { nodeSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
@@ -26,6 +27,8 @@ const warnAboutStandaloneContainers = (
           code: 'CONTAINERS_UNKNOWN',
           message: `no agent reports which containers without a service run on ${hostname}; a drain does not move them`,
           target: id,
+          title: `containers without a service may stay on ${hostname}`,
+          subjects: [nodeSubject({ id, hostname }, 'has no agent that reports its containers')],
         },
       ]
     : found.standalone === 0
@@ -35,6 +38,13 @@ const warnAboutStandaloneContainers = (
             code: 'CONTAINERS_STAY',
             message: `${found.standalone} running ${found.standalone === 1 ? 'container without a service stays' : 'containers without a service stay'} on ${hostname}: ${formatNames(found.names, 10, found.standalone)}`,
             target: id,
+            title: `containers without a service stay on ${hostname}`,
+            subjects: [
+              nodeSubject(
+                { id, hostname },
+                `keeps running ${formatNames(found.names, 10, found.standalone)}`,
+              ),
+            ],
           },
         ];
 
@@ -109,7 +119,7 @@ export const previewRoll = async (
     };
   }
   const analysis = await analyzeBatches(state, batches, options);
-  const { warnings } = toDrainEffect(analysis, options);
+  const { warnings } = toDrainEffect(analysis, options, targets);
   return {
     standaloneContainers,
     warnings: [...warnings, ...containerWarnings],

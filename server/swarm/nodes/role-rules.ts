@@ -5,6 +5,8 @@ import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard, Impact, Warning } from '../../operations/operation.ts';
 import { noImpact } from '../../operations/task-effect.ts';
 import { Failure } from '../../platform/failure.ts';
+import { nodeSubject } from '../../platform/finding.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
 import {
   getCurrentQuorum,
   getQuorumAfterDemotion,
@@ -34,6 +36,7 @@ export const warnAboutManagerCount = ({ managers }: Quorum): Warning[] => [
           code: 'EVEN_MANAGERS',
           message: `${managers} managers tolerate no more failures than ${managers - 1}`,
           target: null,
+          nextSteps: [nextStep('Use an odd number of managers')],
         },
       ]
     : []),
@@ -135,6 +138,8 @@ export const checkDemotionRules = (
     guards.push({
       guard: 'NO_FAULT_TOLERANCE',
       message: `${before.managers} managers tolerate the loss of ${before.tolerates}; ${worst.managers} would tolerate none`,
+      title: 'afterwards, no manager may fail',
+      nextSteps: [nextStep('Promote another node first', 'skep node promote NODE', stepView('NODES'))],
     });
   const unreachable = nodes.filter(
     (node) => node.managerStatus !== null && !isReachable(node) && !demotedIds.has(node.id),
@@ -143,6 +148,9 @@ export const checkDemotionRules = (
     guards.push({
       guard: 'UNREACHABLE_MANAGER',
       message: `manager ${unreachable.map(({ hostname }) => hostname).join(', ')} is unreachable, and you would remove a reachable one`,
+      title: 'you would remove a reachable manager while another is unreachable',
+      subjects: unreachable.map((node) => nodeSubject(node, 'is an unreachable manager')),
+      nextSteps: [nextStep('Bring the unreachable managers back, or demote them first')],
     });
   const leader = managers.find(({ managerStatus }) => managerStatus?.leader);
   const warnings = warnAboutManagerCount(after);
@@ -151,6 +159,8 @@ export const checkDemotionRules = (
       code: 'LEADER_MOVES',
       message: `${leader.hostname} is the leader; another manager takes over first, which can delay requests by up to a second`,
       target: leader.id,
+      title: `${leader.hostname} is the leader`,
+      subjects: [nodeSubject(leader, 'hands over to another manager, which can delay requests by a second')],
     });
   return { guards, warnings, impact: toQuorumImpact(before, after) };
 };

@@ -4,6 +4,8 @@
 import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { nodeSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { isRaftMember } from '../clusters/health/quorum.ts';
 import type { Managers } from '../clusters/managers/managers.ts';
@@ -27,6 +29,12 @@ export const validatePromotion = async (
   const guards: Guard[] = stranded.map(({ node, address }) => ({
     guard: 'JOIN_ADDRESS_GONE',
     message: `${node.hostname} joined the swarm through ${address}, where no manager is now. Its engine could not reach the raft group, and the node would go Down. Promote the node at that address first, or restart the engine of ${node.hostname} and override this guard`,
+    title: `${node.hostname} could not reach the other managers, and would go Down`,
+    subjects: [nodeSubject(node, `joined the swarm through ${address}, where no manager is now`)],
+    nextSteps: [
+      nextStep(`Promote the node at ${address} first`),
+      nextStep(`Or restart the engine of ${node.hostname}, and override this check`),
+    ],
   }));
   return { ...result, guards: [...result.guards, ...guards] };
 };

@@ -33,7 +33,11 @@ export const warnOfRenewal = async (
   ]);
   const message = `new credentials restart ${moved.length} of the tasks of ${service.name}, which started with other constraints, such as in a graceful drain`;
   return dataWarnings.length > 0
-    ? dataWarnings.map((warning) => ({ ...warning, message: `${message}: ${warning.message}` }))
+    ? dataWarnings.map((warning) => ({
+        ...warning,
+        message: `${message}: ${warning.message}`,
+        title: `new credentials restart tasks: ${warning.title ?? warning.message}`,
+      }))
     : [{ code: 'CREDENTIALS_RESTART_TASKS', message, target: service.id }];
 };
 
@@ -53,8 +57,8 @@ export const renewCredentials = async (
       throw new Failure('BUSY', `${service.name} is being updated`, 'save the credentials again afterwards');
     const warnings = await warnOfRenewal(deps, clusterId, read);
     // The guard stops only this service, because the others need their credentials in time.
-    const guards = warnings.flatMap(({ code, message }) =>
-      code === 'LOCAL_DATA' ? [{ guard: code, message } as const] : [],
+    const guards = warnings.flatMap(({ code, target: _, ...finding }) =>
+      code === 'LOCAL_DATA' ? [{ guard: code, ...finding } as const] : [],
     );
     checkGuards({ guards }, run.operation);
     const step = `renew:${serviceId}`;

@@ -1,4 +1,5 @@
 // Shows what deploying the inputs of a followed stack would do. It changes nothing and asks no registry.
+
 import * as z from 'zod';
 import { imageLabel } from '../../../../stack-file/conversion.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
@@ -6,6 +7,7 @@ import type { Diagnostic } from '../../../../stack-file/value.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
+import { maskFindingDetails } from '../../../platform/finding.ts';
 import type { LocalDataDeps } from '../../../swarm/services/plan/local-data-warnings.ts';
 import type { ObjectName } from '../../stacks/order.ts';
 import { getCallerRights, normalizeStack, type StacksDeps } from '../../stacks/plan/checks.ts';
@@ -146,14 +148,11 @@ const toPreview = (plan: DeploymentPlan, inputs: ReadyInputs, mask: PlanMask): S
         (isExternalStep(step) || step.findings?.some(({ isApproved, isExempt }) => !isApproved && !isExempt)),
     ),
     warnings: [...inputs.warnings, ...plan.stack.warnings.map(mask.maskWarning)],
-    clusterWarnings: plan.warnings.map((warning) => ({
-      ...warning,
-      message: mask.maskStepText(
-        warning.message,
-        plan.steps.find(({ id }) => id === warning.target),
-        plan.stack.name,
-      ),
-    })),
+    clusterWarnings: plan.warnings.map(({ code, target, message, ...details }) => {
+      const step = plan.steps.find(({ id }) => id === target);
+      const maskText = (text: string): string => mask.maskStepText(text, step, plan.stack.name);
+      return { code, target, message: maskText(message), ...maskFindingDetails(details, maskText) };
+    }),
   };
 };
 

@@ -1,6 +1,7 @@
 // GraphQL types for a problem, with its cause and next step.
+import type { Place } from '../../../../shared/grants.ts';
 import { builder, deprecateId, toEnumValues } from '../../../graphql/builder.ts';
-import { NextStepRef } from '../../../graphql/next-step.ts';
+import { NextStepRef, withPlace } from '../../../graphql/next-step.ts';
 import { type Problem, type ProblemSubject, problemKinds, type Symptom, severities } from '../problem.ts';
 import { seesWholeCluster } from './visible-problems.ts';
 
@@ -38,6 +39,8 @@ const SymptomRef = builder.objectRef<Symptom>('ProblemSymptom').implement({
   }),
 });
 
+const getPlace = ({ clusterId, stack }: Problem): Place => ({ cluster: clusterId, stack: stack ?? null });
+
 export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
   description: 'Something that is wrong. Short moments, such as a restart, are not listed.',
   fields: (t) => ({
@@ -55,12 +58,15 @@ export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
     }),
     since: t.field({ type: 'DateTime', resolve: ({ since }) => new Date(since) }),
     cause: t.exposeString('cause'),
-    nextStep: t.expose('next', { type: NextStepRef }),
+    nextStep: t.field({
+      type: NextStepRef,
+      resolve: (problem) => withPlace(problem.next, getPlace(problem)),
+    }),
     alternativeStep: t.field({
       type: NextStepRef,
       nullable: true,
       description: 'Another way to end the problem, which gives something up, such as data on another node.',
-      resolve: ({ alternative }) => alternative,
+      resolve: (problem) => problem.alternative && withPlace(problem.alternative, getPlace(problem)),
     }),
     causedById: t.exposeID('causedBy', {
       nullable: true,

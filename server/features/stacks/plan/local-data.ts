@@ -8,7 +8,7 @@ import {
   type LocalDataDeps,
   warnAboutServiceData,
 } from '../../../swarm/services/plan/local-data-warnings.ts';
-import type { ServiceChange } from '../../../swarm/services/plan/start-warnings.ts';
+import { type ServiceChange, toSpecAdvice } from '../../../swarm/services/plan/start-warnings.ts';
 import { indexByName } from '../by-name.ts';
 import { createNetworkNameResolver } from '../stack-state.ts';
 import type { StacksDeps } from './checks.ts';
@@ -53,10 +53,7 @@ export const warnOfLeftData = async (
       }),
     ),
   );
-  return warnAboutServiceData(
-    deps,
-    cluster,
-    changes,
-    (constraint) => `To keep it there, add ${constraint} to deploy.placement.constraints in the stack file`,
+  return warnAboutServiceData(deps, cluster, changes, (constraint) =>
+    toSpecAdvice(`To keep it there, add ${constraint} to deploy.placement.constraints in the stack file`),
   );
 };

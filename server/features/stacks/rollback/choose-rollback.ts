@@ -1,7 +1,9 @@
 // Chooses and plans the target of rollbackStack: a stored version, or else Docker's previous specs.
+
 import type { Guard, Operation, Warning } from '../../../operations/operation.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
+import { serviceSubject } from '../../../platform/finding.ts';
 import { isGoodVersion, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
 import type { RollbackPlan } from '../deployment.ts';
 import { readLastGoodServices, type StackHistory } from '../history.ts';
@@ -77,12 +79,23 @@ const choosePreviousSpecs = async (
       ...changed.map((name) => ({
         guard: 'CHANGED_SINCE' as const,
         message: `${name} was changed after the deployment, and Docker keeps only the version before that change`,
+        title: `${name} was changed after the deployment`,
+        subjects: [
+          serviceSubject({ serviceId: null, name }, 'returns only to the version before that change'),
+        ],
       })),
       ...done
         .filter((change) => isServiceStep(change) && change.did === 'REMOVE')
         .map(({ name }) => ({
           guard: 'SERVICE_NOT_STORED' as const,
           message: `the deployment removed ${name}, which cannot be restored because its spec is not stored`,
+          title: `${name} cannot be restored`,
+          subjects: [
+            serviceSubject(
+              { serviceId: null, name },
+              'was removed by the deployment, and its spec is not stored',
+            ),
+          ],
         })),
     ],
     warnings: [],

@@ -17,6 +17,7 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import type { Guard } from '../../../operations/operation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
+import { hostSubject } from '../../../platform/finding.ts';
 import { type ClusterDiscovery, defaultClusterName } from '../observe/discover.ts';
 import type { SpecDeps } from './write-swarm-spec.ts';
 
@@ -55,7 +56,13 @@ export const checkAddressIsLocal = (host: Host, address: string | null): Guard[]
   const isLocal = host.report.addresses.some((local) => local.address === bare || local.interface === bare);
   return isLocal
     ? []
-    : [{ guard: 'ADDRESS_NOT_LOCAL', message: `host ${host.name} does not have the address ${bare}` }];
+    : [
+        {
+          guard: 'ADDRESS_NOT_LOCAL',
+          message: `host ${host.name} does not have the address ${bare}`,
+          subjects: [hostSubject(host)],
+        },
+      ];
 };
 
 /**

@@ -1,10 +1,13 @@
 // Finds what replacing tasks does to data even on the same node: anonymous volumes are dropped, and start-first lets
 // two tasks write. All functions are pure.
+
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { AnonymousData, ServiceImpact } from '../../../operations/service-impact.ts';
-import { getNames, maxDetailed, warnIfAny } from '../../../operations/task-effect.ts';
+import { warnAboutEach } from '../../../operations/task-effect.ts';
+import { serviceSubject } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import type { ClusterModel } from './cluster-model.ts';
 import type { Displacement } from './displace.ts';
 import {
@@ -16,6 +19,7 @@ import {
   isSelectedByLabel,
   isSharedOn,
 } from './local-data.ts';
+import { suggestConcurrentWriters, suggestDisposable, suggestLabelInSpec } from './remedies.ts';
 import type { ImpactService, ImpactState } from './state.ts';
 
 type DataRisks = Pick<ServiceImpact, 'droppedData' | 'exclusiveMounts' | 'hasTwoWriters'>;
@@ -86,29 +90,49 @@ export const summarizeDataRisks = ({ droppedData, exclusiveMounts, hasTwoWriters
 
 /** @param isCertain false if Docker chooses which tasks stop. */
 export const warnAboutDroppedData = (
-  { serviceId, name, droppedData = [] }: Pick<ServiceImpact, 'serviceId' | 'name' | 'droppedData'>,
+  service: Pick<ServiceImpact, 'serviceId' | 'name' | 'droppedData'>,
   isCertain = true,
-): Warning => ({
-  code: 'ANONYMOUS_DATA',
-  message: `${name} ${isCertain ? 'loses' : 'may lose'} ${formatDroppedData(droppedData)}, because every task gets a new one. Copy the data to a named volume, and mount that at the same path. If the data is disposable, add the service label ${disposableLabel}=${[...new Set(droppedData.map(({ path }) => path))].filter(Boolean).join() || 'true'}`,
-  target: serviceId,
-});
-
-const warnAboutTwoWriters = ({ serviceId, name, exclusiveMounts = [] }: ServiceImpact): Warning => ({
-  code: 'TWO_WRITERS',
-  message: `with start-first, two tasks of ${name} may write to the ${formatNames(exclusiveMounts, 3)} at once, which can corrupt a database. If that is safe, add the service label ${concurrentWritersLabel}=true. Otherwise, use the order stop-first in its stack file, or run: ${sh`skep service update --update-order stop-first --rollback-order stop-first ${name}`}`,
-  target: serviceId,
-});
-
-export const warnAboutDataRisks = (services: readonly ServiceImpact[]): Warning[] => {
-  const dropping = services.filter(({ droppedData }) => droppedData?.length);
-  const overlapping = services.filter(({ hasTwoWriters }) => hasTwoWriters);
-  const warnAboutRest = (code: string, all: readonly ServiceImpact[], text: string): Warning[] =>
-    warnIfAny(code, all.slice(maxDetailed), `${formatNames(getNames(all.slice(maxDetailed)))} ${text}`);
-  return [
-    ...dropping.slice(0, maxDetailed).map((service) => warnAboutDroppedData(service)),
-    ...warnAboutRest('ANONYMOUS_DATA', dropping, 'also lose data in anonymous volumes'),
-    ...overlapping.slice(0, maxDetailed).map(warnAboutTwoWriters),
-    ...warnAboutRest('TWO_WRITERS', overlapping, 'may also have two tasks that write to one volume'),
-  ];
+): Warning => {
+  const { serviceId, name, droppedData = [] } = service;
+  const paths = [...new Set(droppedData.map(({ path }) => path))].filter(Boolean).join() || 'true';
+  const copyStep = nextStep('Copy the data to a named volume, and mount that at the same path');
+  const detail = `${isCertain ? 'loses' : 'may lose'} ${formatDroppedData(droppedData)}, because every task gets a new one`;
+  return {
+    code: 'ANONYMOUS_DATA',
+    message: `${name} ${detail}. ${copyStep.text}. ${suggestLabelInSpec(disposableLabel, paths).text}`,
+    target: serviceId,
+    title: `${name} ${isCertain ? 'would' : 'may'} lose the data in an anonymous volume`,
+    subjects: [serviceSubject(service, detail, copyStep)],
+    nextSteps: [copyStep, suggestDisposable(service, paths)],
+  };
 };
+
+const warnAboutTwoWriters = (service: ServiceImpact): Warning => {
+  const { serviceId, name, exclusiveMounts = [] } = service;
+  const risk = `write to the ${formatNames(exclusiveMounts, 3)} at once, which can corrupt a database`;
+  const stopFirstStep = nextStep(
+    `Use the order stop-first for ${name}, also in its stack file`,
+    sh`skep service update --update-order stop-first --rollback-order stop-first ${name}`,
+  );
+  return {
+    code: 'TWO_WRITERS',
+    message: `with start-first, two tasks of ${name} may ${risk}. ${suggestLabelInSpec(concurrentWritersLabel).text}. Otherwise, use the order stop-first in its stack file, or run: ${stopFirstStep.command}`,
+    target: serviceId,
+    title: `two tasks of ${name} may write to the same data`,
+    subjects: [serviceSubject(service, `uses start-first, so two tasks may ${risk}`, stopFirstStep)],
+    nextSteps: [stopFirstStep, suggestConcurrentWriters(service)],
+  };
+};
+
+export const warnAboutDataRisks = (services: readonly ServiceImpact[]): Warning[] => [
+  ...warnAboutEach(
+    services.filter(({ droppedData }) => droppedData?.length),
+    (service) => warnAboutDroppedData(service),
+    'also lose data in anonymous volumes',
+  ),
+  ...warnAboutEach(
+    services.filter(({ hasTwoWriters }) => hasTwoWriters),
+    warnAboutTwoWriters,
+    'may also have two tasks that write to one volume',
+  ),
+];

@@ -18,6 +18,8 @@ export type DrainOptions = {
   graceful?: boolean;
   /** The nodes return, as after a maintenance. */
   isTemporary?: boolean;
+  /** The nodes leave the cluster afterwards. */
+  isRemoval?: boolean;
   /** The services that a graceful drain moves the plain way. */
   plainServiceIds?: ReadonlySet<string>;
   /** The services whose tasks stop and return with their node. */

@@ -6,71 +6,113 @@ import {
   getNames,
   hasGap,
   isUnplaceable,
-  maxDetailed,
+  listSubjects,
   type TaskEffect,
+  toUnplacedSubject,
+  warnAboutEach,
   warnIfAny,
 } from '../../../operations/task-effect.ts';
+import {
+  type FindingDetails,
+  formatSubject,
+  type Subject,
+  serviceSubject,
+} from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
+import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { warnAboutDataRisks } from './data-risks.ts';
 import type { DrainOptions } from './displace.ts';
 import type { ImpactAnalysis } from './impact.ts';
 import { disposableLabel, formatLocalData } from './local-data.ts';
+import {
+  canStayWithData,
+  copyDataStep,
+  gracefulMaintenanceStep,
+  type NamedNode,
+  suggestDisposable,
+  suggestMaintenance,
+  suggestStartFirst,
+} from './remedies.ts';
 import { isGlobal } from './state.ts';
 
-/** @param advice what to do about it, without the hint at the label. */
-export const warnAboutMissedData = (
-  {
-    serviceId,
-    name,
-    isCertain,
-    localData,
-  }: Pick<ServiceImpact, 'name' | 'isCertain' | 'localData'> & { serviceId: string | null },
-  advice: string,
-): Warning => ({
-  code: 'LOCAL_DATA',
-  message: `${name} ${isCertain ? 'starts' : 'may start'} on another node without its data: ${formatNames([...new Set(localData.map(formatLocalData))], 3)}. ${advice}. If the data is disposable, add the service label ${disposableLabel}=true`,
-  target: serviceId,
-});
+/** `text` is the advice in the message. `steps` keep the data, and `giveUp` replaces the step that declares it disposable. */
+export type DataAdvice = { text: string; steps: readonly NextStep[]; giveUp?: NextStep };
 
-/** Returns all warnings about data. `advice` applies to data that is left behind. */
-export const warnAboutLocalData = (
-  { services }: Pick<ImpactAnalysis, 'services'>,
-  advice: string | ((service: ServiceImpact) => string),
-): Warning[] => {
-  const leaving = services.filter(({ fate }) => fate === 'LEAVES_DATA');
-  const rest = leaving.slice(maxDetailed);
-  return [
-    ...leaving
-      .slice(0, maxDetailed)
-      .map((service) => warnAboutMissedData(service, typeof advice === 'string' ? advice : advice(service))),
-    ...warnIfAny('LOCAL_DATA', rest, `${formatNames(getNames(rest))} also leave data behind`),
-    ...warnAboutDataRisks(services),
-  ];
+type MissedData = Pick<ServiceImpact, 'name' | 'isCertain' | 'localData'> & { serviceId: string | null };
+
+export const moveDataFirst: DataAdvice = { text: 'Move the data first', steps: [copyDataStep] };
+
+/** The guard and the warning LOCAL_DATA describe a service alike, so that clients show it once. */
+export const describeMissedData = (
+  service: MissedData,
+  { steps, giveUp = suggestDisposable(service) }: Omit<DataAdvice, 'text'>,
+): Required<FindingDetails> & { subjects: [Subject] } => {
+  const { name, isCertain, localData } = service;
+  const data = formatNames([...new Set(localData.map(formatLocalData))], 3);
+  const detail = `${isCertain ? 'starts' : 'may start'} on another node without its data: ${data}`;
+  return {
+    title: `${name} ${isCertain ? 'would' : 'may'} start without its data`,
+    subjects: [serviceSubject(service, detail, steps[0])],
+    nextSteps: [...steps, giveUp],
+  };
 };
 
+export const warnAboutMissedData = (service: MissedData, advice: DataAdvice): Warning => {
+  const details = describeMissedData(service, advice);
+  return {
+    code: 'LOCAL_DATA',
+    message: `${formatSubject(details.subjects[0])}. ${advice.text}. If the data is disposable, add the service label ${disposableLabel}=true`,
+    target: service.serviceId,
+    ...details,
+  };
+};
+
+/** Returns all warnings about data. `getAdvice` applies to data that is left behind. */
+export const warnAboutLocalData = (
+  { services }: Pick<ImpactAnalysis, 'services'>,
+  getAdvice: (service: ServiceImpact) => DataAdvice = () => moveDataFirst,
+): Warning[] => [
+  ...warnAboutEach(
+    services.filter(({ fate }) => fate === 'LEAVES_DATA'),
+    (service) => warnAboutMissedData(service, getAdvice(service)),
+    'also leave data behind',
+  ),
+  ...warnAboutDataRisks(services),
+];
+
+/** Returns the safest way to take nodes away from a service with local data. */
+export const suggestKeepingData = (
+  service: ServiceImpact,
+  nodes: readonly NamedNode[],
+  { graceful, isTemporary, isRemoval }: DrainOptions,
+): NextStep => {
+  if (isRemoval || !canStayWithData(service)) return copyDataStep;
+  if (!isTemporary) return suggestMaintenance(nodes);
+  return graceful ? copyDataStep : gracefulMaintenanceStep;
+};
+
+/** @param nodes the nodes that are drained. */
 export const toDrainEffect = (
   analysis: ImpactAnalysis,
-  { graceful = false, isTemporary, pinnedServiceIds, plainServiceIds }: DrainOptions = {},
+  options: DrainOptions = {},
+  nodes: readonly NamedNode[] = [],
 ): TaskEffect => {
+  const { graceful = false, isTemporary, pinnedServiceIds, plainServiceIds } = options;
   const withGap = analysis.services.filter(hasGap);
-  const pinned = getNames(withGap.filter(({ serviceId }) => pinnedServiceIds?.has(serviceId)));
-  const moving = getNames(withGap.filter(({ serviceId }) => !pinnedServiceIds?.has(serviceId)));
-  const stopping = getNames(analysis.services.filter((item) => isGlobal(item) && item.minRunning === 0));
+  const pinned = withGap.filter(({ serviceId }) => pinnedServiceIds?.has(serviceId));
+  const moving = withGap.filter(({ serviceId }) => !pinnedServiceIds?.has(serviceId));
+  const stopping = analysis.services.filter((item) => isGlobal(item) && item.minRunning === 0);
   // With start-first, two tasks would write to the same data at the next update. That includes anonymous data, once
   // it is in a named volume.
-  const [stateless] = getNames(
-    withGap.filter(
-      (item) =>
-        moving.includes(item.name) &&
-        item.localData.length === 0 &&
-        !item.droppedData?.length &&
-        !item.exclusiveMounts?.length &&
-        !isUnplaceable(item) &&
-        !plainServiceIds?.has(item.serviceId),
-    ),
-  );
+  const canStartFirst = (item: ServiceImpact): boolean =>
+    item.localData.length === 0 &&
+    !item.droppedData?.length &&
+    !item.exclusiveMounts?.length &&
+    !isUnplaceable(item) &&
+    !plainServiceIds?.has(item.serviceId);
+  const [stateless] = getNames(moving.filter(canStartFirst));
   const startFirstAdvice = stateless
-    ? `. To start the new task first, run: skep service update --update-order start-first ${stateless}`
+    ? `. To start the new task first, run: ${suggestStartFirst(stateless).command}`
     : '';
   const gapAdvice = graceful
     ? startFirstAdvice
@@ -78,25 +120,57 @@ export const toDrainEffect = (
   const gracefulAdvice = isTemporary
     ? 'A graceful maintenance (--graceful) keeps a service with its data, or refuses if it cannot'
     : 'A graceful drain (--graceful) refuses that';
-  const dataAdvice = graceful ? 'Move the data first' : gracefulAdvice;
+  const toGapSubject = (item: ServiceImpact): Subject =>
+    isUnplaceable(item)
+      ? toUnplacedSubject(item, isTemporary)
+      : serviceSubject(
+          item,
+          'pauses until its new task runs',
+          graceful && canStartFirst(item) ? suggestStartFirst(item.name) : undefined,
+        );
+  const listNames = (services: readonly ServiceImpact[], max?: number): string =>
+    formatNames(getNames(services), max);
   return {
     analysis,
     warnings: [
-      ...warnAboutLocalData(analysis, dataAdvice),
+      ...warnAboutLocalData(analysis, (service) => ({
+        text: graceful ? moveDataFirst.text : gracefulAdvice,
+        steps: [suggestKeepingData(service, nodes, options)],
+      })),
       ...warnIfAny(
         'SERVICE_GAP',
         moving,
-        `all running tasks of ${formatNames(moving)} are on these nodes; the services pause, because a new task starts only after the old one has stopped${gapAdvice}`,
+        `all running tasks of ${listNames(moving)} are on these nodes; the services pause, because a new task starts only after the old one has stopped${gapAdvice}`,
+        {
+          title: `${listNames(moving, 3)} would be interrupted`,
+          subjects: listSubjects(moving, toGapSubject),
+          nextSteps:
+            stateless && !graceful
+              ? [nextStep('Drain gracefully (--graceful), which moves tasks by their update policy')]
+              : [],
+        },
       ),
       ...warnIfAny(
         'SERVICE_GAP',
         pinned,
-        `the tasks of ${formatNames(pinned)} stay with their data; the services pause until their node is back`,
+        `the tasks of ${listNames(pinned)} stay with their data; the services pause until their node is back`,
+        {
+          title: `${listNames(pinned, 3)} would be down during the maintenance`,
+          subjects: listSubjects(pinned, (item) =>
+            serviceSubject(item, 'stays with its data, and is down until its node is back'),
+          ),
+        },
       ),
       ...warnIfAny(
         'GLOBAL_STOPS',
         stopping,
-        `${formatNames(stopping)} runs one task per node and will not run elsewhere`,
+        `${listNames(stopping)} runs one task per node and will not run elsewhere`,
+        {
+          title: `${listNames(stopping, 3)} would have no task left`,
+          subjects: listSubjects(stopping, (item) =>
+            serviceSubject(item, 'runs one task per node and will not run elsewhere'),
+          ),
+        },
       ),
     ],
   };

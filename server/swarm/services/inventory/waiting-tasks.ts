@@ -1,7 +1,7 @@
 // Warns if a change of nodes lets waiting tasks start away from their data.
 import type { Warning } from '../../../operations/operation.ts';
-import { maxDetailed, warnIfAny } from '../../../operations/task-effect.ts';
-import { formatNames } from '../../../platform/format-names.ts';
+import { warnAboutEach } from '../../../operations/task-effect.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import {
   type ClusterModel,
@@ -11,7 +11,7 @@ import {
 } from '../../nodes/impact/cluster-model.ts';
 import type { StorageMount } from '../../nodes/impact/local-data.ts';
 import { isGlobal } from '../../nodes/impact/state.ts';
-import { warnAboutMissedData } from '../../nodes/impact/warnings.ts';
+import { type DataAdvice, warnAboutMissedData } from '../../nodes/impact/warnings.ts';
 import { findMissedData, isPerSlot, type MissedData } from './find-missed-data.ts';
 import type { DataRecord } from './record.ts';
 import type { DataTracker } from './tracker.ts';
@@ -27,7 +27,8 @@ type WaitingStart = {
   newNodes: NodeObservation[];
 };
 
-const advice = 'It waits for a node now. Limit it to the nodes with its data, or move the data first';
+const limitStep = nextStep('Limit it to the nodes with its data, or move the data first');
+const advice: DataAdvice = { text: `It waits for a node now. ${limitStep.text}`, steps: [limitStep] };
 
 const listWaitingStarts = (model: ClusterModel, changed: readonly NodeObservation[]): WaitingStart[] =>
   [...model.waitingTasks].flatMap(([service, waitingCount]) => {
@@ -79,11 +80,11 @@ export const warnAboutWaitingTasks = (
       { serviceId: spec.id, name: spec.name, isCertain, localData: missed.map(({ record }) => record) },
     ];
   });
-  const rest = affected.slice(maxDetailed).map(({ name }) => name);
-  return [
-    ...affected.slice(0, maxDetailed).map((service) => warnAboutMissedData(service, advice)),
-    ...warnIfAny('LOCAL_DATA', rest, `${formatNames(rest.sort())} may also start without their data`),
-  ];
+  return warnAboutEach(
+    affected,
+    (service) => warnAboutMissedData(service, advice),
+    'may also start without their data',
+  );
 };
 
 /** Like `warnAboutWaitingTasks`, after measuring the data. It reads no node unless a task with data can start. */

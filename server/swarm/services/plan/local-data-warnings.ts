@@ -6,7 +6,9 @@ import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { LocalData, ServiceImpact } from '../../../operations/service-impact.ts';
+import { serviceSubject } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { matchesAllConstraints } from '../../nodes/constraints.ts';
 import { buildClusterModel } from '../../nodes/impact/cluster-model.ts';
@@ -30,6 +32,7 @@ import {
   getReplicas,
   moveDataAdvice,
   type ServiceChange,
+  toSpecAdvice,
   warnAboutStarts,
 } from './start-warnings.ts';
 import { warnAboutUnmounts } from './unmount-warnings.ts';
@@ -70,10 +73,15 @@ const warnOfReturn = (
   const format = (data: readonly LocalData[]): string =>
     formatNames([...new Set(data.map(formatLocalData))], 3);
   const written = leftBehind.map((home) => ({ ...home, ...home.move }));
+  const { id: serviceId, name } = service;
+  const move = `${allowed.length === 1 ? 'returns' : 'can return'} to the ${format(leftBehind)}`;
+  const rest = `it wrote since it moved stays in the ${format(written)}`;
   return {
     code: 'LOCAL_DATA',
-    message: `${service.name} ${allowed.length === 1 ? 'returns' : 'can return'} to the ${format(leftBehind)}. What it wrote since it moved stays in the ${format(written)}`,
-    target: service.id,
+    message: `${name} ${move}. What ${rest}`,
+    target: serviceId,
+    title: `${name} would leave its newer data behind`,
+    subjects: [serviceSubject({ serviceId, name }, `${move}; what ${rest}`)],
   };
 };
 
@@ -154,10 +162,14 @@ const warnAboutRemovals = (
   });
 };
 
-const formatCommandAdvice: FormatAdvice = (constraint, name) =>
-  name === null
-    ? `To start it there, add: ${sh`--constraint ${constraint}`}`
-    : `To keep it there, run: ${sh`skep service update --constraint-add ${constraint} ${name}`}`;
+const formatCommandAdvice: FormatAdvice = (constraint, name) => {
+  if (name === null) return toSpecAdvice(`To start it there, add: ${sh`--constraint ${constraint}`}`);
+  const command = sh`skep service update --constraint-add ${constraint} ${name}`;
+  return {
+    text: `To keep it there, run: ${command}`,
+    steps: [nextStep(`Keep ${name} on the node with its data`, command)],
+  };
+};
 
 /** Returns the warnings LOCAL_DATA, ANONYMOUS_DATA and TWO_WRITERS. */
 export const warnAboutServiceData = async (

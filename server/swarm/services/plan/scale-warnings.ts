@@ -1,9 +1,13 @@
 // Warns before further replicas write to a volume that one replica has had to itself.
+
 import type { Warning } from '../../../operations/operation.ts';
+import { serviceSubject } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { findContestedMounts } from '../../nodes/impact/contested-mounts.ts';
 import { concurrentWritersLabel, formatMount } from '../../nodes/impact/local-data.ts';
+import { suggestLabelInSpec } from '../../nodes/impact/remedies.ts';
 import { toImpactService } from '../../nodes/impact/state.ts';
 import type { WorkloadReader } from '../../nodes/workload.ts';
 import { toImpactTasks } from '../impact-state.ts';
@@ -32,6 +36,18 @@ export const warnAboutScaleUp = async (
   );
   const contested = findContestedMounts({ nodes, tasks, resources }, service, replicas);
   if (contested.length === 0) return [];
-  const message = `with ${replicas} replicas, two tasks of ${name} may write to the ${formatNames(contested.map(formatMount), 3)} at once, which can corrupt a database. If that is safe, add the service label ${concurrentWritersLabel}=true. Otherwise, use fewer replicas`;
-  return [{ code: 'TWO_WRITERS', message, target: id }];
+  const risk = `write to the ${formatNames(contested.map(formatMount), 3)} at once, which can corrupt a database`;
+  const allowStep = suggestLabelInSpec(concurrentWritersLabel);
+  return [
+    {
+      code: 'TWO_WRITERS',
+      message: `with ${replicas} replicas, two tasks of ${name} may ${risk}. ${allowStep.text}. Otherwise, use fewer replicas`,
+      target: id,
+      title: `two tasks of ${name} may write to the same data`,
+      subjects: [
+        serviceSubject({ serviceId: id, name }, `gets ${replicas} replicas, so two tasks may ${risk}`),
+      ],
+      nextSteps: [nextStep('Use fewer replicas'), allowStep],
+    },
+  ];
 };

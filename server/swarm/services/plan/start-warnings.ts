@@ -1,13 +1,17 @@
 // Warns before a service gets new tasks, or a new mount, whose data is already on certain nodes.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../../shared/json.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Warning } from '../../../operations/operation.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { createEligibilityTest } from '../../nodes/impact/cluster-model.ts';
+import { disposableLabel } from '../../nodes/impact/local-data.ts';
+import { suggestLabelInSpec } from '../../nodes/impact/remedies.ts';
 import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
-import { warnAboutMissedData } from '../../nodes/impact/warnings.ts';
+import { type DataAdvice, warnAboutMissedData } from '../../nodes/impact/warnings.ts';
 import { toImpactTasks } from '../impact-state.ts';
 import { findMissedData, type MountStart } from '../inventory/find-missed-data.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
@@ -20,9 +24,16 @@ import type { ServiceRead } from '../read.ts';
 export type ServiceChange = { read: ServiceRead | null; spec: Json | null; replacesAll: boolean };
 
 /** Says how to keep a service on its node. `name` is null if the service does not exist yet. */
-export type FormatAdvice = (constraint: string, name: string | null) => string;
+export type FormatAdvice = (constraint: string, name: string | null) => DataAdvice;
 
-export const moveDataAdvice = 'Limit it to the nodes with its data, or move the data first';
+/** Advice to change the request, which brings its own constraints and labels. */
+export const toSpecAdvice = (text: string): DataAdvice => ({
+  text,
+  steps: [nextStep(text)],
+  giveUp: suggestLabelInSpec(disposableLabel),
+});
+
+export const moveDataAdvice = toSpecAdvice('Limit it to the nodes with its data, or move the data first');
 
 /** A job and a global service count as one replica. */
 export const getReplicas = (spec: ServiceSpec | null): number =>

@@ -1,8 +1,12 @@
 // Warns before an update removes or renames a mount that holds a service's data.
+
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Warning } from '../../../operations/operation.ts';
+import { serviceSubject } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import { classifyMounts, disposableLabel, formatLocalData } from '../../nodes/impact/local-data.ts';
+import { suggestLabelInSpec } from '../../nodes/impact/remedies.ts';
 import { holdsLocalData } from '../inventory/record.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import type { ServiceChange } from './start-warnings.ts';
@@ -29,6 +33,19 @@ export const warnAboutUnmounts = (
     .filter(({ serviceId, role, mount }) => serviceId === id && role === 'HOME' && removed.includes(mount))
     .filter(holdsLocalData);
   if (data.length === 0) return [];
-  const message = `${name} starts without its data, because it no longer mounts the ${formatNames([...new Set(data.map(formatLocalData))], 3)}. Keep the mount, or copy the data first. If the data is disposable, add the service label ${disposableLabel}=${removed.join()}`;
-  return [{ code: 'LOCAL_DATA', message, target: id }];
+  const detail = `starts without its data, because it no longer mounts the ${formatNames([...new Set(data.map(formatLocalData))], 3)}`;
+  const nextSteps = [
+    nextStep('Keep the mount, or copy the data first'),
+    suggestLabelInSpec(disposableLabel, removed.join()),
+  ];
+  return [
+    {
+      code: 'LOCAL_DATA',
+      message: [`${name} ${detail}`, ...nextSteps.map(({ text }) => text)].join('. '),
+      target: id,
+      title: `${name} would start without its data`,
+      subjects: [serviceSubject({ serviceId: id, name }, detail)],
+      nextSteps,
+    },
+  ];
 };

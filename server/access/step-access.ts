@@ -1,0 +1,104 @@
+// Decides whether grants allow a next step, and whom their holder has to ask otherwise. All functions are pure.
+import { coversCluster, isInStackScope, type Place } from '../../shared/grants.ts';
+import type { NextStep, StepView } from '../platform/next-step.ts';
+import { type Grants, includesPermission } from './grants.ts';
+import { type Permission, roles } from './permissions.ts';
+
+/** `inStack`: a grant for the stack is enough. Otherwise it must cover the whole cluster. */
+type Requirement = { permission: Permission; inStack: boolean };
+
+const inStack = (permission: Permission): Requirement => ({ permission, inStack: true });
+const inCluster = (permission: Permission): Requirement => ({ permission, inStack: false });
+
+/** The first pattern that matches the words after `skep` decides. Any other command only reads the cluster. */
+const commandRequirements: readonly (readonly [RegExp, Requirement])[] = [
+  [
+    /^(?:problems|whoami|op (?:wait|show|ls)|(?:network|secret|config|volume) (?:ls|inspect))\b/,
+    inStack('cluster:read'),
+  ],
+  [/^(?:(?:service|stack) (?:ls|ps|inspect|history)|repo plan)\b/, inStack('cluster:read')],
+  [/^(?:service|stack) logs\b/, inStack('log:read')],
+  [
+    /^service (?:create|update .*--(?:label|mount|network|secret|config|publish))\b/,
+    inCluster('service:write'),
+  ],
+  [/^(?:stack (?:follow|unfollow)|repo (?:add|update|rm))\b/, inCluster('repository:write')],
+  [/^stack approve\b/, inCluster('service:privileged')],
+  [/^(?:service|stack|repo sync)\b/, inStack('service:write')],
+  [/^op cancel\b/, inStack('operation:cancel')],
+  [/^op undo\b/, inStack('operation:undo')],
+  [/^silence\b/, inStack('problem:silence')],
+  [/^node update .*--label/, inCluster('node:label')],
+  [/^(?:node update|drain)\b/, inCluster('node:availability')],
+  [/^node promote\b/, inCluster('node:promote')],
+  [/^node demote\b/, inCluster('node:demote')],
+  [/^(?:node rm|decommission)\b/, inCluster('node:remove')],
+  [/^maintenance (?!show)/, inCluster('maintenance:run')],
+  [/^(?:cluster (?:rebuild|recover|dissolve)|swarm leave .*--force)\b/, inCluster('cluster:force')],
+  [/^cluster rebalance\b/, inCluster('service:write')],
+  [/^(?:cluster (?:adopt|rename|forget)|swarm (?:update|unlock(?!-)))\b/, inCluster('cluster:update')],
+  [/^swarm (?:ca|join-token|unlock-key) .*--rotate/, inCluster('secret:rotate')],
+  [/^swarm (?:join-token|unlock-key)\b/, inCluster('secret:reveal')],
+  [/^swarm join\b/, inCluster('host:join')],
+  [/^swarm leave\b/, inCluster('host:leave')],
+  [/^swarm init\b/, inCluster('cluster:init')],
+  [/^(?:host (?:add|enrol|release)|enrolment)\b/, inCluster('host:enrol')],
+  [/^host (?:update|rename|revoke|forget)\b/, inCluster('host:update')],
+  [/^host prune\b/, inCluster('host:prune')],
+  [/^preflight\b/, inCluster('host:preflight')],
+  [/^network create\b/, inCluster('network:write')],
+  [/^network rm\b/, inStack('network:write')],
+  [/^secret create\b/, inCluster('secret:write')],
+  [/^secret (?:rm|rotate)\b/, inStack('secret:write')],
+  [/^config create\b/, inCluster('config:write')],
+  [/^config (?:rm|rotate)\b/, inStack('config:write')],
+  [/^registry (?:add|rm)\b/, inCluster('registry:write')],
+  [/^fleet (?:apply|forget)\b/, inCluster('fleet:apply')],
+  [/^(?:webhook|notify)\b/, inCluster('webhook:write')],
+  [/^(?:key|account)\b/, inCluster('key:admin')],
+];
+
+const viewRequirements: Partial<Record<StepView['kind'], Requirement>> = {
+  SERVICE_EDITOR: inStack('service:write'),
+  SERVICE_LOGS: inStack('log:read'),
+  NODES: inCluster('cluster:read'),
+};
+
+/** Returns nothing for a step that is only text, or a command for a shell on a host. */
+const listRequirements = ({ command, view }: NextStep): Requirement[] =>
+  command === null
+    ? [(view && viewRequirements[view.kind]) ?? []].flat()
+    : [...command.matchAll(/(?:^|&& |; |\$\()skep (?:--cluster \S+ )?([^&;]*)/g)].map(
+        ([, words = '']) =>
+          commandRequirements.find(([pattern]) => pattern.test(words))?.[1] ?? inCluster('cluster:read'),
+      );
+
+const nameRole = (requirements: readonly Requirement[]): string => {
+  const isCoveredBy = (role: readonly Permission[]): boolean =>
+    requirements.every(({ permission }) => role.includes(permission));
+  if (isCoveredBy(roles.operator)) return 'an operator of the cluster';
+  return isCoveredBy(roles.admin) ? 'an admin' : 'an owner';
+};
+
+/**
+ * @param place where the step acts. If it is unknown, any grant counts.
+ * @returns null if the grants allow the step. If Skep cannot tell what a step needs, its own `ask` stays.
+ */
+export const findWhomToAsk = (grants: Grants, step: NextStep, place?: Place): string | null => {
+  const requirements = listRequirements(step);
+  if (requirements.length === 0) return step.ask ?? null;
+  const isGranted = (requirement: Requirement): boolean =>
+    grants.some(
+      (grant) =>
+        includesPermission(grant, requirement.permission) &&
+        (!place || coversCluster(grant, place.cluster)) &&
+        (grant.stacks === null ||
+          (requirement.inStack && (!place || isInStackScope(grant.stacks, place.stack)))),
+    );
+  return requirements.every(isGranted) ? null : nameRole(requirements);
+};
+
+const anyTeam: Grants = [{ role: 'owner', permissions: [], clusters: null, stacks: ['*'] }];
+
+/** Like `findWhomToAsk`, for a step that no grant for stacks allows. */
+export const findWhomTeamsAsk = (step: NextStep): string | null => findWhomToAsk(anyTeam, step);

@@ -1,0 +1,70 @@
+// The next steps of warnings and guards about data and drains. All functions are pure.
+import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
+import type { ServiceImpact } from '../../../operations/service-impact.ts';
+import { inOwnCluster, type NextStep, nextStep } from '../../../platform/next-step.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import { concurrentWritersLabel, disposableLabel } from './local-data.ts';
+
+type NamedService = Pick<ServiceImpact, 'name'>;
+export type NamedNode = Pick<NodeObservation, 'id' | 'hostname'>;
+
+/** Each warning repeats the command, so a larger selection gets a placeholder. */
+const maxNamedNodes = 20;
+
+const suggestLabel = (text: string, { name }: NamedService, label: string, value: string): NextStep =>
+  nextStep(
+    text,
+    sh`skep service update --label-add ${`${label}=${value}`} ${name}`,
+    inOwnCluster('updateService', {
+      service: name,
+      from: { Labels: {} },
+      spec: { Labels: { [label]: value } },
+    }),
+  );
+
+/** @param value of the label: `true`, or the mounts that it applies to. */
+export const suggestDisposable = (service: NamedService, value = 'true'): NextStep =>
+  suggestLabel(
+    `If ${service.name} needs none of this data, mark it as disposable`,
+    service,
+    disposableLabel,
+    value,
+  );
+
+export const suggestConcurrentWriters = (service: NamedService): NextStep =>
+  suggestLabel(
+    `If tasks of ${service.name} can share the data safely, allow it`,
+    service,
+    concurrentWritersLabel,
+    'true',
+  );
+
+/** For a change that brings its own labels, such as a deployment or a new service. */
+export const suggestLabelInSpec = (label: string, value = 'true'): NextStep =>
+  nextStep(
+    `If ${label === disposableLabel ? 'the data is disposable' : 'that is safe'}, add the service label ${label}=${value}`,
+  );
+
+export const suggestStartFirst = (name: string): NextStep =>
+  nextStep(`Start the new task of ${name} first`, sh`skep service update --update-order start-first ${name}`);
+
+export const copyDataStep = nextStep('Copy the data to the other nodes or to shared storage first');
+
+export const suggestMaintenance = (nodes: readonly NamedNode[]): NextStep => {
+  const text = 'Use a maintenance, which keeps services with their data';
+  if (nodes.length > maxNamedNodes) return nextStep(text, 'skep maintenance roll NODES --graceful');
+  return nextStep(
+    text,
+    `skep maintenance roll ${nodes.map(({ hostname }) => quoteForShell(hostname)).join(' ')} --graceful`,
+    inOwnCluster('rollMaintenance', { nodes: nodes.map(({ id }) => id), graceful: true }),
+  );
+};
+
+/** The step has no command, which would lose the other options of the request. */
+export const gracefulMaintenanceStep = nextStep(
+  'Make the maintenance graceful (--graceful), which keeps services with their data',
+);
+
+/** A maintenance can keep a service with its data only if all of its tasks are on one node. */
+export const canStayWithData = ({ localData, tasksStopping, runningBefore }: ServiceImpact): boolean =>
+  tasksStopping >= runningBefore && new Set(localData.map(({ nodeId }) => nodeId)).size === 1;
