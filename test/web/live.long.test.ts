@@ -187,6 +187,10 @@ describe.skipIf(browserSkipReason)(
       await Promise.all(system.members.map(({ agent }) => agent.stop()));
       await page.getByRole('link', { name: 'Overview', exact: true }).click();
       await page.getByText('No manager of test answers').waitFor();
+      await page.getByRole('row').getByText('Not responding').waitFor();
+      await page.getByRole('row', { name: /Ready as of \d/ }).waitFor();
+      expect(await page.locator('.state.ok, .comb .ok').count()).toBe(0);
+      expect(await page.locator('body').innerText()).not.toMatch(/\d of \d up|, live/);
       await page
         .getByRole('link', { name: /^Nodes/ })
         .first()

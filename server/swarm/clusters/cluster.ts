@@ -167,6 +167,9 @@ export const isLockedOut = (cluster: Cluster): boolean => {
   return managers > 0 && managers - cluster.lockedManagers.length < needed;
 };
 
+export const getStaleSince = ({ readError, observedAt }: Cluster): Date | null =>
+  readError && (observedAt ?? readError.since);
+
 export const getClusterState = (cluster: Cluster): ClusterState => {
   if (cluster.dissolvedAt) return 'DISSOLVED';
   if (cluster.split) return 'SPLIT';

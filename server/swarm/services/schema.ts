@@ -1,6 +1,7 @@
 // The GraphQL schema for services: the type, its queries and its mutations.
 import './schema/enums.ts';
 import './schema/swarm-service.ts';
+import './schema/backlinks.ts';
 import './schema/service-kind.ts';
 import './schema/task-cause.ts';
 import './schema/task-ports.ts';

@@ -6,6 +6,7 @@ import { useHasWholeCluster } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { plural } from '../ui/format.ts';
 import { Icon, Logo } from '../ui/icon.tsx';
+import { formatTimeOrDate } from '../ui/time.tsx';
 import { useCluster, useClusterHref } from './cluster.ts';
 import { ConnectionBanner, useConnection } from './connection.tsx';
 import { useKeyboardShortcuts } from './keyboard-shortcuts.ts';
@@ -13,6 +14,7 @@ import { useCanOpenPage } from './page-guard.tsx';
 import { allPages, isCurrentPage, type PageLink, pageGroups } from './pages.ts';
 import { Search } from './search.tsx';
 import { useSituation } from './situation.tsx';
+import { StalenessProvider } from './staleness.tsx';
 import { toggleTheme } from './theme.ts';
 import { ViewerMenu } from './viewer-menu.tsx';
 
@@ -52,13 +54,21 @@ const ClusterButton = ({ onOpen }: { onOpen: () => void }) => {
     : hasWholeCluster
       ? plural(cluster?.counts?.nodes ?? 0, 'node')
       : 'Your stacks';
+  const staleSince = isAllClusters ? null : cluster?.staleSince;
+  const staleCount = isAllClusters ? clusters.filter((other) => other.staleSince !== null).length : 0;
+  const status = staleSince
+    ? `Last seen ${formatTimeOrDate(staleSince)}`
+    : `${count}, ${staleCount > 0 ? `${staleCount} unknown` : 'live'}`;
   return (
     <button type="button" className="cluster" onClick={onOpen} title="Change the cluster">
       <Logo />
       <span>
         <b>{name}</b>
-        <small className={connection.isStale ? 'warn' : undefined} data-connection={connection.state}>
-          {connection.state === 'live' ? `${count}, live` : connection.text}
+        <small
+          className={connection.isStale || staleSince ? 'warn' : undefined}
+          data-connection={connection.state}
+        >
+          {connection.state === 'live' ? status : connection.text}
         </small>
       </span>
       <Icon name="down" />
@@ -88,6 +98,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
   const [path] = useLocation();
   useKeyboardShortcuts({ onSearch: () => setSearch('') });
   const canOpenPage = useCanOpenPage();
+  const cluster = useCluster();
   const groups = pageGroups
     .map((pages) => pages.filter(({ href }) => canOpenPage(href)))
     .filter((pages) => pages.length > 0);
@@ -131,7 +142,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
         <main id="main" tabIndex={-1}>
           <ConnectionBanner />
           {path === '/' && <OwnerAccountBanner />}
-          {children}
+          <StalenessProvider clusterId={cluster?.id}>{children}</StalenessProvider>
         </main>
       </div>
       <nav className="tabsbar" aria-label="Pages, on phones">

@@ -14,8 +14,8 @@ import { findActions, getServiceHref, type SearchResult, type SearchScope } from
 import { allPages, secondaryPages } from './pages.ts';
 import { type ClusterSummary, isWholeCluster, type WholeClusterSummary } from './situation.tsx';
 
-const getClusterState = ({ isHealthy, watcher }: WholeClusterSummary): StateName =>
-  watcher.stale ? 'off' : isHealthy ? 'ok' : 'bad';
+const getClusterState = ({ isHealthy, staleSince }: WholeClusterSummary): StateName =>
+  staleSince ? 'off' : isHealthy ? 'ok' : 'bad';
 
 /** `action` names an item of the cluster's menu on Overview. */
 const joinTokenActions = [
@@ -74,11 +74,11 @@ export const searchServer = async (
   const isLabelQuery = value !== undefined;
   const nodes = async (variables: { text: string } | { labels: LabelFilter[] }): Promise<SearchResult[]> => {
     const { nodes } = await request(SearchNodesDocument, variables);
-    return nodes.edges.map(({ node: { id, hostname, status, cluster } }) => ({
+    return nodes.edges.map(({ node: { id, hostname, status, stale, cluster } }) => ({
       kind: 'node',
       name: hostname,
       note: [status.address, clusters.length > 1 && cluster.name].filter(Boolean).join(', '),
-      state: status.state === 'READY' ? 'ok' : 'bad',
+      state: status.state !== 'READY' ? 'bad' : stale ? 'off' : 'ok',
       href: `/nodes/${id}`,
     }));
   };

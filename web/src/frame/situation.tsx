@@ -11,7 +11,10 @@ import { compareNames } from '../ui/columns.ts';
 
 export type WholeClusterSummary = SituationQuery['clusters'][number];
 /** A cluster in which the viewer has only stacks has no counts and no health. */
-export type ClusterSummary = Pick<WholeClusterSummary, 'id' | 'name' | 'state'> &
+export type ClusterSummary = Pick<
+  WholeClusterSummary,
+  'id' | 'name' | 'state' | 'staleSince' | 'servicesStaleSince'
+> &
   Partial<WholeClusterSummary>;
 export type ProblemSummary = SituationQuery['problems'][number];
 
@@ -94,8 +97,7 @@ export const SituationProvider = ({ children }: { children: ReactNode }) => {
   // a service's tasks are lost, and which node a host has.
   const store = useLiveStore();
   const clusterStates = data?.clusters
-    .filter(isWholeCluster)
-    .map(({ id, counts, watcher }) => `${id} ${counts.nodes} ${counts.ready} ${watcher.stale}`)
+    .map(({ id, counts, staleSince }) => `${id} ${counts?.nodes} ${counts?.ready} ${staleSince}`)
     .join();
   const lastClusterStates = useRef(clusterStates);
   useEffect(() => {

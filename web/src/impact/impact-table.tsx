@@ -15,7 +15,7 @@ type ServiceImpact = {
 
 const fates: Record<ServiceFate, { state: StateName; label: string; uncertainLabel?: string }> = {
   UNAFFECTED: { state: 'ok', label: 'Unaffected' },
-  DEGRADED: { state: 'ok', label: 'Degraded' },
+  DEGRADED: { state: 'warn', label: 'Degraded' },
   INTERRUPTED: { state: 'warn', label: 'Interrupted' },
   UNPLACEABLE: { state: 'bad', label: 'Cannot be placed', uncertainLabel: 'May not be placed' },
   LEAVES_DATA: { state: 'bad', label: 'Leaves local data', uncertainLabel: 'May leave local data' },

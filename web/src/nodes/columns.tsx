@@ -1,5 +1,6 @@
 // The columns of the list of nodes.
 import { Link } from 'wouter';
+import { ObservedState } from '../frame/staleness.tsx';
 import { State, UsageBar } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
@@ -54,7 +55,13 @@ export const columns: readonly Column<MachineRow>[] = [
     title: 'State',
     cell: ({ state: [is, text], node, reason }) => (
       <>
-        <State is={is}>{text}</State>{' '}
+        {node ? (
+          <ObservedState of="nodes" is={is}>
+            {text}
+          </ObservedState>
+        ) : (
+          <State is={is}>{text}</State>
+        )}{' '}
         {node?.downSince ? (
           <span className="quiet small w">
             for <TimeSpan at={node.downSince} />

@@ -1,7 +1,7 @@
 // A machine is a node, a host, or both: a node may have no agent, and a host may be in no swarm.
 import { getHostState, getReachableAddresses, type HostSummary } from '../hosts/state.ts';
 import type { StateName } from '../ui/state.tsx';
-import { getNodeState, type NodeResourceUsage, type NodeSummary } from './state.ts';
+import { getNodeState, isSilentManager, type NodeResourceUsage, type NodeSummary } from './state.ts';
 
 export type Machine = {
   /** The node's id, or the host's if it is in no swarm. */
@@ -33,7 +33,7 @@ export const toNodeMachine = (
     address: node.status.address,
     node,
     host,
-    usage: node.status.state === 'READY' ? (node.usage ?? null) : null,
+    usage: node.status.state === 'READY' && !isSilentManager(node) ? (node.usage ?? null) : null,
     state: hasAgentProblem ? hostState : nodeState,
   };
 };

@@ -1,6 +1,7 @@
 // Lists the tasks on a node, with the errors of those that are not running.
 import { Link } from 'wouter';
 import { NodeTasksDocument, type NodeTasksQuery } from '../../generated/documents.ts';
+import { ObservedState } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { ServiceName, taskUsageColumns } from '../services/columns.tsx';
 import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
@@ -11,7 +12,6 @@ import { getShortImage } from '../stacks/state.ts';
 import { capitalize, formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
-import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 
@@ -41,9 +41,9 @@ const columns: readonly Column<TaskRow>[] = [
     title: 'State',
     cell: (task) => (
       <>
-        <State is={task.isLost ? 'off' : getTaskMark(task)}>
+        <ObservedState is={task.isLost ? 'off' : getTaskMark(task)}>
           {task.isLost ? 'Not known' : capitalize(formatEnum(task.state))}
-        </State>
+        </ObservedState>
         {task.error && <small>{task.error}</small>}
       </>
     ),

@@ -7,6 +7,7 @@ import { HostPageDocument, NodePageDocument } from '../../generated/documents.ts
 import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import { DiskUsage } from '../disk/disk-usage.tsx';
 import { useSituation } from '../frame/situation.tsx';
+import { ObservedState, StaleBanner, StalenessProvider } from '../frame/staleness.tsx';
 import { JoinButton } from '../hosts/buttons.tsx';
 import { isAvailableToJoin } from '../hosts/state.ts';
 import { useLiveQuery } from '../live/live.tsx';
@@ -23,7 +24,6 @@ import { labelMessage } from '../ui/label-message.ts';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
-import { State } from '../ui/state.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { LabelsDialog } from './labels-dialog.tsx';
 import { type Machine, nodesBreadcrumbs, toHostMachine, toNodeMachine } from './machine.ts';
@@ -102,7 +102,9 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       breadcrumbs={nodesBreadcrumbs}
       text={
         <>
-          <State is={stateName}>{stateText}</State>
+          <ObservedState of="nodes" is={stateName}>
+            {stateText}
+          </ObservedState>
           {since && (
             <>
               {' '}
@@ -128,6 +130,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
         </>
       }
     >
+      {node && <StaleBanner />}
       <NodeMaintenanceBanner key={machine.id} maintenance={maintenance} />
       <ProblemsSection problems={problems} isOnSubjectPage />
       {host?.quarantine && problems.length === 0 && (
@@ -184,7 +187,13 @@ export default ({ id }: { id: string }) => {
     },
   );
   const host = hostQuery.data?.host ?? null;
-  if (node) return <MachinePage machine={toNodeMachine(node, host)} node={node} host={host} />;
+  // The URL does not name the cluster, so the node may belong to another one than the selected.
+  if (node)
+    return (
+      <StalenessProvider clusterId={node.cluster.id}>
+        <MachinePage machine={toNodeMachine(node, host)} node={node} host={host} />
+      </StalenessProvider>
+    );
   if (nodeQuery.loading || hostQuery.loading) return <Loading what="the node" />;
   if (host) {
     const currentId = host.node?.id ?? host.id;

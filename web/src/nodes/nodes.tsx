@@ -4,6 +4,7 @@
 import { useState } from 'react';
 import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
+import { StaleBanner } from '../frame/staleness.tsx';
 import { AddHostButton, JoinButton } from '../hosts/buttons.tsx';
 import { OpenEnrolments } from '../hosts/open-enrolments.tsx';
 import { RejectedAgents } from '../hosts/rejected.tsx';
@@ -144,9 +145,11 @@ export default () => {
     <Page
       title="Nodes"
       text={
-        cluster?.counts
-          ? `${cluster.counts.ready} of ${cluster.counts.nodes} are up. ${describeManagers(getNodes(machines))}`
-          : 'There is no swarm yet.'
+        cluster?.staleSince
+          ? `${plural(cluster.counts?.nodes ?? 0, 'node')}. How many are up is unknown.`
+          : cluster?.counts
+            ? `${cluster.counts.ready} of ${cluster.counts.nodes} are up. ${describeManagers(getNodes(machines))}`
+            : 'There is no swarm yet.'
       }
       actions={
         <>
@@ -158,6 +161,7 @@ export default () => {
         </>
       }
     >
+      <StaleBanner />
       {cluster && <MaintenanceBanner cluster={cluster.id} />}
       <ErrorList errors={errors} onRetry={reload} />
       {loading ? (

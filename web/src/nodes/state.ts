@@ -11,15 +11,21 @@ export type NodeWithUsage = NodeSummary & { usage: NodeResourceUsage | null };
 const toPercent = (used: number | null, total: number | null): number =>
   used && total ? (used / total) * 100 : 0;
 
-export const getNodeState = ({
-  status,
-  availability,
-  managerStatus,
-  usage,
-}: Pick<NodeWithUsage, 'availability' | 'managerStatus'> & {
-  status: Pick<NodeSummary['status'], 'state'>;
-  usage?: NodeResourceUsage | null;
-}): readonly [StateName, string] => {
+type ManagerFacts = Pick<NodeSummary, 'managerStatus' | 'stale' | 'isResponding'>;
+
+/** A cluster that cannot be read still lists its lost managers as Ready. Only their agents tell otherwise. */
+export const isSilentManager = ({ managerStatus, stale, isResponding }: ManagerFacts): boolean =>
+  stale && managerStatus !== null && isResponding === false;
+
+export const getNodeState = (
+  node: ManagerFacts &
+    Pick<NodeSummary, 'availability'> & {
+      status: Pick<NodeSummary['status'], 'state'>;
+      usage?: NodeResourceUsage | null;
+    },
+): readonly [StateName, string] => {
+  const { status, availability, managerStatus, usage } = node;
+  if (isSilentManager(node)) return ['bad', 'Not responding'];
   if (status.state !== 'READY')
     return ['bad', formatEnum(status.state).replace(/^./, (first) => first.toUpperCase())];
   if (managerStatus && managerStatus.reachability !== 'REACHABLE') return ['bad', 'Manager unreachable'];
@@ -36,10 +42,10 @@ export const getNodeState = ({
   return ['ok', 'Ready'];
 };
 
-export const describeNodeRole = ({ role, observedRole, managerStatus }: NodeSummary): string => {
+export const describeNodeRole = ({ role, observedRole, managerStatus, stale }: NodeSummary): string => {
   if (role !== observedRole) return role === 'MANAGER' ? 'Becoming a manager' : 'Becoming a worker';
   if (observedRole === 'WORKER') return 'Worker';
-  return managerStatus?.leader ? 'Manager, leader' : 'Manager';
+  return managerStatus?.leader && !stale ? 'Manager, leader' : 'Manager';
 };
 
 export const formatLabel = ({ key, value }: { key: string; value: string }): string =>

@@ -2,22 +2,24 @@
 import { Link } from 'wouter';
 import { useClusterHref } from '../frame/cluster.ts';
 import { type ClusterSummary, type ProblemSummary, useSituation } from '../frame/situation.tsx';
+import { ObservedState, StalenessProvider } from '../frame/staleness.tsx';
 import { plural } from '../ui/format.ts';
 import { Page, Section } from '../ui/page.tsx';
-import { State, type StateName } from '../ui/state.tsx';
+import type { StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
+import { formatTimeOrDate } from '../ui/time.tsx';
 import { describeOutage, formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ProblemList, selectRootProblems } from './problems.tsx';
 
 type ClusterRow = ClusterSummary & { problems: readonly ProblemSummary[]; href: string };
 
 const getClusterState = (row: ClusterRow): readonly [StateName, string] => {
-  const { problems, watcher } = row;
-  if (watcher?.stale) return ['off', 'Not connected'];
+  const { problems, counts, staleSince } = row;
+  if (staleSince) return ['off', `Unknown since ${formatTimeOrDate(staleSince)}`];
   const worst = problems[0]?.severity;
   const outage = describeOutage(row);
   if (worst === undefined || worst === 'NOTE')
-    return outage ? ['warn', outage] : ['ok', watcher ? 'No problems' : 'No problems in your stacks'];
+    return outage ? ['warn', outage] : ['ok', counts ? 'No problems' : 'No problems in your stacks'];
   return [worst === 'ERROR' ? 'bad' : 'warn', formatProblemCounts(problems)];
 };
 
@@ -31,12 +33,18 @@ const columns: readonly Column<ClusterRow>[] = [
     title: 'State',
     cell: (row) => {
       const [is, text] = getClusterState(row);
-      return <State is={is}>{text}</State>;
+      return (
+        <StalenessProvider clusterId={row.id}>
+          <ObservedState of="nodes" is={is}>
+            {text}
+          </ObservedState>
+        </StalenessProvider>
+      );
     },
   },
   {
     title: 'Nodes up',
-    cell: ({ counts, watcher }) => (!counts || watcher?.stale ? '–' : `${counts.ready} of ${counts.nodes}`),
+    cell: ({ counts, staleSince }) => (!counts || staleSince ? '–' : `${counts.ready} of ${counts.nodes}`),
     sortValue: ({ counts }) => counts?.nodes ?? -1,
     isNumber: true,
   },

@@ -21,11 +21,12 @@ export const formatProblemCounts = (problems: readonly ProblemSummary[]): string
  * @returns null if there is none.
  */
 export const describeOutage = (
-  { watcher, counts }: ClusterSummary,
+  { staleSince, servicesStaleSince, counts }: ClusterSummary,
   unreachableManagers = 0,
 ): string | null => {
-  if (!watcher || !counts) return null;
-  if (watcher.stale) return 'State unknown';
+  if (staleSince) return 'State unknown';
+  if (servicesStaleSince) return 'State of services unknown';
+  if (!counts) return null;
   if (counts.ready < counts.nodes) return `${plural(counts.nodes - counts.ready, 'node')} not ready`;
   return unreachableManagers > 0 ? `${plural(unreachableManagers, 'manager')} unreachable` : null;
 };

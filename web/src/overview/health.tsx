@@ -4,12 +4,14 @@ import type { CSSProperties } from 'react';
 import { Link } from 'wouter';
 import { OverviewNodesDocument, OverviewQuorumDocument } from '../../generated/documents.ts';
 import type { WholeClusterSummary } from '../frame/situation.tsx';
+import { useStaleSince } from '../frame/staleness.tsx';
 import { type LiveQueryResult, useLiveList, useLiveQuery } from '../live/live.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { formatBytes, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { getUsageState } from '../ui/state.tsx';
+import { formatTimeOrDate } from '../ui/time.tsx';
 import { getCellsPerRow, type NodeCell, NodeHoneycomb } from './node-honeycomb.tsx';
 import { getCurrentUsage } from './node-load.ts';
 import { maxNodeRows, NodeTable } from './node-table.tsx';
@@ -108,6 +110,12 @@ const ManagerSummary = ({ cluster, leader }: { cluster: string; leader: NodeCell
   );
 };
 
+const managerFaults: Partial<Record<WholeClusterSummary['state'], string>> = {
+  UNREACHABLE: 'None answers',
+  NO_LEADER: 'No leader',
+  QUORUM_LOST: 'No quorum',
+};
+
 const compareManagersFirst = (a: NodeCell, b: NodeCell): number =>
   Number(b.observedRole === 'MANAGER') - Number(a.observedRole === 'MANAGER') ||
   compareNames(a.hostname, b.hostname);
@@ -128,10 +136,12 @@ export const ClusterHealth = ({
   cluster: WholeClusterSummary;
   nodeList: NodeList;
 }) => {
+  const staleSince = useStaleSince('nodes');
   if (!items)
     return errors.length > 0 ? <ErrorList errors={errors} onRetry={reload} /> : <Loading what="nodes" />;
   const nodes = [...items].sort(compareManagersFirst);
   const inactiveCount = nodes.filter(({ availability }) => availability !== 'ACTIVE').length;
+  const managerFault = managerFaults[state];
   const isWide = getCellsPerRow(nodes.length) > getCellsPerRow(0);
   return (
     <Section
@@ -141,16 +151,22 @@ export const ClusterHealth = ({
       <div className={`health${isWide ? ' wide' : ''}`}>
         <div>
           <h3>Status</h3>
-          <p>
-            {counts.ready} of {counts.nodes} up{' '}
-            {inactiveCount > 0 && <small>{inactiveCount} drained or paused</small>}
-          </p>
+          {staleSince ? (
+            <p className="quiet">
+              Unknown <small>since {formatTimeOrDate(staleSince)}</small>
+            </p>
+          ) : (
+            <p>
+              {counts.ready} of {counts.nodes} up{' '}
+              {inactiveCount > 0 && <small>{inactiveCount} drained or paused</small>}
+            </p>
+          )}
           <NodeHoneycomb nodes={nodes} />
         </div>
-        {state === 'UNREACHABLE' ? (
+        {staleSince ? (
           <div>
             <h3>Managers</h3>
-            <p className="bad">None answers</p>
+            <p className={managerFault ? 'bad' : 'quiet'}>{managerFault ?? 'Unknown'}</p>
           </div>
         ) : (
           <ManagerSummary cluster={id} leader={nodes.find(({ managerStatus }) => managerStatus?.leader)} />

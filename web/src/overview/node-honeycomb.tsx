@@ -2,6 +2,8 @@
 import type { CSSProperties, KeyboardEvent } from 'react';
 import { Link } from 'wouter';
 import type { OverviewNodesQuery } from '../../generated/documents.ts';
+import { useStaleSince } from '../frame/staleness.tsx';
+import { getNodeState } from '../nodes/state.ts';
 import { getUsageState } from '../ui/state.tsx';
 
 export type NodeCell = OverviewNodesQuery['nodes']['edges'][number]['node'];
@@ -13,13 +15,18 @@ const maxCellsPerRow = 54;
 export const getCellsPerRow = (count: number): number =>
   Math.max(minCellsPerRow, Math.min(maxCellsPerRow, Math.ceil(Math.sqrt(count * 3))));
 
-const getCellAppearance = (node: NodeCell): { className: string; label: string; percent: number | null } => {
-  const { usage, status, availability } = node;
+const getCellAppearance = (
+  node: NodeCell,
+  isStale: boolean,
+): { className: string; label: string; percent: number | null } => {
+  const { usage, availability } = node;
   const percent = usage?.memoryTotalBytes
     ? Math.round(((usage.memoryUsedBytes ?? 0) / usage.memoryTotalBytes) * 100)
     : null;
   const disk = usage?.diskTotalBytes ? ((usage.diskUsedBytes ?? 0) / usage.diskTotalBytes) * 100 : 0;
-  if (status.state !== 'READY') return { className: 'bad', label: status.state.toLowerCase(), percent };
+  const [is, text] = getNodeState({ ...node, usage: null });
+  if (is === 'bad') return { className: 'bad', label: text.toLowerCase(), percent };
+  if (isStale) return { className: 'unknown', label: 'unknown', percent };
   if (availability !== 'ACTIVE')
     return { className: 'off', label: availability === 'DRAIN' ? 'drained' : 'paused', percent };
   const fullness = getUsageState(Math.max(percent ?? 0, disk));
@@ -31,6 +38,7 @@ const getCellAppearance = (node: NodeCell): { className: string; label: string; 
 };
 
 export const NodeHoneycomb = ({ nodes }: { nodes: readonly NodeCell[] }) => {
+  const isStale = useStaleSince('nodes') !== null;
   const width = getCellsPerRow(nodes.length);
   const rows = Array.from({ length: Math.ceil(nodes.length / width) }, (_, index) =>
     nodes.slice(index * width, (index + 1) * width),
@@ -55,7 +63,7 @@ export const NodeHoneycomb = ({ nodes }: { nodes: readonly NodeCell[] }) => {
       {rows.map((row, index) => (
         <div key={row[0]?.id}>
           {row.map((node, column) => {
-            const { className, label, percent } = getCellAppearance(node);
+            const { className, label, percent } = getCellAppearance(node, isStale);
             return (
               <Link
                 key={node.id}

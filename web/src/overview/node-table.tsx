@@ -1,8 +1,9 @@
 // The nodes on the overview, with their load. Of many, it lists those that need attention, then the busiest.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
+import { ObservedState } from '../frame/staleness.tsx';
 import { getNodeState } from '../nodes/state.ts';
-import { State, UsageBar, urgencyRanks } from '../ui/state.tsx';
+import { UsageBar, urgencyRanks } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import type { NodeCell } from './node-honeycomb.tsx';
 import { findHighestLoad, getCurrentUsage } from './node-load.ts';
@@ -22,7 +23,11 @@ const columns: readonly Column<NodeCell>[] = [
     title: 'State',
     cell: (node) => {
       const [is, text] = getNodeState(node);
-      return <State is={is}>{text}</State>;
+      return (
+        <ObservedState of="nodes" is={is}>
+          {text}
+        </ObservedState>
+      );
     },
   },
   {

@@ -8,13 +8,13 @@ import { ClusterMenu } from '../clusters/cluster-menu.tsx';
 import { useCluster } from '../frame/cluster.ts';
 import { lazyComponent } from '../frame/lazy-component.tsx';
 import { isWholeCluster, useSituation, type WholeClusterSummary } from '../frame/situation.tsx';
+import { StaleBanner } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { MaintenanceBanner } from '../maintenance/banner.tsx';
 import { useHasWholeCluster } from '../session/viewer.tsx';
 import { useStacks } from '../stacks/use-stacks.ts';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import { TimeSpan } from '../ui/time.tsx';
 import { ClustersOverview } from './clusters.tsx';
 import { FirstStackBanner, FirstStart } from './first-start.tsx';
 import { describeOutage, describeRest, formatCurrentTime, formatProblemCounts } from './heading.ts';
@@ -28,7 +28,7 @@ const StacksOverview = lazyComponent(() => import('./stacks-overview.tsx'));
 
 const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
   const { problems: allProblems } = useSituation();
-  const { id, name, watcher, state } = cluster;
+  const { id, name, state } = cluster;
   // Problems without a cluster belong to the server and apply to every cluster.
   const problems = selectRootProblems(allProblems).filter(
     ({ clusterId }) => clusterId === id || clusterId === null,
@@ -54,12 +54,7 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
           Adopt it to make changes through Skep.
         </Banner>
       )}
-      {watcher.stale && (
-        <Banner is="warn" title={`No manager of ${name} answers`}>
-          You see what was known {watcher.observedAt ? <TimeSpan at={watcher.observedAt} /> : 'some time'}{' '}
-          ago.
-        </Banner>
-      )}
+      <StaleBanner services={stacks.services} />
       {urgent.length === 0 && !outage && <FirstStackBanner cluster={cluster} />}
       <MaintenanceBanner cluster={id} />
       <ProblemsSection problems={urgent} />

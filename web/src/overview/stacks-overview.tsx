@@ -1,8 +1,8 @@
 // The overview of a cluster in which the viewer has only stacks: their problems, states and recent changes.
 import { RecentChanges } from '../activity/recent.tsx';
 import { type ClusterSummary, useSituation } from '../frame/situation.tsx';
+import { StaleBanner } from '../frame/staleness.tsx';
 import { ServicesUnavailable } from '../services/services-unavailable.tsx';
-import { StaleBanner } from '../services/stale-banner.tsx';
 import { listGrantedStacks } from '../session/grants.ts';
 import { useViewer } from '../session/viewer.tsx';
 import { useStacks } from '../stacks/use-stacks.ts';
@@ -22,9 +22,9 @@ export default ({ cluster }: { cluster: ClusterSummary }) => {
   const problemSummary = formatProblemCounts(urgent);
   const grantedStacks = listGrantedStacks(useViewer().grants, id);
   const stacks = useStacks(id);
-  const { services = [], errors, loading, reload } = stacks;
+  const { services, errors, loading, reload } = stacks;
   if (loading) return <Loading what="your stacks" />;
-  const isUnknown = errors.length > 0 || services.some(({ stale }) => stale);
+  const isUnknown = errors.length > 0 || cluster.servicesStaleSince !== null;
   return (
     <Page
       documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}

@@ -2,12 +2,13 @@
 import '../style/health.css';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
+import { ObservedMark } from '../frame/staleness.tsx';
 import { getDeploymentTime, getUrgencyRank, type StackRow } from '../stacks/columns.tsx';
 import { describeRunningTasks } from '../stacks/state.ts';
 import type { StackList } from '../stacks/use-stacks.ts';
 import { plural } from '../ui/format.ts';
 import { Section } from '../ui/page.tsx';
-import { Mark, urgencyRanks } from '../ui/state.tsx';
+import { urgencyRanks } from '../ui/state.tsx';
 import { Table } from '../ui/table.tsx';
 
 const maxRows = 10;
@@ -49,7 +50,7 @@ export const StacksSection = ({
         <ul className="other-stacks" aria-label="Other stacks">
           {others.map(({ id, href, state: [is, text] }) => (
             <li key={id} title={`${id}: ${text}`}>
-              <Mark is={is} label={text} />
+              <ObservedMark is={is} label={text} />
               <Link href={href}>{id}</Link>
             </li>
           ))}

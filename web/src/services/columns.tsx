@@ -1,6 +1,7 @@
 // The table columns for services and tasks that several pages share.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
+import { ObservedState } from '../frame/staleness.tsx';
 import {
   countTasks,
   formatJobProgress,
@@ -11,7 +12,7 @@ import {
   type ListedService,
 } from '../stacks/state.ts';
 import { formatBytes } from '../ui/format.ts';
-import { State, type StateName, urgencyRanks } from '../ui/state.tsx';
+import { type StateName, urgencyRanks } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 
@@ -23,8 +24,11 @@ const getDisplayedState = (service: ListedService): readonly [StateName, string]
   return [is, service.problem?.summary ?? text];
 };
 
+/** A service that its scheduler has not started yet needs no attention. */
 export const getServiceUrgency = (service: ListedService): number =>
-  urgencyRanks[getServiceState(service)[0]];
+  service.runStatus?.state === 'IDLE' && getServiceState(service)[0] === 'off'
+    ? urgencyRanks.ok
+    : urgencyRanks[getServiceState(service)[0]];
 
 export const formatPublishedPorts = ({ ports }: Pick<ListedService, 'ports'>): string =>
   ports.flatMap(({ published }) => published ?? []).join(', ');
@@ -103,7 +107,7 @@ export const serviceColumns: readonly Column<ListedService>[] = [
       const [is, text] = getDisplayedState(service);
       return (
         <span title={service.problem?.cause}>
-          <State is={is}>{text}</State>
+          <ObservedState is={is}>{text}</ObservedState>
         </span>
       );
     },

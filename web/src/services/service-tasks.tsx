@@ -2,6 +2,7 @@
 import './service-tasks.css';
 import { useMemo, useState } from 'react';
 import { ServiceTasksDocument, type ServiceTasksQuery } from '../../generated/documents.ts';
+import { ObservedState } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { NodeLink } from '../nodes/node-link.tsx';
 import { localizeTimes } from '../overview/problems.tsx';
@@ -12,7 +13,6 @@ import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { capitalize, formatEnum, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
-import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { taskUsageColumns } from './columns.tsx';
@@ -110,12 +110,12 @@ const columns: readonly Column<TaskRow>[] = [
   {
     title: 'State',
     cell: (task) => (
-      <State is={isRestarting(task, task.past[0]) ? 'bad' : getTaskMark(task)}>
+      <ObservedState is={isRestarting(task, task.past[0]) ? 'bad' : getTaskMark(task)}>
         <span className="nowrap">
           {isRestarting(task, task.past[0]) ? 'Restarting' : capitalize(formatEnum(task.state))}{' '}
           <span className="w quiet image">{getShortImage(task.image ?? '–')}</span>
         </span>
-      </State>
+      </ObservedState>
     ),
     sortValue: ({ state }) => state,
   },

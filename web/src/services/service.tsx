@@ -5,6 +5,7 @@ import { Link } from 'wouter';
 import { ServicePageDocument } from '../../generated/documents.ts';
 import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import { useSituation } from '../frame/situation.tsx';
+import { StaleBanner } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { ProblemsSection } from '../overview/problems.tsx';
@@ -28,7 +29,6 @@ import { ServiceHistory } from './service-history.tsx';
 import { useServiceMenu } from './service-menu.ts';
 import { ServiceProgress } from './service-progress.tsx';
 import { ServicesUnavailable } from './services-unavailable.tsx';
-import { StaleBanner } from './stale-banner.tsx';
 
 /** Returns text such as `6 tasks are running, image web:2.42.0, on port 443.` */
 const describeService = (service: ServiceSummary): string => {

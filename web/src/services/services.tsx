@@ -2,6 +2,7 @@
 // changed at once.
 import { useState } from 'react';
 import { useCluster } from '../frame/cluster.ts';
+import { StaleBanner } from '../frame/staleness.tsx';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { toServicePlace, wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -23,7 +24,6 @@ import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceActionName } from './service-actions.ts';
 import { useServiceMenu } from './service-menu.ts';
 import { ServicesUnavailable } from './services-unavailable.tsx';
-import { StaleBanner } from './stale-banner.tsx';
 import { TasksByNode } from './tasks-by-node.tsx';
 import { useServices } from './use-services.ts';
 

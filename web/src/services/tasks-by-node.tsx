@@ -2,6 +2,7 @@
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { NodeListDocument, TasksByNodeDocument, type TasksByNodeQuery } from '../../generated/documents.ts';
+import { ObservedMark, ObservedState } from '../frame/staleness.tsx';
 import { useLiveList } from '../live/live.tsx';
 import { getNodeState } from '../nodes/state.ts';
 import { useHasWholeCluster } from '../session/viewer.tsx';
@@ -9,7 +10,7 @@ import { compareNames } from '../ui/columns.ts';
 import { useFilter } from '../ui/filter.tsx';
 import { formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
-import { Mark, State, type StateName } from '../ui/state.tsx';
+import type { StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { getTaskMark, isCurrentTask, isRestarting } from './task-state.ts';
 
@@ -73,7 +74,16 @@ const columns: readonly Column<NodeRow>[] = [
       ),
     sortValue: ({ name }) => name,
   },
-  { title: 'State', cell: ({ state }) => state && <State is={state[0]}>{state[1]}</State>, breakpoint: 'm' },
+  {
+    title: 'State',
+    cell: ({ state }) =>
+      state && (
+        <ObservedState of="nodes" is={state[0]}>
+          {state[1]}
+        </ObservedState>
+      ),
+    breakpoint: 'm',
+  },
   {
     title: 'Running',
     cell: (row) =>
@@ -90,7 +100,7 @@ const columns: readonly Column<NodeRow>[] = [
       <span className="tags">
         {tasks.map(({ id, name, href, mark, state }) => (
           <Link key={id} href={href} className="tag" title={state} data-task={name}>
-            {mark !== 'ok' && <Mark is={mark} label={state} />} {name}
+            {mark !== 'ok' && <ObservedMark is={mark} label={state} />} {name}
           </Link>
         ))}
       </span>

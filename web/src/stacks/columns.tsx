@@ -3,6 +3,7 @@
 import { Link } from 'wouter';
 import { shortenCommitId } from '../../../shared/git-wording.ts';
 import type { DeploymentPartsFragment } from '../../generated/documents.ts';
+import { ObservedState } from '../frame/staleness.tsx';
 import { CpuCores, MemoryUsage, TaskCounts } from '../services/columns.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
@@ -42,9 +43,9 @@ const sum = (values: readonly (number | null | undefined)[]): number | null =>
  */
 const getStackState = (services: readonly ListedService[]): readonly [StateName, string] => {
   const states = services.map(getServiceState);
-  return (
-    states.find(([is, text]) => is !== 'ok' || text === 'Running') ?? states[0] ?? ['off', 'No services']
-  );
+  const isResting = ([is, text]: readonly [StateName, string]): boolean =>
+    is === 'ok' ? text !== 'Running' : text === 'Not started';
+  return states.find((state) => !isResting(state)) ?? states[0] ?? ['off', 'No services'];
 };
 
 const toStackRow = (
@@ -117,7 +118,7 @@ export const stackColumns: readonly Column<StackRow>[] = [
   },
   {
     title: 'State',
-    cell: ({ state: [is, text] }) => <State is={is}>{text}</State>,
+    cell: ({ state: [is, text] }) => <ObservedState is={is}>{text}</ObservedState>,
     sortValue: getUrgencyRank,
   },
   {

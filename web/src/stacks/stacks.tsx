@@ -1,8 +1,8 @@
 // The Stacks page. It lists a cluster's stacks, including those deployed with the Docker CLI.
 import { useCluster } from '../frame/cluster.ts';
+import { StaleBanner } from '../frame/staleness.tsx';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { ServicesUnavailable } from '../services/services-unavailable.tsx';
-import { StaleBanner } from '../services/stale-banner.tsx';
 import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';

@@ -13,7 +13,7 @@ const runStates: Record<NonNullable<Service['runStatus']>['state'], [StateName, 
   WAITING: ['ok', 'Waiting for its next run'],
   COMPLETED: ['ok', 'Completed'],
   FAILED: ['bad', 'Its last run failed'],
-  IDLE: ['ok', 'Not started'],
+  IDLE: ['off', 'Not started'],
 };
 
 /** Whether a periodic or one-time service is between runs, so that no task of it is missing. */
@@ -87,9 +87,11 @@ export const formatJobProgress = ({
   completedTasks === null ? null : `${completedTasks}${replicas === null ? '' : ` of ${replicas}`} completed`;
 
 /** Returns text such as `209 of 212 tasks are running`. */
-export const describeRunningTasks = (services: readonly Counts[]): string => {
+export const describeRunningTasks = (services: readonly (Counts & Pick<Service, 'stale'>)[]): string => {
   const { running, desired } = countTasks(services);
   const text = running === desired ? String(running) : `${running} of ${desired}`;
+  if (services.some(({ stale }) => stale))
+    return `${text} ${text === '1' ? 'task was' : 'tasks were'} last seen running`;
   return text === '1' ? '1 task is running' : `${text} tasks are running`;
 };
 

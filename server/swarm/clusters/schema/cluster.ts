@@ -1,7 +1,7 @@
 // The Cluster and ClusterCounts types.
 import { builder } from '../../../graphql/builder.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
-import { type Cluster, getClusterState } from '../cluster.ts';
+import { type Cluster, getClusterState, getStaleSince } from '../cluster.ts';
 import { formatAdvice, getClusterAdvice, getObservedQuorum } from '../health/advice.ts';
 import { getReminders } from '../health/reminders.ts';
 import { parseSwarmSettings } from '../settings.ts';
@@ -101,6 +101,13 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
       resolve: (cluster, _, { hosts, clock }) => getReminders(cluster, hosts, clock.now()),
     }),
     rootRotationInProgress: t.boolean({ resolve: ({ swarm }) => swarm?.rootRotationInProgress ?? false }),
+    staleSince: t.field({
+      type: 'DateTime',
+      nullable: true,
+      description:
+        'While the cluster cannot be read: the time of the last known state of its nodes and services. Otherwise null.',
+      resolve: getStaleSince,
+    }),
     watcher: t.field({ type: WatcherRef, resolve: (cluster) => cluster }),
   }),
 });

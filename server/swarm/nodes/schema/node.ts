@@ -164,6 +164,15 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
       description: 'The last read of the cluster failed, so this may be out of date.',
       resolve: ({ clusterId }, _, { clusters }) => clusters.find(clusterId)?.readError != null,
     }),
+    isResponding: t.boolean({
+      nullable: true,
+      description:
+        'Whether its engine answers through its agent. It is current also while the node is `stale`. Null without an agent.',
+      resolve: ({ id }, _, { hosts }) => {
+        const host = hosts.findByMember(id);
+        return host ? host.status === 'CONNECTED' && Boolean(host.report?.swarm) : null;
+      },
+    }),
     tasks: t.field({
       type: [TaskRef],
       nullable: true,
