@@ -24,11 +24,12 @@ export const newestFields = [
   'anonymousPath',
   'isShared',
   'rebuildLosses',
+  'latestVersion',
   'commit',
 ];
 
 /** The fields of that sort that 0.3.0 lacks too. */
-export const fieldsAfter030 = ['additionalPermissions'];
+export const fieldsAfter030 = ['failedDeployment', 'additionalPermissions'];
 
 /** 0: the server has all fields. 1: it is 0.3.0. 2: it is 0.2.0. 3: it is older. */
 export type ServerAge = 0 | 1 | 2 | 3;

@@ -19,6 +19,7 @@ import { fetchGitSources, type GitSource, gitSourceColumns, printSyncIssues } fr
 import { assertStackGranted } from '../grants.ts';
 import { addTaskFlags, type ListOptions } from '../list-filters.ts';
 import { lacksDeployQueue } from '../older-server.ts';
+import { printFailedDeployments } from '../output/failed-deployments.ts';
 import { type Column, printList } from '../output/print.ts';
 import { reportStackResult } from '../output/stack-result.ts';
 import { printTasks } from '../output/tasks.ts';
@@ -59,15 +60,14 @@ const fetchStacks = async (session: Session) => {
   const { id: cluster, name } = await resolveCluster(session);
   const stacks = (await session.request(StacksDocument, { cluster })).stacks ?? [];
   if (stacks.some(({ isStale }) => isStale)) warnStale(session, name);
-  return { cluster, stacks: stacks.map(({ isStale: _, ...stack }) => stack) };
+  return { cluster, stacks };
 };
 
 /** Docker's two columns stay alone unless a stack follows git. Such a stack is listed even without services. */
 const printStacks = async (session: Session): Promise<void> => {
   const { cluster, stacks } = await fetchStacks(session);
   const sources = await fetchGitSources(session, cluster);
-  if (sources.length === 0) return printList(session, stacks, stackColumns);
-  const rows = new Map<string, StackRow>(stacks.map((row) => [row.name, row]));
+  const rows = new Map<string, StackRow>(stacks.map(({ name, services }) => [name, { name, services }]));
   for (const gitSource of sources)
     rows.set(gitSource.stack, {
       name: gitSource.stack,
@@ -76,8 +76,13 @@ const printStacks = async (session: Session): Promise<void> => {
       gitSource,
     });
   const sorted = [...rows.values()].sort((a, b) => a.name.localeCompare(b.name, 'en'));
-  printList(session, sorted, [...stackColumns, ...gitSourceColumns]);
+  if (sources.length === 0) printList(session, [...rows.values()], stackColumns);
+  else printList(session, sorted, [...stackColumns, ...gitSourceColumns]);
   printSyncIssues(session, sources);
+  printFailedDeployments(
+    session,
+    stacks.filter(({ name }) => !rows.get(name)?.gitSource?.issue),
+  );
 };
 
 const addDeploy = (runtime: CliRuntime, stack: Command): void => {

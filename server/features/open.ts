@@ -189,6 +189,7 @@ export const openFeatures = async ({
     state,
     explainTask,
     usage,
+    versions,
     declarations,
     apiKeys,
     backups,

@@ -259,6 +259,43 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await page.getByText('No changes').waitFor();
   });
 
+  it('keeps a failed deployment visible after its automatic rollback, and rolls back the stack from Overview', async () => {
+    const { page, goto, perform, cluster } = fixture;
+    const deployCommand = (command: readonly string[], rollbackOnFailure = false) =>
+      perform('deployStack', {
+        cluster,
+        stack: 'wiki',
+        resolveImage: 'NEVER',
+        rollbackOnFailure,
+        files: [
+          {
+            name: 'stack.yml',
+            content: `services: { web: { image: bb:1, entrypoint: ${JSON.stringify(command)} } }`,
+          },
+        ],
+      });
+    const crash = ['sh', '-c', 'echo no database; exit 3'];
+    await deployCommand(gracefulCommand);
+    await deployCommand(crash, true);
+    await goto('/');
+    await page.getByRole('heading', { name: '1 failed deployment' }).waitFor();
+    const row = page.getByRole('row', { name: /^wiki/ });
+    await row.getByText('failed; Skep restored version 1').waitFor();
+    await row.getByRole('link', { name: 'wiki', exact: true }).click();
+    await page.getByText('Version 2 failed; Skep restored version 1').waitFor();
+    await page.locator('[data-failed-task]').getByText('no database').waitFor();
+    await expectAccessible();
+    await page.getByRole('link', { name: 'Edit the failed file' }).click();
+    await editor.getByText('no database').waitFor();
+
+    await deployCommand(crash);
+    await goto('/');
+    await page.getByRole('button', { name: 'Roll back the stack' }).click();
+    await confirmAction(dialog, 'Roll back', '');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+    await row.getByText('rolled back').waitFor();
+  });
+
   it('opens an export of a stack that Skep did not deploy', async () => {
     const { page, system } = fixture;
     const { host } = at(system.members, 0);

@@ -128,7 +128,8 @@ const findNodeRisks = async (
 };
 
 /** Updates with these flags replace no task that is in its place. */
-const restartPattern = /^skep service (?:rollback|update(?! --(?:constraint|label|update-failure-action)))/;
+const restartPattern =
+  /^skep (?:stack|service) (?:rollback|update(?! --(?:constraint|label|update-failure-action)))/;
 
 const findRisks = async (context: Context, { kind, subject }: Finding, step: NextStep): Promise<string[]> => {
   const command = step.command ?? '';

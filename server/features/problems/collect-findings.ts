@@ -11,6 +11,7 @@ import type { NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
+import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { GitSources } from '../git/follow/store.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
@@ -43,11 +44,13 @@ import type { StandbyDetector } from './detect-standby.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import type { Finding, Problem } from './problem.ts';
 import { refineOutage } from './refine-outages.ts';
+import { refineRollbacks } from './refine-rollbacks.ts';
 
 export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
   explainTask: TaskExplainer;
   usage: Usage;
+  versions: Pick<VersionStore, 'list'>;
   declarations: Declarations;
   repositories: Pick<RepositoryService, 'get' | 'listStored' | 'onChange'>;
   gitSources: Pick<GitSources, 'get' | 'list' | 'onChange'>;
@@ -176,7 +179,9 @@ export const createFindingCollector = (
     const followed = sources.gitSources
       .list()
       .filter(({ clusterId }) => !clusters.find(clusterId)?.dissolvedAt);
-    const refined = findings.map((finding) => refineOutage(sources, finding));
+    const refined = (await refineRollbacks(sources, findings)).map((finding) =>
+      refineOutage(sources, finding),
+    );
     const withSyncs = addSyncFindings(sources, followed, operations, refined);
     return detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
   };

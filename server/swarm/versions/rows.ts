@@ -61,18 +61,18 @@ export const readVersions = async (
 /** SQLite limits the depth of a condition. */
 const stacksPerQuery = 100;
 
-/** Returns the newest version of each stack of a cluster, by its name. */
+/** Returns the two newest versions of each stack of a cluster, newest first, by its name. */
 export const readLatestStackVersions = async (
   client: Database['read'],
   clusterId: string,
-): Promise<Map<string, Version>> => {
+): Promise<Map<string, Version[]>> => {
   const where = { clusterId, kind: 'STACK' };
   const groups = await client.version.groupBy({ by: ['name'], where, _max: { number: true } });
-  const keys = groups.map(({ name, _max }) => ({ name, number: _max.number ?? 0 }));
-  const latest = new Map<string, Version>();
+  const keys = groups.map(({ name, _max }) => ({ name, number: { gte: (_max.number ?? 0) - 1 } }));
+  const latest = new Map<string, Version[]>();
   while (keys.length > 0)
     for (const version of await readVersions(client, { ...where, OR: keys.splice(0, stacksPerQuery) }))
-      latest.set(version.name, version);
+      latest.set(version.name, [...(latest.get(version.name) ?? []), version]);
   return latest;
 };
 

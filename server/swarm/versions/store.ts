@@ -196,7 +196,7 @@ export const createVersionStore = async ({
     isEnabled,
     /** Returns the versions without their content, newest first. */
     list,
-    readLatestOfStacks: (clusterId: string): Promise<Map<string, Version>> =>
+    readLatestOfStacks: (clusterId: string): Promise<Map<string, Version[]>> =>
       readLatestStackVersions(db.read, clusterId),
     /**
      * Decrypts a version. It checks no permission and writes no audit record.

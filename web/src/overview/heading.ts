@@ -1,7 +1,8 @@
 // Formats the overview's heading: the problem counts and the current time.
 
 import type { ClusterSummary, ProblemSummary } from '../frame/situation.tsx';
-import { plural } from '../ui/format.ts';
+import type { StackRow } from '../stacks/columns.tsx';
+import { formatNames, plural } from '../ui/format.ts';
 import { getUsageState } from '../ui/state.tsx';
 import type { Load } from './node-load.ts';
 
@@ -31,16 +32,33 @@ export const describeOutage = (
   return unreachableManagers > 0 ? `${plural(unreachableManagers, 'manager')} unreachable` : null;
 };
 
+const listFailedStacks = (stacks: readonly StackRow[]): string[] =>
+  stacks.flatMap(({ id, failedDeployment }) => (failedDeployment ? id : []));
+
+const isHigh = (load: Load | undefined): load is Load =>
+  load !== undefined && getUsageState(load.percent) !== 'ok';
+
+/** The heading while there is no problem and no outage. It never denies what the page shows in red. */
+export const describeWithoutProblems = (stacks: readonly StackRow[], load?: Load): string => {
+  const failedCount = listFailedStacks(stacks).length;
+  if (failedCount > 0) return plural(failedCount, 'failed deployment');
+  return isHigh(load)
+    ? `High ${load.resource === 'CPU' ? 'CPU' : load.resource.toLowerCase()} usage`
+    : 'No problems';
+};
+
 /** The sentence below the heading. It never denies an outage or a high load that is not a problem yet. */
 export const describeRest = (
   cluster: string,
   hasProblems: boolean,
   outage: string | null,
   load: Load | undefined,
+  stacks: readonly StackRow[],
 ): string => {
   if (outage !== null) return hasProblems ? outage : 'The cause is not known yet';
-  if (load && getUsageState(load.percent) !== 'ok')
-    return `${load.resource} is at ${load.percent}% on ${load.hostname}`;
+  if (isHigh(load)) return `${load.resource} is at ${load.percent}% on ${load.hostname}`;
+  const failed = listFailedStacks(stacks);
+  if (failed.length > 0) return `The last deployment of ${formatNames(failed, 'stack')} failed`;
   return hasProblems ? `No other problems in ${cluster}` : `All nodes of ${cluster} are up`;
 };
 

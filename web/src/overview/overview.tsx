@@ -17,7 +17,13 @@ import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { ClustersOverview } from './clusters.tsx';
 import { FirstStackBanner, FirstStart } from './first-start.tsx';
-import { describeOutage, describeRest, formatCurrentTime, formatProblemCounts } from './heading.ts';
+import {
+  describeOutage,
+  describeRest,
+  describeWithoutProblems,
+  formatCurrentTime,
+  formatProblemCounts,
+} from './heading.ts';
 import { ClusterHealth, useOverviewNodes } from './health.tsx';
 import { NoSwarm } from './no-swarm.tsx';
 import { findHighestLoad } from './node-load.ts';
@@ -45,8 +51,8 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
   return (
     <Page
       documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
-      title={problemSummary || outage || 'No problems'}
-      text={`${formatCurrentTime()}. ${describeRest(name, problemSummary !== '', outage, load)}.`}
+      title={problemSummary || outage || describeWithoutProblems(stacks.rows, load)}
+      text={`${formatCurrentTime()}. ${describeRest(name, problemSummary !== '', outage, load, stacks.rows)}.`}
       actions={<ClusterMenu cluster={cluster} />}
     >
       {state === 'DISCOVERED' && (

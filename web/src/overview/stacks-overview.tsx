@@ -10,7 +10,7 @@ import { formatList } from '../ui/format.ts';
 import { Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { FirstStackBanner } from './first-start.tsx';
-import { formatCurrentTime, formatProblemCounts } from './heading.ts';
+import { describeWithoutProblems, formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ProblemList, ProblemsSection, selectRootProblems } from './problems.tsx';
 import { StacksSection } from './stacks-section.tsx';
 
@@ -28,7 +28,7 @@ export default ({ cluster }: { cluster: ClusterSummary }) => {
   return (
     <Page
       documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
-      title={problemSummary || (isUnknown ? 'State unknown' : 'No problems')}
+      title={problemSummary || (isUnknown ? 'State unknown' : describeWithoutProblems(stacks.rows))}
       text={`${formatCurrentTime()}. In ${name}, you have access to ${formatList(grantedStacks)}.`}
     >
       {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}

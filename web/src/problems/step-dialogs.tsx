@@ -5,6 +5,7 @@ import type { ProblemSummary } from '../frame/situation.tsx';
 import type { ProblemStep } from './step-link.ts';
 
 const RecoveryDialog = lazyComponent(() => import('../clusters/recovery-dialog.tsx'));
+const RollbackStackDialog = lazyComponent(() => import('../stacks/rollback-dialog.tsx'));
 const UnlockDialog = lazyComponent(() => import('../clusters/unlock-dialog.tsx'));
 const UnlockKeyDialog = lazyComponent(() => import('../clusters/unlock-key-dialog.tsx'));
 
@@ -21,6 +22,14 @@ export const findStepDialog = (
       label: 'Unlock',
       permission: 'cluster:update',
       render: (close) => <UnlockDialog hosts={hosts} onClose={close} />,
+    };
+  }
+  if (mutation?.name === 'rollbackStack') {
+    const { stack } = mutation.input as { stack: string };
+    return {
+      label: 'Roll back the stack',
+      permission: 'service:write',
+      render: (close) => <RollbackStackDialog cluster={clusterId} name={stack} onClose={close} />,
     };
   }
   if (view?.kind === 'UNLOCK_KEY')

@@ -27,6 +27,8 @@ export type StackRow = {
   changedAt: string;
   /** Null if Skep did not deploy what runs now. */
   deployment?: DeploymentPartsFragment | null;
+  /** It is `deployment`, or the version before that automatic rollback. */
+  failedDeployment?: DeploymentPartsFragment | null;
   /** Null if unknown. */
   cpuPercent: number | null;
   memoryBytes: number | null;
@@ -144,9 +146,12 @@ export const stackColumns: readonly Column<StackRow>[] = [
   },
   {
     title: 'Last deployment',
-    cell: ({ deployment, changedAt }) =>
+    cell: ({ deployment, failedDeployment, changedAt }) =>
       deployment ? (
-        <DeploymentLine version={deployment} />
+        <DeploymentLine
+          version={failedDeployment ?? deployment}
+          latest={failedDeployment ? deployment : undefined}
+        />
       ) : (
         changedAt && (
           <span className="quiet nowrap">

@@ -1,5 +1,6 @@
 // Says in one line when a stack was deployed, and by whom or from which commit.
 import type { ReactNode } from 'react';
+import { describeAutomaticRollback } from '../../../shared/failed-deployment.ts';
 import { shortenCommitId } from '../../../shared/git-wording.ts';
 import type { DeploymentPartsFragment } from '../../generated/documents.ts';
 import { TimeSpan } from '../ui/time.tsx';
@@ -12,10 +13,14 @@ const outcomeLabels: Readonly<Record<string, readonly [className: string, text: 
 
 export const DeploymentLine = ({
   version: { cause, outcome, actor, commit, createdAt },
+  latest,
 }: {
   version: DeploymentPartsFragment;
+  /** The newest version of the stack, if `version` is its failed deployment. */
+  latest?: DeploymentPartsFragment | undefined;
 }): ReactNode => {
   const label = outcomeLabels[outcome];
+  const rollback = latest && describeAutomaticRollback(latest);
   return (
     <span className="quiet long">
       {cause === 'ROLLBACK' && 'rolled back '}
@@ -33,6 +38,7 @@ export const DeploymentLine = ({
           , <span className={label[0]}>{label[1]}</span>
         </>
       )}
+      {rollback && `; ${rollback}`}
     </span>
   );
 };

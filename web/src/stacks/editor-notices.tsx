@@ -2,6 +2,7 @@
 
 import { Link } from 'wouter';
 import { formatActor } from '../../../shared/activity/describe-record.ts';
+import { findFailedDeployment } from '../../../shared/failed-deployment.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatDateTime } from '../ui/format.ts';
@@ -25,11 +26,20 @@ export const OriginText = ({ cluster, opened }: { cluster: string; opened: Opene
     return 'Change the file or a variable: the plan follows. Nothing happens until you deploy.';
   if (origin.kind === 'EXPORT') return `${exportCauses[origin.cause]} Secrets and configs stay as they are.`;
   const { number, actor, createdAt, outcome } = origin.version;
+  const failed = findFailedDeployment(versions);
   return (
     <>
       The files of version {number} ({formatActor(actor)}, {formatDateTime(createdAt)})
       {outcome === 'FAILED' && ', which failed'}.{' '}
       {number !== findLastWritten(versions)?.number && 'Secrets and configs keep their current values. '}
+      {failed && failed.number !== number && (
+        <>
+          <Link href={getEditorPath(cluster, source.name, failed.number)}>
+            Edit the failed version {failed.number}
+          </Link>
+          {' · '}
+        </>
+      )}
       <Link href={getEditorPath(cluster, source.name, 'running')}>Export the running services instead</Link>
     </>
   );

@@ -4,7 +4,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { VersionTable } from '../versions/version-table.tsx';
-import { RollbackStackDialog } from './rollback-dialog.tsx';
+import RollbackStackDialog from './rollback-dialog.tsx';
 import { getEditorPath } from './state.ts';
 import { useStackVersions } from './use-versions.ts';
 

@@ -7,7 +7,7 @@ import { useRequest } from '../live/live.tsx';
 import { PlanSteps } from './plan.tsx';
 
 /** @param to the version. By default, the server chooses the last good one. */
-export const RollbackStackDialog = ({
+export default ({
   cluster,
   name,
   to = null,

@@ -20,10 +20,11 @@ import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Tabs } from '../ui/tabs.tsx';
+import { FailedDeploymentBanner } from './failed-deployment-banner.tsx';
 import { GitSourceSection } from './git/source-section.tsx';
 import { getFollowPath, useGitSources } from './git/sources.ts';
 import { StackHistory } from './history.tsx';
-import { RollbackStackDialog } from './rollback-dialog.tsx';
+import RollbackStackDialog from './rollback-dialog.tsx';
 import { describeRunningTasks, getEditorPath } from './state.ts';
 
 const path = [{ title: 'Stacks', href: '/stacks' }];
@@ -58,6 +59,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
         text={source ? 'It follows git, and has no services.' : 'It was removed, or you cannot see it.'}
       >
         <ErrorList errors={errors} onRetry={reload} />
+        {isVisible && !source && <FailedDeploymentBanner place={place} hasProblems={false} />}
         {source && <GitSourceSection source={source} />}
         {isVisible && (
           <>
@@ -142,6 +144,9 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       <ErrorList errors={errors} onRetry={reload} />
       <StaleBanner services={services} />
       {running && <ActiveOperationBanner operation={running} />}
+      {!running && !source?.issue && (
+        <FailedDeploymentBanner place={place} hasProblems={problems.length > 0} />
+      )}
       {source && <GitSourceSection source={source} />}
       {problems.length > 0 && (
         <Section title="Problems">

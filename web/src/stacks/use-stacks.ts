@@ -26,10 +26,13 @@ export const useStacks = (cluster: string | undefined): StackList => {
     const deployments = new Map(
       data?.stacks
         ?.filter(({ latestVersion }) => ['DEPLOY', 'ROLLBACK'].includes(latestVersion?.cause ?? ''))
-        .map(({ name, latestVersion }) => [name, latestVersion]),
+        .map((stack) => [stack.name, stack]),
     );
     const stacks = cluster && list.services ? groupIntoStacks(cluster, list.services, sources) : [];
-    return stacks.map((row) => ({ ...row, deployment: deployments.get(row.id) ?? null }));
+    return stacks.map((row) => {
+      const { latestVersion = null, failedDeployment = null } = deployments.get(row.id) ?? {};
+      return { ...row, deployment: latestVersion, failedDeployment };
+    });
   }, [cluster, list.services, sources, data]);
   return { ...list, rows, columns: sources.length > 0 ? stackColumnsWithGit : stackColumns };
 };

@@ -1,6 +1,7 @@
 // Shows who or which commit last deployed a stack, and opens what that changed.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
+import { findFailedDeployment } from '../../../shared/failed-deployment.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { DeploymentLine } from '../stacks/deployment-line.tsx';
 import { getImageVersion, getNameInStack, getShortImage, type ListedService } from '../stacks/state.ts';
@@ -59,7 +60,10 @@ const VersionSummary = ({
             found in the cluster <TimeSpan at={createdAt} /> ago
           </span>
         ) : (
-          <DeploymentLine version={version} />
+          <DeploymentLine
+            version={version}
+            latest={version === findFailedDeployment(versions) ? versions[0] : undefined}
+          />
         )}
       </p>
       {commit && <CommitSummary commit={commit} />}
@@ -109,9 +113,10 @@ const UnfinishedUpdates = ({ services }: ServicesProps): ReactNode => {
 export const DeploymentCard = ({ cluster, stack, services }: StackProps & ServicesProps): ReactNode => {
   const { versions, errors, loading, reload } = useStackVersions(cluster, stack, { pollSeconds: 15 });
   const written = versions.find(({ cause }) => cause !== 'OBSERVED');
-  const shown = versions.filter(
-    (version, index) => (index === 0 || version === written) && version.cause !== 'REMOVE',
-  );
+  const failed = findFailedDeployment(versions);
+  const shown = failed
+    ? [failed]
+    : versions.filter((version, index) => (index === 0 || version === written) && version.cause !== 'REMOVE');
   return (
     <Card title="Last deployment">
       <ErrorList errors={errors} onRetry={reload} />

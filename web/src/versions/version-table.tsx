@@ -1,6 +1,7 @@
 // Lists the stored versions of a stack or service, newest first, with their outcomes and actions.
 import { Link } from 'wouter';
 import { formatActor } from '../../../shared/activity/describe-record.ts';
+import { isAutomaticRollback } from '../../../shared/failed-deployment.ts';
 import { shortenDigest } from '../../../shared/short-digest.ts';
 import type { VersionPartsFragment } from '../../generated/documents.ts';
 import { useClusterId } from '../frame/cluster.ts';
@@ -36,10 +37,13 @@ const causeLabels: Readonly<Record<string, string>> = {
   OBSERVED: 'Found in the cluster',
 };
 
-const describeCause = ({ cause, restoredFrom, previous }: Row, { kind }: VersionSubject): string =>
-  cause === 'OBSERVED' && kind === 'STACK' && previous
-    ? 'Saved the changes since the last deployment'
-    : `${causeLabels[cause] ?? formatEnum(cause)}${restoredFrom === null ? '' : ` to version ${restoredFrom}`}`;
+const describeCause = (row: Row, { kind }: VersionSubject): string => {
+  const { cause, restoredFrom, previous } = row;
+  if (cause === 'OBSERVED' && kind === 'STACK' && previous)
+    return 'Saved the changes since the last deployment';
+  const target = restoredFrom === null ? '' : ` to version ${restoredFrom}`;
+  return `${causeLabels[cause] ?? formatEnum(cause)}${target}${isAutomaticRollback(row, previous) ? ', automatically' : ''}`;
+};
 
 /** Names the images that the previous version did not have. */
 const describeNewImages = ({ images, previous }: Row): string => {

@@ -1,5 +1,6 @@
 // Executes a planned deployment and records it as a version.
 import { isDeepStrictEqual } from 'node:util';
+import { findFailedDeployment } from '../../../../shared/failed-deployment.ts';
 import type { Json } from '../../../../shared/json.ts';
 import type { Run } from '../../../operations/action.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
@@ -19,7 +20,10 @@ import { executeSteps, toVersionOutcome } from './execute-steps.ts';
 export const getDeployDeadline = (run: Run, { detach, deadlineSeconds, turnAt }: DeployPlan): Date | null =>
   detach ? null : computeDeadline(run.clock, new Date(turnAt ?? run.operation.startedAt), deadlineSeconds);
 
-/** The same files again are the same version, unless that version failed or has another commit. */
+/**
+ * The same files again are the same version, unless that version failed, has another commit, or is the automatic
+ * rollback of a failure, which only a new version ends.
+ */
 const findRepeatedVersion = async (
   { history, drift, steps }: DeploymentPlan,
   content: VersionContent,
@@ -28,6 +32,7 @@ const findRepeatedVersion = async (
   const [newest] = history.versions;
   const isRepeated =
     (newest?.outcome === 'SUCCEEDED' || newest?.outcome === 'UNVERIFIED') &&
+    findFailedDeployment(history.versions) === null &&
     (!commit || commit.id === newest.commit?.id) &&
     drift.newest !== null &&
     !steps.some(changesService) &&

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { gracefulCommand } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import {
   crashingService,
   job,
@@ -91,6 +92,39 @@ describe.concurrent(`the rollback of a stack, on ${enginesLabel}`, () => {
     expect(listWarningCodes(await lab.rollBack('retry', { to: 2, dryRun: true }))).toContain(
       'VERSION_NOT_GOOD',
     );
+  });
+
+  it('reports a failed deployment until the next one or a requested rollback', async () => {
+    const [good, bad] = [{ web: service('good') }, { web: crashingService('bad') }];
+    const readFailed = async (): Promise<unknown> => {
+      const { stacks } = await lab.system.graphql(
+        'query($cluster: ID!) { stacks(cluster: $cluster) { name failedDeployment { number } } }',
+        { cluster: lab.cluster },
+      );
+      return stacks.find(({ name }: { name: string }) => name === 'visible').failedDeployment;
+    };
+    await lab.deploy('visible', good);
+    await lab.tryDeploy('visible', bad, { rollbackOnFailure: true });
+    expect(await readFailed()).toEqual({ number: 2 });
+    const skep = createAdminCli(lab.system);
+    expect((await skep('stack ls')).err).toContain(
+      'visible: Version 2 failed; Skep restored version 1. See:',
+    );
+    expect((await skep('stack ls --format json')).out).not.toMatch(/failedDeployment|latestVersion/);
+    await lab.deploy('visible', good);
+    expect(await readFailed()).toBeNull();
+
+    await lab.tryDeploy('visible', bad);
+    expect(await readFailed()).toEqual({ number: 5 });
+    const { mutation } = await until(async () => {
+      const { problems } = await lab.system.graphql(
+        '{ problems { stack alternativeStep { mutation { name input } } } }',
+      );
+      return problems.find(({ stack }: { stack: string }) => stack === 'visible')?.alternativeStep;
+    }, 'the problem offers a rollback');
+    expect(mutation.name).toBe('rollbackStack');
+    expect(await lab.perform(mutation.name, mutation.input)).toMatchObject(succeeded);
+    expect(await readFailed()).toBeNull();
   });
 
   it('returns to a failed version only on request, and leaves it again', async () => {

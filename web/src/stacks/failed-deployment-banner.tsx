@@ -1,0 +1,59 @@
+// Keeps a failed deployment visible on the page of its stack, with its cause, its log lines and its file.
+import type { ReactNode } from 'react';
+import { describeFailedDeployment, findFailedDeployment } from '../../../shared/failed-deployment.ts';
+import { DeploymentFailureDocument } from '../../generated/documents.ts';
+import { useLiveQuery } from '../live/live.tsx';
+import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
+import { usePermission } from '../session/viewer.tsx';
+import { LinkButton } from '../ui/button.tsx';
+import { labelMessage } from '../ui/label-message.ts';
+import { Banner } from '../ui/notice.tsx';
+import { getEditorPath } from './state.ts';
+import { useStackVersions } from './use-versions.ts';
+
+/** @param hasProblems whether the page lists problems, which already show the cause and the log lines. */
+export const FailedDeploymentBanner = ({
+  place,
+  hasProblems,
+}: {
+  place: { cluster: string; stack: string };
+  hasProblems: boolean;
+}): ReactNode => {
+  const { cluster, stack } = place;
+  const checkPermission = usePermission(place);
+  const { versions } = useStackVersions(cluster, stack, { pollSeconds: 15 });
+  const [latest] = versions;
+  const failed = findFailedDeployment(versions);
+  const isRestored = latest?.outcome === 'SUCCEEDED';
+  const hasDetails = isRestored || !hasProblems;
+  const { data } = useLiveQuery(
+    DeploymentFailureDocument,
+    { id: failed?.operationId ?? '' },
+    { topics: [], pause: !failed || !hasDetails || checkPermission('operation:read') !== null },
+  );
+  if (!failed || !latest) return null;
+  const cause = data?.operation?.targets.find(({ state }) => state === 'FAILED')?.failure?.message;
+  return (
+    <Banner
+      is={isRestored ? 'warn' : 'bad'}
+      title={describeFailedDeployment(failed, latest)}
+      actions={
+        <LinkButton
+          href={getEditorPath(cluster, stack, failed.number)}
+          disabledReason={checkPermission('service:write')}
+        >
+          Edit the failed file
+        </LinkButton>
+      }
+      below={
+        hasDetails && (
+          <div className="strip-details">
+            <FailedTaskLogs operationId={failed.operationId} place={place} />
+          </div>
+        )
+      }
+    >
+      {hasDetails && cause && labelMessage('Cause', cause)}
+    </Banner>
+  );
+};
