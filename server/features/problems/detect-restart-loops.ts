@@ -4,17 +4,32 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cause } from '../../swarm/nodes/task-cause.ts';
 import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
-import { kindLabel, restartsAfterSuccess } from '../../swarm/services/kinds/service-kind.ts';
+import {
+  getDeclaredKind,
+  getRestartDelayMs,
+  kindLabel,
+  restartsAfterSuccess,
+} from '../../swarm/services/kinds/service-kind.ts';
 import { hasFailed, isJob } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
+import { getStartupGraceMs, getStateAgeMs, isRunning } from './task-timing.ts';
 
-/** `cause` is null if the error of `lastEnded` has it. `isIntermittent` means that the tasks do run for a while. */
-export type RestartLoop = { lastEnded: Task; cause: Cause | null; isIntermittent: boolean };
+export type RestartLoop = {
+  lastEnded: Task;
+  /** Null if the error of `lastEnded` has the cause. */
+  cause: Cause | null;
+  /** The tasks do run for a while. */
+  isIntermittent: boolean;
+  /** The tasks run for minutes or hours, so the slot is up most of the time. */
+  isSlow: boolean;
+};
 
 /** A program that runs longer may end on purpose, such as a worker that exits after some jobs. */
 const exitLoop = { count: 3, maxLifetimeMs: 120_000 };
 /** A health check never kills a task on purpose. */
 const healthLoop = { count: 2, maxLifetimeMs: 300_000 };
+/** Crashes that are further apart count as separate incidents. */
+const slowLoop = { count: 3, maxLifetimeMs: 6 * 3_600_000 };
 const minStableMs = 30_000;
 /** A task that lasts this long, including its restart delay, does work between two restarts. */
 const intermittentAfterMs = 45_000;
@@ -49,6 +64,52 @@ const explainExitZero = ({ name }: Service): Cause => {
   };
 };
 
+/** Tasks that ended one after another, newest first. The loop is over once a task has lasted `stableMs`. */
+type Series = { tasks: readonly Task[]; lifetimeMs: number; stableMs: number; isSlow: boolean };
+
+const takeWhile = (tasks: readonly Task[], matches: (task: Task) => boolean): readonly Task[] => {
+  const end = tasks.findIndex((task) => !matches(task));
+  return end === -1 ? tasks : tasks.slice(0, end);
+};
+
+const findFastSeries = (ended: readonly Task[]): Series | null => {
+  const takeSeries = ({ count, maxLifetimeMs }: typeof exitLoop, matches: (task: Task) => boolean) => {
+    const series = takeWhile(ended, (task) => getLifetimeMs(task) <= maxLifetimeMs && matches(task));
+    return series.length >= count ? series : null;
+  };
+  // A program that exits with code 0 when it is stopped gets its error only when its agent has explained it.
+  const isUnexplained = (task: Task): boolean => task === ended[0] && !task.error;
+  const tasks =
+    takeSeries(exitLoop, () => true) ??
+    (ended.slice(0, 3).filter(wasUnhealthy).length >= healthLoop.count
+      ? takeSeries(healthLoop, (task) => wasUnhealthy(task) || isUnexplained(task))
+      : null);
+  if (!tasks) return null;
+  const lifetimeMs = Math.max(...tasks.map(getLifetimeMs));
+  return { tasks, lifetimeMs, stableMs: Math.max(minStableMs, 2 * lifetimeMs), isSlow: false };
+};
+
+const wasLostInRestart = ({ endedBeforeRestart, error }: Task): boolean =>
+  endedBeforeRestart === true || /^No such container/i.test(error ?? '');
+
+const findSlowSeries = (service: Service, ended: readonly Task[]): Series | null => {
+  const mayExit = service.ports.length === 0 && getDeclaredKind(service) !== 'server';
+  const crashes = takeWhile(ended, (task) => (hasFailed(task) || !mayExit) && !wasLostInRestart(task));
+  // The lifetime of the oldest task is no interval between two crashes: it may have run for months.
+  const intervalsMs = takeWhile(crashes.slice(0, -1), (task) => getLifetimeMs(task) <= slowLoop.maxLifetimeMs)
+    .map(getLifetimeMs)
+    .sort((a, b) => b - a);
+  const [longestMs = 0, secondLongestMs = 0] = intervalsMs;
+  // One long run between quick crashes separates two incidents.
+  if (intervalsMs.length + 1 < slowLoop.count || secondLongestMs <= minStableMs) return null;
+  return {
+    tasks: crashes,
+    lifetimeMs: longestMs,
+    stableMs: Math.min(2 * longestMs, 4 * secondLongestMs),
+    isSlow: secondLongestMs > exitLoop.maxLifetimeMs,
+  };
+};
+
 /** @param slotTasks the tasks of one slot, newest first. */
 export const findRestartLoop = (
   service: Service,
@@ -57,37 +118,32 @@ export const findRestartLoop = (
 ): RestartLoop | null => {
   const [newest] = slotTasks;
   if (!newest || slotTasks.length < healthLoop.count || isJob(service)) return null;
-  const earlier = hasNotEnded(newest) ? slotTasks.slice(1) : slotTasks;
   const updatedAtMs = service.updateStatus?.startedAt?.getTime() ?? 0;
   // A task that was stopped on purpose or belongs to an earlier spec ends the series.
-  const hasEndedByItself = (task: Task): boolean =>
-    Date.parse(task.createdAt) >= updatedAtMs &&
-    task.state !== 'REJECTED' &&
-    (hasFailed(task) || isRestartedAfterSuccess(service, task));
-  const takeSeries = ({ count, maxLifetimeMs }: typeof exitLoop, matches: (task: Task) => boolean) => {
-    const end = earlier.findIndex(
-      (task) => !hasEndedByItself(task) || getLifetimeMs(task) > maxLifetimeMs || !matches(task),
-    );
-    const series = end === -1 ? earlier : earlier.slice(0, end);
-    return series.length >= count ? series : null;
-  };
-  // A program that exits with code 0 when it is stopped gets its error only when its agent has explained it.
-  const isUnexplained = (task: Task): boolean => task === earlier[0] && !task.error;
-  const series =
-    takeSeries(exitLoop, () => true) ??
-    (earlier.slice(0, 3).filter(wasUnhealthy).length >= healthLoop.count
-      ? takeSeries(healthLoop, (task) => wasUnhealthy(task) || isUnexplained(task))
-      : null);
-  const [last] = series ?? [];
-  if (!series || !last) return null;
-  const lifetimeMs = Math.max(...series.map(getLifetimeMs));
+  const ended = takeWhile(
+    hasNotEnded(newest) ? slotTasks.slice(1) : slotTasks,
+    (task) =>
+      Date.parse(task.createdAt) >= updatedAtMs &&
+      task.state !== 'REJECTED' &&
+      (hasFailed(task) || isRestartedAfterSuccess(service, task)),
+  );
+  const [last] = ended;
+  if (!last) return null;
+  const sinceLastMs = getStateAgeMs(last, now);
+  // A replacement that does not start is an outage with a cause of its own.
+  const isLate =
+    !isRunning(newest) &&
+    sinceLastMs > getRestartDelayMs(service) + Math.max(minStableMs, getStartupGraceMs(service, newest));
   // The loop is over when a task has outlived its predecessors by far, or when no task follows.
-  const stableMs = hasNotEnded(newest) ? Math.max(minStableMs, 2 * lifetimeMs) : 2_000;
-  if (now.getTime() - Date.parse(last.stateAt) >= stableMs) return null;
-  const lastEnded = hasFailed(last) ? last : (series.slice(1, 2).find(wasUnhealthy) ?? last);
+  const series = [findFastSeries(ended), isLate ? null : findSlowSeries(service, ended)].find(
+    (candidate) => candidate && sinceLastMs < (hasNotEnded(newest) ? candidate.stableMs : 2_000),
+  );
+  if (!series) return null;
+  const lastEnded = hasFailed(last) ? last : (series.tasks.slice(1, 2).find(wasUnhealthy) ?? last);
   return {
     lastEnded,
-    isIntermittent: !hasFailed(lastEnded) || lifetimeMs > intermittentAfterMs,
+    isIntermittent: !hasFailed(lastEnded) || series.lifetimeMs > intermittentAfterMs,
+    isSlow: series.isSlow,
     cause: hasFailed(lastEnded) ? null : explainExitZero(service),
   };
 };

@@ -94,7 +94,10 @@ const diagnoseSlot = (service: Service, slotTasks: readonly Task[], now: Date): 
       ['FAILED', 'COMPLETE'].includes(task.state) &&
       getLifetimeMs(task) > getRestartDelayMs(service) + stableAfterMs,
   );
-  const onsets = [representative === newest ? newest : (firstFailure ?? newest), ...(loop ? [] : steady)];
+  const onsets = [
+    representative === newest ? newest : (firstFailure ?? loop?.lastEnded ?? newest),
+    ...(loop ? [] : steady),
+  ];
   return {
     tasks: slotTasks,
     representative,
@@ -245,7 +248,7 @@ export const detectTaskProblem = async (
   return {
     ...identifyFinding(service, context),
     kind: worst.kind,
-    severity: stableCount === 0 ? 'ERROR' : 'WARNING',
+    severity: stableCount === 0 && !failingSlots.some(({ loop }) => loop?.isSlow) ? 'ERROR' : 'WARNING',
     what: isJob(service)
       ? `${failingSlots.length} ${failingSlots.length === 1 ? 'task' : 'tasks'} of the job ${name} cannot run`
       : failingSlots.every(({ loop }) => loop?.isIntermittent)

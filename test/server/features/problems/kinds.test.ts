@@ -32,8 +32,33 @@ const never = { condition: 'none' };
 const slowStart = { container: { Healthcheck: { Test: ['CMD', 'check'], StartPeriod: 600e9 } } };
 const waiting = 'ready 4 4, complete 0 4';
 const threeRuns = 'ready 96 96, complete 64 96, complete 32 64, complete 0 32';
+const slowCrashes = 'failed 1200 1800, failed 600 1200, failed 0 600';
+const slowExits = slowCrashes.replaceAll('failed', 'complete');
 
 it.each<[string, ServiceOptions, Timeline]>([
+  ['a single crash', {}, { 700: 'running 600 605, failed 0 600' }],
+  ['a slow crash loop that has ended', {}, { 3100: `running 1800 1805, ${slowCrashes}` }],
+  [
+    'a slow crash loop before an update',
+    { update: ['completed', 1801] },
+    { 1900: `running 1802 1805, ${slowCrashes}` },
+  ],
+  ['a worker that exits every ten minutes', {}, { 1900: `running 1800 1805, ${slowExits}` }],
+  [
+    'a job that is retried',
+    { mode: 'ReplicatedJob' },
+    { 1900: `running 1800 1805 complete, ${slowCrashes}` },
+  ],
+  [
+    'a crash every other day',
+    {},
+    { 500000: 'running 480000 480005, failed 320000 480000, failed 160000 320000, failed 0 160000' },
+  ],
+  [
+    'a recovery from two short incidents',
+    {},
+    { 9200: 'running 9010 9015, failed 9000 9010, failed 1010 9000, failed 1000 1010, failed 0 1000' },
+  ],
   ['an hourly cleanup', hourly, { 240: waiting, 3605: 'ready 4 4 running, complete 0 4' }],
   ['a daily global cleanup', { delaySeconds: 86_400, mode: 'Global' }, { 240: `${waiting} | ${waiting}` }],
   ['a run every 30 seconds', { delaySeconds: 30 }, { 100: threeRuns }],
@@ -88,6 +113,41 @@ it.each<[string, string, ServiceOptions, Timeline]>([
   ['a schedule that has ended', 'RUN_OVERDUE ERROR', hourly, { 3800: 'complete 0 4' }],
   ['a run that hangs', 'RUN_OVERDUE WARNING', hourly, { 7300: 'running 4 3605, complete 0 4' }],
   ['a start beyond the start period', 'TASKS_MISSING ERROR', slowStart, { 800: 'starting 0 1' }],
+  [
+    'a crash every ten minutes, at every moment',
+    'CRASH_LOOP WARNING',
+    {},
+    {
+      1802: `ready 1800 1800, ${slowCrashes}`,
+      1900: `running 1800 1805, ${slowCrashes}`,
+      2399: `running 1800 1805, ${slowCrashes}`,
+      2401: `failed 1800 2400, ${slowCrashes}`,
+    },
+  ],
+  [
+    'a crash every hour, after a week without one',
+    'CRASH_LOOP WARNING',
+    {},
+    { 610000: 'running 607200 607205, failed 603600 607200, failed 600000 603600, failed 0 600000' },
+  ],
+  [
+    'a crash every minute, after a week without one',
+    'CRASH_LOOP ERROR',
+    {},
+    { 600170: 'running 600120 600125, failed 600060 600120, failed 600000 600060, failed 0 600000' },
+  ],
+  [
+    'a web server that exits every ten minutes',
+    'CRASH_LOOP WARNING',
+    { hasPort: true },
+    { 1900: `running 1800 1805, ${slowExits}` },
+  ],
+  [
+    'no restart after a slow crash loop',
+    'TASKS_MISSING ERROR',
+    {},
+    { 1900: `pending 1800 1805, ${slowCrashes}` },
+  ],
   ['a server that exits again and again', 'CRASH_LOOP ERROR', {}, { 100: threeRuns }],
   [
     'a global server that exited on one node',
