@@ -22,7 +22,11 @@ const formatProblems = (all: readonly ProblemFieldsFragment[]): string => {
   const problems = all.filter(({ causedById }) => causedById === null);
   const [header = '', ...rows] = formatTable(
     ['SEVERITY', 'PROBLEM', 'SINCE'],
-    problems.map(({ severity, what, since }) => [severity.toLowerCase(), what, formatTimeAgo(since)]),
+    problems.map(({ severity, isPlanned, what, since }) => [
+      isPlanned ? 'planned' : severity.toLowerCase(),
+      what,
+      formatTimeAgo(since),
+    ]),
   ).split('\n');
   const formatStep = (text: string, command: string | null): string[] =>
     command ? [`${text}:`, `  ${command}`] : [`${text}.`];

@@ -1,12 +1,13 @@
 // Links findings to the problem that causes them, and marks those that a running maintenance explains.
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Operation } from '../../operations/operation.ts';
-import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import type { NextStep } from '../../platform/next-step.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
+import { explainPinnedStop, suggestContinuing, suggestWaiting } from './planned-stops.ts';
 import { type Finding, getProblemId, type ProblemKind } from './problem.ts';
 import { toStackExplanation } from './stack-view.ts';
 
@@ -98,19 +99,13 @@ const findCause = (
     : undefined;
 };
 
-/** The usual advice for a waiting task is to activate its node, which would interrupt the work on it. */
-const suggestWaiting = (hostname: string, { id, action }: Operation): NextStep =>
-  action === 'rollMaintenance'
-    ? nextStep(`Wait for the maintenance of ${hostname}`, 'skep maintenance show', stepView('MAINTENANCE'))
-    : nextStep(`Wait until ${hostname} is decommissioned`, `skep op wait ${id}`, stepView('OPERATION', id));
-
 const listDownHostnames = ({ nodes }: Cluster, nodeIds: readonly string[]): string[] =>
   nodeIds.flatMap((id) => {
     const node = nodes.get(id);
     return node?.status.state === 'DOWN' ? [node.hostname] : [];
   });
 
-/** Sets `stack`, `stackExplanation`, `causedBy` and `isPlanned` where they apply. */
+/** Sets `stack`, `stackExplanation`, `causedBy` and `isPlanned` where they apply. A planned stop is no error. */
 export const linkCauses = (
   findings: readonly Finding[],
   operations: readonly Operation[],
@@ -144,9 +139,13 @@ export const linkCauses = (
       (isPlanned ? nodeIds : listAwaitedNodeIds(next)).find((id) => inMaintenance.has(id)) ??
       '';
     const operation = service || outageId ? inMaintenance.get(awaitedId) : undefined;
-    const waiting = operation && {
-      next: suggestWaiting(cluster.nodes.get(awaitedId)?.hostname ?? awaitedId, operation),
-    };
+    const hostname = cluster.nodes.get(awaitedId)?.hostname ?? awaitedId;
+    const awaited = operation && { id: awaitedId, hostname, operation };
+    const pinned =
+      awaited && service && isPlanned && kind === 'TASKS_MISSING' && explainPinnedStop(service, awaited);
+    const waiting = awaited && { next: suggestWaiting(awaited), ...pinned };
+    // A team cannot continue a maintenance, so its explanation keeps the advice to wait.
+    const continuing = awaited && suggestContinuing(awaited);
     return {
       ...rest,
       ...(stack && {
@@ -158,7 +157,9 @@ export const linkCauses = (
       }),
       ...(causedBy && { causedBy }),
       ...(isPlanned && { isPlanned }),
+      ...(isPlanned && service && finding.severity === 'ERROR' && { severity: 'WARNING' as const }),
       ...waiting,
+      ...(continuing && { next: continuing }),
     };
   });
 };

@@ -87,7 +87,7 @@ export const getRequiredLabel = (text: string): { key: string; value: string } |
 };
 
 /** Describes why a node does not match, such as `lacks disk=ssd`. */
-export const describeMismatch = (text: string): Predicate => {
+export const describeMismatch = (text: string, hostnames?: ReadonlyMap<string, string>): Predicate => {
   const constraint = parseConstraint(text);
   if (!constraint) return predicate('does', `not match ${text}`);
   const { key, isEqual, value } = constraint;
@@ -101,5 +101,7 @@ export const describeMismatch = (text: string): Predicate => {
   const role = value.toLowerCase();
   if (lower === 'node.role') return predicate('is', `${negation}a ${role}`, `${negation}${role}s`);
   if (lower === 'node.hostname') return predicate('is', `${negation}${value}`);
+  const hostname = lower === 'node.id' && hostnames?.get(value);
+  if (hostname) return predicate('is', `${negation}${hostname}`);
   return predicate('does', `not match ${key}${isEqual ? '==' : '!='}${value}`);
 };

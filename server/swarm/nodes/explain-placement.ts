@@ -21,16 +21,19 @@ export const computePlacement = (
   needs: TaskRequirements,
   serviceId: string | null,
   rooms: readonly NodeCapacity[],
-): Placement => ({
-  nodes: rooms.length,
-  excluded: rooms.flatMap((room) => {
-    const refusals = findRefusals(needs, serviceId, room);
-    const { id, hostname } = room.node;
-    return refusals.length === 0 ? [] : [{ id, hostname, refusals }];
-  }),
-  room: rooms.reduce((sum, room) => sum + countFreeSlots(needs, serviceId, room), 0),
-  placed: rooms.reduce((sum, room) => sum + (room.replicas.get(serviceId ?? '') ?? 0), 0),
-});
+): Placement => {
+  const hostnames = new Map(rooms.map(({ node }) => [node.id, node.hostname]));
+  return {
+    nodes: rooms.length,
+    excluded: rooms.flatMap((room) => {
+      const refusals = findRefusals(needs, serviceId, room, hostnames);
+      const { id, hostname } = room.node;
+      return refusals.length === 0 ? [] : [{ id, hostname, refusals }];
+    }),
+    room: rooms.reduce((sum, room) => sum + countFreeSlots(needs, serviceId, room), 0),
+    placed: rooms.reduce((sum, room) => sum + (room.replicas.get(serviceId ?? '') ?? 0), 0),
+  };
+};
 
 const maxNamedNodes = 3;
 

@@ -185,11 +185,13 @@ const findResourceShortages = (requirements: TaskRequirements, capacity: NodeCap
 /**
  * Returns all reasons why the task cannot run on the node, or none if it can. They are in the order of the
  * scheduler, which reports only the first.
+ * @param hostnames by node id, to name the node of a constraint on an id.
  */
 export const findRefusals = (
   requirements: TaskRequirements,
   serviceId: string | null,
   capacity: NodeCapacity,
+  hostnames?: ReadonlyMap<string, string>,
 ): Refusal[] => {
   const { node } = capacity;
   const toRefusal = (rule: PlacementRule, wording: Predicate): Refusal => ({
@@ -212,7 +214,7 @@ export const findRefusals = (
     ...requirements.constraints
       .filter((constraint) => !matchesConstraint(constraint, node))
       .map((constraint) => ({
-        ...toRefusal('CONSTRAINT', describeMismatch(constraint)),
+        ...toRefusal('CONSTRAINT', describeMismatch(constraint, hostnames)),
         label: getRequiredLabel(constraint),
       })),
     ...(fitsPlatform(requirements, node)

@@ -25,8 +25,9 @@ const ErrorCountBadge = ({ page: { problemKinds, href } }: { page: PageLink }) =
   const count = new Set(
     problems
       .filter(
-        ({ severity, clusterId, subject: { kind } }) =>
+        ({ severity, isPlanned, clusterId, subject: { kind } }) =>
           severity === 'ERROR' &&
+          !isPlanned &&
           problemKinds?.includes(kind) &&
           (clusterId === null || clusterId === cluster?.id),
       )

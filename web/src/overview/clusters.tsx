@@ -16,9 +16,11 @@ type ClusterRow = ClusterSummary & { problems: readonly ProblemSummary[]; href: 
 const getClusterState = (row: ClusterRow): readonly [StateName, string] => {
   const { problems, counts, staleSince } = row;
   if (staleSince) return ['off', `Unknown since ${formatTimeOrDate(staleSince)}`];
-  const worst = problems[0]?.severity;
+  const worst = problems.find(({ isPlanned }) => !isPlanned)?.severity;
   const outage = describeOutage(row);
-  if (worst === undefined || worst === 'NOTE')
+  const isCalm = worst === undefined || worst === 'NOTE';
+  if (isCalm && problems.some(({ isPlanned }) => isPlanned)) return ['off', formatProblemCounts(problems)];
+  if (isCalm)
     return outage ? ['warn', outage] : ['ok', counts ? 'No problems' : 'No problems in your stacks'];
   return [worst === 'ERROR' ? 'bad' : 'warn', formatProblemCounts(problems)];
 };
@@ -69,7 +71,9 @@ export const ClustersOverview = () => {
     href: getHref('/', cluster.id),
     problems: problems.filter(({ clusterId }) => clusterId === cluster.id),
   }));
-  const brokenCount = rows.filter((row) => row.problems[0]?.severity === 'ERROR').length;
+  const brokenCount = rows.filter((row) =>
+    row.problems.some(({ severity, isPlanned }) => severity === 'ERROR' && !isPlanned),
+  ).length;
   const urgent = problems.filter(({ severity }) => severity !== 'NOTE');
   return (
     <Page

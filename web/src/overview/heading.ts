@@ -7,11 +7,15 @@ import { getUsageState } from '../ui/state.tsx';
 import type { Load } from './node-load.ts';
 
 /**
- * Returns text such as `2 problems, 1 warning`, or an empty string if there are none. Advice is not counted.
+ * Returns text such as `2 problems, 1 warning`, or an empty string if there are none. Advice is not counted,
+ * nor is what a maintenance explains.
  */
 export const formatProblemCounts = (problems: readonly ProblemSummary[]): string => {
-  const count = (level: string) => problems.filter(({ severity }) => severity === level).length;
+  const count = (level: string) =>
+    problems.filter(({ severity, isPlanned }) => severity === level && !isPlanned).length;
   const [errors, warnings] = [count('ERROR'), count('WARNING')];
+  if (errors + warnings === 0 && problems.some(({ isPlanned }) => isPlanned))
+    return 'Maintenance in progress';
   return [errors > 0 && plural(errors, 'problem'), warnings > 0 && plural(warnings, 'warning')]
     .filter(Boolean)
     .join(', ');

@@ -77,8 +77,8 @@ const useCrashes = (listed: readonly ProblemSummary[]): Map<string, ProblemSumma
 const SilenceButton = ({ problem }: { problem: ProblemSummary }) => {
   const openDialog = useDialog();
   const permissionError = usePermission()('problem:silence', toProblemPlace(problem));
-  const { severity, causedById, silencedUntil, what } = problem;
-  if (severity === 'NOTE' || causedById !== null || silencedUntil !== null) return null;
+  const { severity, isPlanned, causedById, silencedUntil, what } = problem;
+  if (severity === 'NOTE' || isPlanned || causedById !== null || silencedUntil !== null) return null;
   return (
     <Button
       label={`Silence: ${what}`}
@@ -142,23 +142,27 @@ export const ProblemList = ({
   return (
     <ul className="list">
       {problems.map((problem, index) => {
-        const { id, severity, since, cause, nextStep, alternativeStep } = problem;
+        const { id, severity, isPlanned, since, cause, nextStep, alternativeStep } = problem;
         const crash = crashes.get(id);
         return (
           <li key={id} data-problem={problem.kind}>
-            <Mark is={severityMarks[severity]} label={severityLabels[severity]} />
+            {isPlanned ? (
+              <Mark is="off" label="Planned" />
+            ) : (
+              <Mark is={severityMarks[severity]} label={severityLabels[severity]} />
+            )}
             <div>
               <div className="problem-title">
                 <h3>
                   <ProblemTitle problem={problem} />
                 </h3>
                 <span className="small quiet">
-                  Began <TimeSpan at={since} /> ago{getClusterName && `, in ${getClusterName(problem)}`}
+                  {isPlanned ? 'Planned, began' : 'Began'} <TimeSpan at={since} /> ago
+                  {getClusterName && `, in ${getClusterName(problem)}`}
                 </span>
               </div>
               <p>
                 Cause: {toSentence(cause)}
-                {problem.isPlanned && ' This is part of a running maintenance.'}
                 {problem.silencedUntil && ` Silenced until ${formatTimeWithDay(problem.silencedUntil)}.`}
               </p>
               {!isSelfExplanatory(nextStep) && <p>{toSentence(nextStep.text)}</p>}

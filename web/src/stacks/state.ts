@@ -55,6 +55,7 @@ export const getServiceState = ({
   StateName,
   string,
 ] => {
+  if (problem?.isPlanned) return ['off', problem.what];
   if (problem) return [problem.severity === 'ERROR' ? 'bad' : 'warn', problem.what];
   if (updateStatus?.state === 'UPDATING') return ['busy', 'Updating'];
   if (updateStatus?.state === 'ROLLBACK_STARTED') return ['busy', 'Rolling back'];

@@ -137,10 +137,19 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
       toInput({ nodes: [lab.ids[1]], graceful: true, proceed: 'GO_AHEAD' }),
     );
     await lab.waitForStep(id, 'go-ahead');
-    await until(async () => {
-      const { problems } = await lab.system.graphql('{ problems { nextStep { command } } }');
-      return problems.some(({ nextStep }: any) => nextStep.command === 'skep maintenance show');
+    const problem = await until(async () => {
+      const { problems } = await lab.system.graphql(
+        '{ problems { severity isPlanned what cause nextStep { command } } }',
+      );
+      return problems.find(({ nextStep }: any) => nextStep.command?.startsWith('skep maintenance proceed'));
     }, 'the problem of db points to the maintenance');
+    const hostname = lab.system.members[1]?.host.hostname;
+    expect(problem).toMatchObject({
+      severity: 'WARNING',
+      isPlanned: true,
+      what: `db is stopped for the maintenance of ${hostname}`,
+      cause: expect.stringContaining(`stays with its data on ${hostname}`),
+    });
     await lab.updateWithDocker('db', (next) => Object.assign(next, spec));
     await until(async () => (await lab.getNodes('db')).some((node) => node !== 1), 'db runs elsewhere');
     await proceed(id);
@@ -199,10 +208,13 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     await lab.create('db', [1], { container: localVolume });
     const id = await lab.start('rollMaintenance', toInput({ nodes: [lab.ids[1]], proceed: 'GO_AHEAD' }));
     await lab.waitForStep(id, 'go-ahead');
-    const { nextStep } = await waitForProblem('DATA_LEFT_BEHIND');
+    await until(
+      async () =>
+        (await waitForProblem('DATA_LEFT_BEHIND')).nextStep.command.startsWith('skep maintenance proceed'),
+      'the problem points to the maintenance',
+    );
     await proceed(id);
     await lab.finish(id);
-    expect(nextStep.command).toBe('skep maintenance show');
     await until(
       async () => (await waitForProblem('DATA_LEFT_BEHIND')).nextStep.command.includes('--constraint-add'),
       'the way back is suggested',

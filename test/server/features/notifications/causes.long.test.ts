@@ -76,8 +76,18 @@ it('sends nothing for the drift that a maintenance causes, or for a new service 
     name: 'db',
     template: { Placement: { Constraints: ['node.role==worker'] } },
   });
+  await until(
+    async () => (await listProblems()).some(({ nextStep }) => nextStep.command?.includes('proceed')),
+    'the maintenance waits for its go-ahead',
+    timeoutMs,
+  );
   expect(await waitForProblems(2)).toMatchObject([
-    { kind: 'TASKS_MISSING', isPlanned: true, nextStep: { command: 'skep maintenance show' } },
+    {
+      kind: 'TASKS_MISSING',
+      severity: 'WARNING',
+      isPlanned: true,
+      nextStep: { command: `skep maintenance proceed ${worker.hostname}` },
+    },
     { kind: 'FLEET_DRIFT', isPlanned: true },
   ]);
   await outlastDelay();

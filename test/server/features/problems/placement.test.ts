@@ -102,6 +102,13 @@ it.each([
   expect(textsOf(spec, one)).toEqual(refusals);
 });
 
+it('names the node of a constraint on its id', () => {
+  const [home, other] = [{ ...node('a'), hostname: 'db-1' }, node('b')];
+  const needs = getTaskRequirements(constraint(`node.ID==${home.id}`) as never, []);
+  const { excluded } = computePlacement(needs, 'web', computeCapacities([home, other], [web], []));
+  expect(excluded).toMatchObject([{ id: other.id, refusals: [{ text: 'is not db-1' }] }]);
+});
+
 it('reports how much of a resource is missing, and counts the reservations of tasks that are still stopping', () => {
   const reserved = { Resources: { Reservations: { NanoCPUs: 1.5e9, MemoryBytes: 2 ** 30 } } };
   expect(textsOf(reserved, node('a'))).toEqual([]);

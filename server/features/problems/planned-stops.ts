@@ -1,0 +1,46 @@
+// Explains what a running maintenance or decommission does to a service, and what the user can do meanwhile.
+import { sh } from '../../../shared/shell-quote.ts';
+import { listTemporaryChanges } from '../../../shared/temporary-changes.ts';
+import type { Operation } from '../../operations/operation.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import type { Service } from '../../swarm/services/swarm-service.ts';
+import type { MaintenancePlan } from '../maintenance/plan.ts';
+import type { Finding } from './problem.ts';
+
+/** A node, and the operation that works on it. */
+export type AwaitedNode = { id: string; hostname: string; operation: Operation };
+
+/** The usual advice for a waiting task is to activate its node, which would interrupt the work on it. */
+export const suggestWaiting = ({ hostname, operation: { id, action } }: AwaitedNode): NextStep =>
+  action === 'rollMaintenance'
+    ? nextStep(`Wait for the maintenance of ${hostname}`, 'skep maintenance show', stepView('MAINTENANCE'))
+    : nextStep(`Wait until ${hostname} is decommissioned`, `skep op wait ${id}`, stepView('OPERATION', id));
+
+/** @returns null unless the maintenance waits for a user. */
+export const suggestContinuing = ({ id, hostname, operation }: AwaitedNode): NextStep | null => {
+  if (operation.action !== 'rollMaintenance') return null;
+  const { proceed, works } = operation.plan as MaintenancePlan;
+  const work = works[id];
+  if (work?.phase !== 'GO_AHEAD' || work.wentOn || (proceed !== 'GO_AHEAD' && proceed !== 'RESTART'))
+    return null;
+  return nextStep(
+    proceed === 'RESTART'
+      ? `Patch and restart ${hostname}; the maintenance then continues by itself`
+      : `Patch ${hostname}, then continue the maintenance`,
+    proceed === 'RESTART' ? 'skep maintenance show' : sh`skep maintenance proceed ${hostname}`,
+    stepView('MAINTENANCE'),
+  );
+};
+
+/** @returns null unless the maintenance has pinned the service to its node. */
+export const explainPinnedStop = (
+  { name, labels }: Service,
+  { id, hostname }: AwaitedNode,
+): Required<Pick<Finding, 'what' | 'summary' | 'cause'>> | null =>
+  listTemporaryChanges(labels).some((change) => change.kind === 'PIN' && change.nodeId === id)
+    ? {
+        what: `${name} is stopped for the maintenance of ${hostname}`,
+        summary: 'stopped for maintenance',
+        cause: `it stays with its data on ${hostname}, and starts again when that node takes tasks`,
+      }
+    : null;
