@@ -107,10 +107,30 @@ describe.skipIf(browserSkipReason)(
       });
       await page.getByRole('row', { name: 'Drained' }).getByRole('link').click();
       await page.getByRole('heading', { level: 1, name: hostname(2) }).waitFor();
-      await page
-        .getByText(/first admin.*new disks/)
-        .first()
-        .waitFor();
+      await page.locator('.head').getByText('Drained by first admin: new disks. Worker').waitFor();
+      await region('Usage').waitFor();
+      const headings = await page.getByRole('heading', { level: 2 }).allTextContents();
+      expect(headings.filter((title) => title === 'Tasks' || title === 'Usage')).toEqual(['Tasks', 'Usage']);
+    });
+
+    it('names what a kernel lacks, and explains it on request', async () => {
+      await page.route('**/graphql', async (route) => {
+        if (!route.request().postData()?.includes('query HostPage')) return route.continue();
+        const json = await (await route.fetch()).json();
+        const lacks = ['no IPVS: connections fail', 'no ESP: packets are dropped'];
+        json.data.host.kernel = { virtualIps: 'MISSING', encryption: 'MISSING', overlay: 'UNKNOWN', lacks };
+        await route.fulfill({ json });
+      });
+      await open(hostname(1));
+      const chips = region('Machine').locator('.tag');
+      await chips.first().waitFor();
+      expect(await chips.allTextContents()).toEqual(['IPVS', 'ESP']);
+      const effect = page.getByText('No ESP: packets are dropped.');
+      expect(await effect.isVisible()).toBe(false);
+      await chips.first().click();
+      await effect.waitFor();
+      expect(await findViolations(page)).toEqual([]);
+      await page.unrouteAll({ behavior: 'wait' });
     });
 
     it('does not call a cluster well whose CPU is full', async () => {

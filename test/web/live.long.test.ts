@@ -108,7 +108,10 @@ describe.skipIf(browserSkipReason)(
       }
       const perform = createPerform(system.server.url, system.server.adminKey);
       await perform('drainNodes', { nodes: [worker], reason: 'new disk' });
-      await other.getByText(/^Drained by .*new disk/).waitFor();
+      await other
+        .locator('.head')
+        .getByText(/^Drained by .*new disk/)
+        .waitFor();
       await perform('setNodeAvailability', { nodes: [worker], availability: 'ACTIVE' });
       await context.close();
     });

@@ -1,6 +1,6 @@
 // The facts about a machine: its labels, system and agent.
 import type { HostPageQuery, NodePageQuery } from '../../generated/documents.ts';
-import { formatBytes, formatEnum, plural } from '../ui/format.ts';
+import { capitalize, formatBytes, formatEnum, plural } from '../ui/format.ts';
 import { DescriptionList, Section } from '../ui/page.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import { formatLabel } from './state.ts';
@@ -16,6 +16,31 @@ const Tags = ({ tags }: { tags: readonly string[] }) => (
       </span>
     ))}
   </div>
+);
+
+const kernelFeatureNames = [
+  ['virtualIps', 'IPVS'],
+  ['encryption', 'ESP'],
+  ['overlay', 'VXLAN'],
+] as const;
+
+const MissingKernelFeatures = ({ kernel }: { kernel: NonNullable<HostDetails['kernel']> }) => (
+  <details className="kernel-features">
+    <summary>
+      {kernelFeatureNames
+        .filter(([feature]) => kernel[feature] === 'MISSING')
+        .map(([feature, name]) => (
+          <span key={feature} className="tag warn">
+            {name}
+          </span>
+        ))}
+    </summary>
+    {kernel.lacks.map((effect) => (
+      <p key={effect} className="note">
+        {capitalize(effect)}.
+      </p>
+    ))}
+  </details>
 );
 
 export const LabelsSection = ({ node: { labels } }: { node: NodeDetails }) => (
@@ -41,9 +66,7 @@ export const MachineSection = ({ node, host }: { node: NodeDetails | null; host:
           System: engine?.operatingSystem ?? node?.platform.os,
           Architecture: node?.platform.architecture ?? engine?.architecture,
           Kernel: engine?.kernelVersion,
-          'Kernel lacks': host?.kernel?.lacks.length ? (
-            <span className="warn">{host.kernel.lacks.join(', ')}</span>
-          ) : null,
+          'Kernel lacks': host?.kernel?.lacks.length ? <MissingKernelFeatures kernel={host.kernel} /> : null,
           Size: size && `${plural(size.cpus, 'core')}, ${formatBytes(size.memoryBytes)}`,
           Storage: engine?.storageDriver,
           'Manager status': manager && (manager.leader ? 'leader' : formatEnum(manager.reachability)),

@@ -1,4 +1,4 @@
-// The page of a machine: its health, resource usage, tasks, agent and history. The URL has the id of its node,
+// The page of a machine: its health, tasks, resource usage, agent and history. The URL has the id of its node,
 // or of its host while it is in no swarm.
 
 import { useRef } from 'react';
@@ -7,7 +7,7 @@ import { HostPageDocument, NodePageDocument } from '../../generated/documents.ts
 import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import { DiskUsage } from '../disk/disk-usage.tsx';
 import { useSituation } from '../frame/situation.tsx';
-import { ObservedState, StaleBanner, StalenessProvider } from '../frame/staleness.tsx';
+import { StaleBanner, StalenessProvider } from '../frame/staleness.tsx';
 import { JoinButton } from '../hosts/buttons.tsx';
 import { isAvailableToJoin } from '../hosts/state.ts';
 import { useLiveQuery } from '../live/live.tsx';
@@ -35,6 +35,7 @@ import {
   type NodeDetails,
 } from './machine-facts.tsx';
 import { getWhatIfHref, useMachineMenu } from './machine-menu.tsx';
+import { MachineState } from './machine-state.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import { nodeActions } from './node-actions.ts';
 import { NodeRecoveryGuide } from './node-down.tsx';
@@ -91,7 +92,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
   const maintenance = findNodeMaintenance(useOpenMaintenances().operations, machine.id);
   const isBeingPatched = maintenance !== null && maintenance.node.phase !== null;
   const menu = useMachineMenu([machine], isBeingPatched ? 'Continue or stop its maintenance first' : null);
-  const [stateName, stateText] = machine.state;
+  const [stateName] = machine.state;
   const isDown = node?.status.state === 'DOWN';
   const since =
     node?.downSince ?? (host?.status === 'DISCONNECTED' && stateName === 'bad' && host.lastSeenAt);
@@ -102,16 +103,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       breadcrumbs={nodesBreadcrumbs}
       text={
         <>
-          <ObservedState of="nodes" is={stateName}>
-            {stateText}
-          </ObservedState>
-          {since && (
-            <>
-              {' '}
-              for <TimeSpan at={since} />
-            </>
-          )}
-          .{' '}
+          <MachineState machine={machine} availability={node?.availability} since={since} />{' '}
           {node && (
             <>
               {describeNodeRole(node)}, in the swarm for <TimeSpan at={node.joinedAt} />.
@@ -139,7 +131,6 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           <p>Skep ignores its agent until you release it.</p>
         </div>
       )}
-      {node && !isDown && <NodeUsage id={node.id} cpus={node.resources.cpus} />}
       <div className="split">
         <div>
           {isDown && !isBeingPatched && (
@@ -147,14 +138,14 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           )}
           {node ? (
             <>
-              <NodeLastChanges id={node.id} />
               <NodeTasks id={node.id} cluster={node.cluster.id} isDown={isDown} />
-              {isDown && <NodeUsage id={node.id} cpus={node.resources.cpus} />}
+              <NodeUsage id={node.id} cpus={node.resources.cpus} />
             </>
           ) : (
             <MachineSection node={null} host={host} />
           )}
           {host?.status === 'CONNECTED' && <DiskUsage hostId={host.id} />}
+          {node && <NodeLastChanges id={node.id} />}
           <MachineHistory nodeId={node?.id} hostId={host?.id} />
         </div>
         <aside>

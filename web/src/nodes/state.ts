@@ -17,6 +17,8 @@ type ManagerFacts = Pick<NodeSummary, 'managerStatus' | 'stale' | 'isResponding'
 export const isSilentManager = ({ managerStatus, stale, isResponding }: ManagerFacts): boolean =>
   stale && managerStatus !== null && isResponding === false;
 
+export const inactiveLabels = { DRAIN: 'Drained', PAUSE: 'Paused' } as const;
+
 export const getNodeState = (
   node: ManagerFacts &
     Pick<NodeSummary, 'availability'> & {
@@ -37,8 +39,7 @@ export const getNodeState = (
     const stateName = getUsageState(value);
     if (stateName !== 'ok') return [stateName, `${resource} nearly full`];
   }
-  if (availability === 'DRAIN') return ['off', 'Drained'];
-  if (availability === 'PAUSE') return ['off', 'Paused'];
+  if (availability !== 'ACTIVE') return ['off', inactiveLabels[availability]];
   return ['ok', 'Ready'];
 };
 
