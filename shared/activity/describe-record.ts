@@ -23,7 +23,7 @@ export const formatRecordActor = ({
 export const isChange = ({ action }: { action: string }): boolean =>
   !/^(sign(In|Out)|preflight)$/.test(action);
 
-/** Returns the two parts of the sentence, such as `deployed shop` and `web 1.4.0 → 1.5.0`. `values` can be empty. */
+/** Returns the two parts of the sentence, such as `deployed shop` and `app shop:1 → shop:2`. `values` can be empty. */
 export const summarizeRecord = (
   record: DescribedRecord,
   verbosity: Verbosity = 'brief',
@@ -38,7 +38,7 @@ export const summarizeRecord = (
   };
 };
 
-/** Returns the sentence without its subject: `deployed shop (web 1.4.0 → 1.5.0)`, or `tried to drain w-1`. */
+/** Returns the sentence without its subject: `deployed shop (app shop:1 → shop:2)`, or `tried to drain w-1`. */
 export const describeRecord = (record: DescribedRecord, verbosity: Verbosity = 'brief'): string => {
   const { text, values } = summarizeRecord(record, verbosity);
   return values === '' ? text : `${text} (${values})`;

@@ -1,4 +1,4 @@
-// Summarizes the old and new values of a record on one line: `web 1.4.0 → 1.5.0, variable MODE changed`.
+// Summarizes the old and new values of a record on one line: `app shop:1 → shop:2, variable MODE changed`.
 import { formatEnum } from '../wording.ts';
 import {
   type CompletedAction,
@@ -15,10 +15,11 @@ export type Verbosity = 'brief' | 'full';
 const maxBriefChanges = 3;
 const maxBriefLength = 60;
 
-/** Leaves out the repository if only the tag or the digest differs. */
-const toTagChange = (change: ValueChange): ValueChange => {
-  const [old, next] = [change.old, change.new].map((image) => /^(.+):([^:/]+)$/.exec(image ?? ''));
-  return old?.[2] && next?.[2] && old[1] === next[1] ? { ...change, old: old[2], new: next[2] } : change;
+/** Leaves out the registry and path if only the tag or the digest differs. Tags alone would read as replicas. */
+const shortenImages = (change: ValueChange): ValueChange => {
+  const [old, next] = [change.old, change.new].map((image) => /^(.*\/)(([^/:@]+)[^/]*)$/.exec(image ?? ''));
+  const isSameRepository = old?.[1] === next?.[1] && old?.[3] === next?.[3];
+  return old?.[2] && next?.[2] && isSameRepository ? { ...change, old: old[2], new: next[2] } : change;
 };
 
 const toNoun = (field: string): string =>
@@ -30,7 +31,7 @@ const toNoun = (field: string): string =>
     .replace(/^[A-Z](?=[a-z ]+$)/, (letter) => letter.toLowerCase());
 
 const describeValue = (change: ValueChange, followsName: boolean, verbosity: Verbosity): string => {
-  if (change.field === 'Image') return `${followsName ? '' : 'image '}${formatValues(toTagChange(change))}`;
+  if (change.field === 'Image') return `${followsName ? '' : 'image '}${formatValues(shortenImages(change))}`;
   const { field, kind, old, new: next } = change;
   const noun = toNoun(field);
   const values = [old, next].filter((value) => value !== null).join(' → ');

@@ -84,12 +84,15 @@ describe('the sentence of a record', () => {
   const variable = change('web.Env.MODE', hiddenValue, hiddenValue);
   const revert = ({ path, old, new: next }: Change): Change => change(path, next, old);
 
-  it('starts with the new tag, and names another repository', () => {
+  it('starts with the new image, and names the registry only if the repository differs', () => {
     expect(describeRecord(toRecord([change('db.name', null, 'shop_db'), variable, image]))).toBe(
-      'deployed shop (web 1.4.0 → 1.5.0, variable MODE changed; db created)',
+      'deployed shop (web web:1.4.0 → web:1.5.0, variable MODE changed; db created)',
     );
     expect(describeRecord(toRecord([change('db.Image', 'mysql:8', 'mariadb:11')]))).toBe(
       'deployed shop (db mysql:8 → mariadb:11)',
+    );
+    expect(describeRecord(toRecord([change('db.Image', 'a.test/db:8', 'b.test/db:8')]))).toBe(
+      'deployed shop (db a.test/db:8 → b.test/db:8)',
     );
   });
 
@@ -102,7 +105,7 @@ describe('the sentence of a record', () => {
       change('db.Replicas', 1, 2),
     ]);
     expect(describeRecord(record)).toBe(
-      'deployed shop (web 1.4.0 → 1.5.0, args changed; db replicas 1 → 2; 1 more)',
+      'deployed shop (web web:1.4.0 → web:1.5.0, args changed; db replicas 1 → 2; 1 more)',
     );
     expect(describeRecord(record, 'full')).toContain(`args a → ${long}, variable MODE changed;`);
   });
@@ -111,10 +114,10 @@ describe('the sentence of a record', () => {
     const describeFailed = (...changes: Change[]): string =>
       describeRecord(toRecord(changes, { outcome: 'FAILED' }));
     expect(describeFailed(image, variable, revert(image), variable)).toBe(
-      'tried to deploy shop (web 1.4.0 → 1.5.0, variable MODE changed; rolled back)',
+      'tried to deploy shop (web web:1.4.0 → web:1.5.0, variable MODE changed; rolled back)',
     );
     expect(describeFailed(image, change('db.Replicas', 1, 2), revert(image))).toBe(
-      'tried to deploy shop (web 1.4.0 → 1.5.0, rolled back; db replicas 1 → 2)',
+      'tried to deploy shop (web web:1.4.0 → web:1.5.0, rolled back; db replicas 1 → 2)',
     );
     expect(describeFailed(change('db.name', null, 'shop_db'), change('db.listed', true, false))).toBe(
       'tried to deploy shop (db created; rolled back)',
@@ -134,7 +137,7 @@ describe('the sentence of a record', () => {
       action: 'updateService',
       targets: targets.slice(0, 1),
     });
-    expect(describeRecord(update)).toBe('scaled shop_web from 1 to 2 tasks (image 1 → 2)');
+    expect(describeRecord(update)).toBe('scaled shop_web from 1 to 2 tasks (image a:1 → a:2)');
   });
 
   it('describes a graceful drain as one change for each node', () => {

@@ -107,11 +107,11 @@ describe.skipIf(browserSkipReason)(
       const failed = await deploy('3', { command: ['sh', '-c', 'exit 1'] });
       expect([release.state, failed.state]).toEqual(['SUCCEEDED', 'FAILED']);
       await goto('/activity?text=DB_URL');
-      await rows().filter({ hasText: 'Deployed shop web 1 → 2' }).waitFor();
+      await rows().filter({ hasText: 'Deployed shop web bb:1 → bb:2' }).waitFor();
       await page.getByRole('searchbox').fill('bb:3');
       await rows().filter({ hasText: 'Deployed shop' }).waitFor({ state: 'detached' });
       await rows()
-        .filter({ hasText: /Tried to deploy shop web 2 → 3.*rolled back/ })
+        .filter({ hasText: /Tried to deploy shop web bb:2 → bb:3.*rolled back/ })
         .click();
       const changes = page.locator('[data-changed="shop_web"]');
       await changes.getByText('changed and then rolled back').waitFor();
@@ -132,7 +132,7 @@ describe.skipIf(browserSkipReason)(
       });
       await goto('/activity');
       await rows()
-        .filter({ hasText: /Tried to deploy shop web 2 → 4.*rolled back/ })
+        .filter({ hasText: /Tried to deploy shop web bb:2 → bb:4.*rolled back/ })
         .waitFor();
     });
 

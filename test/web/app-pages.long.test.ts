@@ -80,7 +80,7 @@ describe.skipIf(browserSkipReason)(
     it('shows what the last deployment changed after two clicks', async () => {
       await page.getByRole('row', { name: /^shop 2\/2 Running.* ago by first admin/ }).waitFor();
       await open('shop');
-      await region('Last deployment').getByText('web 1 → 2').waitFor();
+      await region('Last deployment').getByText('web bb:1 → bb:2').waitFor();
       await page.getByRole('button', { name: 'What changed' }).click();
       await page.locator('[data-difference=shop_web]').getByText('bb:2').first().waitFor();
     });

@@ -206,7 +206,7 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     const imitation = { reason: `undo ${undo.id}`, idempotencyKey: `${undo.id}:7` };
     await perform('updateNodeLabels', { nodes, set: [{ key: 'sly', value: 'yes' }], ...imitation });
     await goto('/activity');
-    await findRows('Rolled back db image 2 → 1').waitFor();
+    await findRows('Rolled back db image bb:2 → bb:1').waitFor();
     await findRows('Added the label sly=yes').waitFor();
     expect(await findRows('by mistake').allInnerTexts()).toEqual([expect.stringContaining('Undid')]);
     await findRows('by mistake').click();

@@ -3,7 +3,7 @@ import { useCallback } from 'react';
 import { NodeUsageDocument, type NodeUsageQuery } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { plural } from '../ui/format.ts';
-import type { ChartMetric } from '../usage/chart-model.ts';
+import { type ChartMetric, toCoreSeries } from '../usage/chart-model.ts';
 import { UsageSection, usageQueryOptions, useUsageRange } from '../usage/usage-section.tsx';
 
 type NodeChart = NonNullable<NonNullable<NodeUsageQuery['node']>['usageChart']>;
@@ -15,10 +15,10 @@ export const NodeUsage = ({ id, cpus }: { id: string; cpus: number }) => {
     (chart: NodeChart): ChartMetric[] => [
       {
         title: 'CPU',
-        unit: 'percent',
-        lines: [{ series: chart.cpuPercent }],
+        unit: 'cores',
+        lines: [{ series: toCoreSeries(chart.cpuPercent, cpus) }],
         caption: `of ${plural(cpus, 'core')}`,
-        max: 100,
+        max: cpus,
       },
       {
         title: 'Memory',

@@ -11,7 +11,7 @@ import {
   isBetweenRuns,
   type ListedService,
 } from '../stacks/state.ts';
-import { formatBytes } from '../ui/format.ts';
+import { formatBytes, formatCores } from '../ui/format.ts';
 import { type StateName, urgencyRanks } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
@@ -33,13 +33,9 @@ export const getServiceUrgency = (service: ListedService): number =>
 export const formatPublishedPorts = ({ ports }: Pick<ListedService, 'ports'>): string =>
   ports.flatMap(({ published }) => published ?? []).join(', ');
 
-/** Renders CPU usage as `0.9 cores`, or a dash if it is unknown. */
+/** @param percent of one core, as the API reports it for tasks and services. */
 export const CpuCores = ({ percent }: { percent: number | null | undefined }) =>
-  percent == null
-    ? placeholder
-    : percent > 0 && percent < 5
-      ? '< 0.1 cores'
-      : `${(percent / 100).toFixed(1)} cores`;
+  percent == null ? placeholder : <span className="nowrap">{formatCores(percent / 100)}</span>;
 
 export const MemoryUsage = ({ used }: { used: number | null | undefined }) =>
   used == null ? placeholder : formatBytes(used);
@@ -161,14 +157,14 @@ type TaskWithUsage = { usage: { cpuPercent: number | null; memoryUsedBytes: numb
 export const taskUsageColumns: readonly Column<TaskWithUsage>[] = [
   {
     title: 'CPU',
-    cell: ({ usage }) => (usage?.cpuPercent == null ? '–' : `${Math.round(usage.cpuPercent)}%`),
+    cell: ({ usage }) => <CpuCores percent={usage?.cpuPercent} />,
     sortValue: ({ usage }) => usage?.cpuPercent ?? -1,
     isNumber: true,
     breakpoint: 'm',
   },
   {
     title: 'Memory',
-    cell: ({ usage }) => (usage?.memoryUsedBytes == null ? '–' : formatBytes(usage.memoryUsedBytes)),
+    cell: ({ usage }) => <MemoryUsage used={usage?.memoryUsedBytes} />,
     sortValue: ({ usage }) => usage?.memoryUsedBytes ?? -1,
     isNumber: true,
     breakpoint: 'm',

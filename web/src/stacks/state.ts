@@ -103,10 +103,6 @@ export const getNameInStack = ({ name, stack }: Pick<Service, 'name' | 'stack'>)
 /** Drops the registry and the digest: `registry/web:2.42.0@sha256:…` gives `web:2.42.0`. */
 export const getShortImage = (image: string): string => image.replace(/@.*/, '').replace(/.*\//, '');
 
-/** Extracts the tag: `registry/web:2.42.0@sha256:…` gives `2.42.0`. */
-export const getImageVersion = (image: string | null): string =>
-  image === null ? '–' : (/:([^:/@]+)(?:@.*)?$/.exec(image)?.[1] ?? 'latest');
-
 /** @param from the version to start from, or `running` for an export. By default it is the newest version. */
 export const getEditorPath = (cluster: string, name: string, from?: number | 'running'): string =>
   `/deploy/${cluster}?${new URLSearchParams({ name, ...(from !== undefined && { from: String(from) }) })}`;

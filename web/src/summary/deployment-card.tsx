@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { findFailedDeployment } from '../../../shared/failed-deployment.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { DeploymentLine } from '../stacks/deployment-line.tsx';
-import { getImageVersion, getNameInStack, getShortImage, type ListedService } from '../stacks/state.ts';
+import { getNameInStack, getShortImage, type ListedService } from '../stacks/state.ts';
 import { useStackVersions } from '../stacks/use-versions.ts';
 import { Button } from '../ui/button.tsx';
 import { CommitSummary } from '../ui/commit.tsx';
@@ -18,15 +18,12 @@ import { Card, CardList } from './card.tsx';
 type StackProps = { cluster: string; stack: string };
 type ServicesProps = { services: readonly ListedService[] };
 
-/** Returns texts such as `web 1.4.0 → 1.5.0`. */
+/** Returns texts such as `app shop:1 → shop:2`. */
 const listImageChanges = (stack: string, previous: Version, { images }: Version): string[] =>
   images.flatMap(({ service: name, image }) => {
     const before = getShortImage(previous.images.find(({ service }) => service === name)?.image ?? image);
     const after = getShortImage(image);
-    const format = before.split(':')[0] === after.split(':')[0] ? getImageVersion : getShortImage;
-    return format(before) === format(after)
-      ? []
-      : `${getNameInStack({ name, stack })} ${format(before)} → ${format(after)}`;
+    return before === after ? [] : `${getNameInStack({ name, stack })} ${before} → ${after}`;
   });
 
 const VersionSummary = ({

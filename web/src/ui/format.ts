@@ -11,6 +11,9 @@ export const formatBytes = (count: number): string => {
   return `${value >= 100 || power === 0 ? Math.round(value) : value.toFixed(1)} ${units[power]}`;
 };
 
+/** CPU usage is always written in cores. A percentage is a share of a node's capacity, as it is for memory. */
+export const formatCores = (cores: number): string => `${cores.toFixed(2)} cores`;
+
 /** Only for text that begins with a fixed word. Text that can begin with a name needs `labelMessage`. */
 export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 

@@ -4,14 +4,14 @@ import type {
   UsageLimitFieldsFragment,
   UsageSeriesFieldsFragment,
 } from '../../generated/documents.ts';
-import { formatBytes } from '../ui/format.ts';
+import { formatBytes, formatCores } from '../ui/format.ts';
 
 export type Timeline = Pick<UsageChartFieldsFragment, 'times' | 'stepSeconds' | 'marks'>;
 export type ChartMark = Timeline['marks'][number];
 
 export type ChartMetric = {
   title: string;
-  unit: 'percent' | 'bytes' | 'bytesPerSecond';
+  unit: 'cores' | 'bytes' | 'bytesPerSecond';
   /** One line, or two with names. */
   lines: readonly { name?: string; series: UsageSeriesFieldsFragment | null }[];
   limit?: UsageLimitFieldsFragment | null;
@@ -22,8 +22,25 @@ export type ChartMetric = {
 };
 
 export const formatValue = (unit: ChartMetric['unit'], value: number): string => {
-  if (unit === 'percent') return `${Number(value.toFixed(value < 10 ? 1 : 0))}%`;
+  if (unit === 'cores') return formatCores(value);
   return unit === 'bytes' ? formatBytes(value) : `${formatBytes(value)}/s`;
+};
+
+/** @param fullCores the number of cores for which 100 percent stands. */
+export const toCoreSeries = <Series extends UsageLimitFieldsFragment & Partial<UsageSeriesFieldsFragment>>(
+  percents: Series | null,
+  fullCores: number,
+): Series | null => {
+  const toCores = (percent: number | null): number | null =>
+    percent === null ? null : (percent * fullCores) / 100;
+  return (
+    percents && {
+      ...percents,
+      current: toCores(percents.current),
+      peaks: percents.peaks.map(toCores),
+      averages: percents.averages?.map(toCores),
+    }
+  );
 };
 
 /** Returns null if the range has no values. */

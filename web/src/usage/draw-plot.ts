@@ -7,13 +7,7 @@ const timeFormat = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '
 const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 const daySeconds = 86_400;
 const byteIncrements = Array.from({ length: 54 }, (_, power) => 2 ** power);
-const percentIncrements = [
-  0.5,
-  1,
-  2,
-  5,
-  ...[1, 10, 100, 1e3, 1e4, 1e5].flatMap((factor) => [10 * factor, 25 * factor, 50 * factor]),
-];
+const coreIncrements = [0.01, 0.1, 1, 10, 100, 1_000].flatMap((factor) => [factor, 2 * factor, 5 * factor]);
 /** A limit that is further above the peak is left out, because it would flatten the line. */
 const maxLimitRatio = 10;
 
@@ -30,8 +24,11 @@ const getAxisMax = (metric: ChartMetric): number => {
   const limits = (metric.limit?.peaks ?? []).map((limit) =>
     limit && limit <= peak * maxLimitRatio ? limit : 0,
   );
-  return metric.max ?? Math.max(metric.unit === 'percent' ? 1 : 1_024, peak, ...limits) * 1.1;
+  return metric.max ?? Math.max(metric.unit === 'cores' ? 0.02 : 1_024, peak, ...limits) * 1.1;
 };
+
+const formatTick = (unit: ChartMetric['unit'], value: number): string =>
+  unit === 'cores' ? String(Number(value.toFixed(2))) : formatValue(unit, value).replace('.0 ', ' ');
 
 /** A value between two gaps has no line, so it needs a dot. */
 const listIsolatedSteps = (plot: uPlot, series: number): number[] =>
@@ -112,8 +109,8 @@ export const drawPlot = (element: HTMLElement, timeline: Timeline, metric: Chart
           ...axis,
           size: 62,
           space: 22,
-          incrs: metric.unit === 'percent' ? percentIncrements : byteIncrements,
-          values: (_, ticks) => ticks.map((value) => formatValue(metric.unit, value).replace('.0 ', ' ')),
+          incrs: metric.unit === 'cores' ? coreIncrements : byteIncrements,
+          values: (_, ticks) => ticks.map((value) => formatTick(metric.unit, value)),
         },
       ],
       series: [

@@ -5,27 +5,23 @@ import {
   type WorkloadChartFieldsFragment,
 } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { type ChartMetric, formatValue } from './chart-model.ts';
+import { type ChartMetric, toCoreSeries } from './chart-model.ts';
 import { UsageSection, usageQueryOptions, useUsageRange } from './usage-section.tsx';
 
-const listMetrics = (chart: WorkloadChartFieldsFragment): ChartMetric[] => {
-  const cpuLimit = chart.cpuLimitPercent?.current;
-  return [
-    {
-      title: 'CPU',
-      unit: 'percent',
-      lines: [{ series: chart.cpuPercent }],
-      limit: chart.cpuLimitPercent,
-      caption: `of one core${cpuLimit ? `, limit ${formatValue('percent', cpuLimit)}` : ''}`,
-    },
-    {
-      title: 'Memory',
-      unit: 'bytes',
-      lines: [{ series: chart.memoryUsedBytes }],
-      limit: chart.memoryLimitBytes,
-    },
-  ];
-};
+const listMetrics = (chart: WorkloadChartFieldsFragment): ChartMetric[] => [
+  {
+    title: 'CPU',
+    unit: 'cores',
+    lines: [{ series: toCoreSeries(chart.cpuPercent, 1) }],
+    limit: toCoreSeries(chart.cpuLimitPercent, 1),
+  },
+  {
+    title: 'Memory',
+    unit: 'bytes',
+    lines: [{ series: chart.memoryUsedBytes }],
+    limit: chart.memoryLimitBytes,
+  },
+];
 
 export const ServiceUsageCharts = ({ cluster, serviceId }: { cluster: string; serviceId: string }) => {
   const [range] = useUsageRange();
