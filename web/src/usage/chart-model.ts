@@ -57,6 +57,60 @@ export const markLabels: Record<ChartMark['kind'], string> = {
 export const getMarkStep = ({ times, stepSeconds }: Timeline, { at }: ChartMark): number =>
   Math.min(times.length - 1, Math.floor((Date.parse(at) - Date.parse(times[0] ?? at)) / 1_000 / stepSeconds));
 
+const minSteps = 6;
+
+/** Leaves out the steps before the first value or mark, except one, so that a young chart is not mostly empty. */
+export const fitToData = (
+  timeline: Timeline,
+  metrics: readonly ChartMetric[],
+): { timeline: Timeline; metrics: ChartMetric[] } => {
+  const firstValueSteps = metrics
+    .flatMap(({ lines }) => lines.map(({ series }) => series?.peaks.findIndex((peak) => peak !== null) ?? -1))
+    .filter((step) => step >= 0);
+  const firstStep = Math.min(
+    ...firstValueSteps,
+    ...timeline.marks.map((mark) => getMarkStep(timeline, mark)),
+  );
+  const start = Math.max(0, Math.min(firstStep - 1, timeline.times.length - minSteps));
+  return {
+    timeline: { ...timeline, times: timeline.times.slice(start) },
+    metrics: metrics.map(({ lines, limit, ...metric }) => ({
+      ...metric,
+      lines: lines.map(({ series, ...line }) => ({
+        ...line,
+        series: series && {
+          ...series,
+          averages: series.averages.slice(start),
+          peaks: series.peaks.slice(start),
+        },
+      })),
+      limit: limit ? { ...limit, peaks: limit.peaks.slice(start) } : null,
+    })),
+  };
+};
+
+const maxTagLength = 12;
+
+/** A tag can be a whole commit id. */
+const toImageLabel = (image: string): string => {
+  const [name = '', tag = 'latest'] = image.replace(/.*\//, '').split(':');
+  return `${name}:${tag.length > maxTagLength ? `${tag.slice(0, maxTagLength - 1)}…` : tag}`;
+};
+
+/** Returns a label such as `shop:2` for each step with deployments, newest first. `+1` counts further images. */
+export const listDeploymentLabels = (timeline: Timeline): { step: number; text: string }[] => {
+  const imagesByStep = new Map<number, Set<string>>();
+  for (const mark of timeline.marks.toReversed()) {
+    if (mark.kind !== 'DEPLOYMENT' || mark.image === null) continue;
+    const step = getMarkStep(timeline, mark);
+    imagesByStep.set(step, (imagesByStep.get(step) ?? new Set<string>()).add(mark.image));
+  }
+  return [...imagesByStep].map(([step, [newest = '', ...others]]) => ({
+    step,
+    text: `${toImageLabel(newest)}${others.length > 0 ? ` +${others.length}` : ''}`,
+  }));
+};
+
 const describeMark = ({ kind, serviceName, image }: ChartMark): string =>
   kind === 'DEPLOYMENT'
     ? `Deployed ${serviceName}${image ? ` (${image.split('/').at(-1)})` : ''}`

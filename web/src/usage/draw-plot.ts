@@ -1,11 +1,20 @@
 // Draws a usage chart with uPlot: averages as lines, peaks as areas, the limit and the marks.
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { type ChartMetric, findPeak, formatValue, getMarkStep, type Timeline } from './chart-model.ts';
+import {
+  type ChartMetric,
+  findPeak,
+  formatValue,
+  getMarkStep,
+  listDeploymentLabels,
+  type Timeline,
+} from './chart-model.ts';
 
 const timeFormat = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit' });
 const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 const daySeconds = 86_400;
+const dayIncrements = [1, 2, 3, 7].map((days) => days * daySeconds);
+const timeIncrements = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * 60);
 const byteIncrements = Array.from({ length: 54 }, (_, power) => 2 ** power);
 const coreIncrements = [0.01, 0.1, 1, 10, 100, 1_000].flatMap((factor) => [factor, 2 * factor, 5 * factor]);
 /** A limit that is further above the peak is left out, because it would flatten the line. */
@@ -58,12 +67,36 @@ const drawMarks = (plot: uPlot, timeline: Timeline, colors: { deployment: string
   ctx.restore();
 };
 
+/** Where labels would overlap, the newer one is drawn. The tooltip names every deployment. */
+const drawDeploymentLabels = (plot: uPlot, timeline: Timeline, color: string, fontFamily: string): void => {
+  const { ctx, bbox } = plot;
+  const pixel = uPlot.pxRatio;
+  ctx.save();
+  ctx.font = `${11 * pixel}px ${fontFamily}`;
+  ctx.fillStyle = color;
+  ctx.textAlign = 'left';
+  ctx.textBaseline = 'bottom';
+  let freeUntil = ctx.canvas.width;
+  for (const { step, text } of listDeploymentLabels(timeline)) {
+    const { width } = ctx.measureText(text);
+    const x = plot.valToPos(plot.data[0][step] ?? 0, 'x', true);
+    const left = Math.max(0, Math.min(x - width / 2, ctx.canvas.width - width));
+    if (left + width > freeUntil) continue;
+    ctx.fillText(text, left, bbox.top - 8 * pixel);
+    freeUntil = left - 6 * pixel;
+  }
+  ctx.restore();
+};
+
 export const drawPlot = (element: HTMLElement, timeline: Timeline, metric: ChartMetric): uPlot => {
   const color = (token: string, opacity?: number): string => resolveColor(element, token, opacity);
   const markColors = { deployment: color('--busy-fill'), kill: color('--bad-fill') };
+  const labelColor = color('--busy');
+  const { fontFamily } = getComputedStyle(element);
+  const spanSeconds = timeline.times.length * timeline.stepSeconds;
   const axis: uPlot.Axis = {
     stroke: color('--ink-3'),
-    font: `11px ${getComputedStyle(element).fontFamily}`,
+    font: `11px ${fontFamily}`,
     ticks: { show: false },
     grid: { stroke: color('--line'), width: 1 },
   };
@@ -90,7 +123,7 @@ export const drawPlot = (element: HTMLElement, timeline: Timeline, metric: Chart
     {
       width: element.clientWidth,
       height: element.clientHeight,
-      padding: [10, 18, 0, 0],
+      padding: [listDeploymentLabels(timeline).length > 0 ? 22 : 10, 18, 0, 0],
       legend: { show: false },
       // The component moves the cursor, because uPlot handles neither touch nor keys.
       cursor: { y: false, points: { show: false } },
@@ -103,7 +136,7 @@ export const drawPlot = (element: HTMLElement, timeline: Timeline, metric: Chart
           grid: { show: false },
           values: (_plot, ticks, _axis, _space, increment) =>
             ticks.map((seconds) => (increment < daySeconds ? timeFormat : dayFormat).format(seconds * 1_000)),
-          ...(timeline.stepSeconds >= 3_600 && { incrs: [1, 2, 3, 7].map((days) => days * daySeconds) }),
+          incrs: spanSeconds > 2 * daySeconds ? dayIncrements : [...timeIncrements, ...dayIncrements],
         },
         {
           ...axis,
@@ -118,7 +151,12 @@ export const drawPlot = (element: HTMLElement, timeline: Timeline, metric: Chart
         ...lines,
         { stroke: limitColor, dash: [4 * uPlot.pxRatio, 4 * uPlot.pxRatio], points: dots(limitColor) },
       ],
-      hooks: { drawAxes: [(plot) => drawMarks(plot, timeline, markColors)] },
+      hooks: {
+        drawAxes: [
+          (plot) => drawMarks(plot, timeline, markColors),
+          (plot) => drawDeploymentLabels(plot, timeline, labelColor, fontFamily),
+        ],
+      },
     },
     [
       timeline.times.map((at) => Date.parse(at) / 1_000),

@@ -7,7 +7,14 @@ import type { LiveQueryResult } from '../live/live.tsx';
 import { Choice } from '../ui/field.tsx';
 import { Section } from '../ui/page.tsx';
 import { useQueryParam } from '../ui/use-query-param.ts';
-import { type ChartMetric, findPeak, formatValue, markLabels, type Timeline } from './chart-model.ts';
+import {
+  type ChartMetric,
+  findPeak,
+  fitToData,
+  formatValue,
+  markLabels,
+  type Timeline,
+} from './chart-model.ts';
 
 const Plot = lazyComponent(() => import('./plot.tsx'));
 
@@ -82,16 +89,15 @@ export const UsageSection = <Chart extends Timeline>({
   const shown = useRef(loaded);
   if (!query.loading) shown.current = loaded;
   const chart = shown.current;
-  // A task that is killed right after its start leaves marks, but no samples.
-  const metrics = useMemo(
-    () =>
-      chart
-        ? listMetrics(chart).filter(
-            (metric) => hasValues(metric) || chart.marks.some(({ kind }) => kind === 'OUT_OF_MEMORY'),
-          )
-        : [],
-    [chart, listMetrics],
-  );
+  const fitted = useMemo(() => {
+    if (!chart) return null;
+    // A task that is killed right after its start leaves marks, but no samples.
+    const hasKills = chart.marks.some(({ kind }) => kind === 'OUT_OF_MEMORY');
+    return fitToData(
+      chart,
+      listMetrics(chart).filter((metric) => hasKills || hasValues(metric)),
+    );
+  }, [chart, listMetrics]);
   const [error] = query.errors;
   if (!chart && !error) return null;
   const hasHistory = chart?.times.length !== 0;
@@ -101,14 +107,14 @@ export const UsageSection = <Chart extends Timeline>({
       text={!hasHistory && 'History is turned off'}
       end={hasHistory && <Choice label="Time range" value={range} choices={ranges} onChange={setRange} />}
     >
-      {chart && metrics.length > 0 ? (
+      {fitted && fitted.metrics.length > 0 ? (
         <>
           <div className="usage-charts" aria-busy={query.loading}>
-            {metrics.map((metric) => (
-              <MetricChart key={metric.title} timeline={chart} metric={metric} />
+            {fitted.metrics.map((metric) => (
+              <MetricChart key={metric.title} timeline={fitted.timeline} metric={metric} />
             ))}
           </div>
-          {hasHistory && <Legend timeline={chart} metrics={metrics} />}
+          {hasHistory && <Legend {...fitted} />}
         </>
       ) : (
         <p className="quiet">
