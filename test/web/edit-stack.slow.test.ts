@@ -73,7 +73,7 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await keyboard.press('Backspace');
     await keyboard.type(String(count));
     await findStep(service)
-      .getByText(new RegExp(`Replicas: \\d+ → ${count}$`))
+      .getByText(new RegExp(`deploy.replicas: \\d+ → ${count}$`))
       .waitFor();
   };
   const deploy = async (reason: string): Promise<void> => {
@@ -105,9 +105,20 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await setReplicas(2);
     await findStep('shop_web').getByText('No running task is affected.').waitFor();
     expect(await editor.locator('.changed').allTextContents()).toEqual(['      replicas: 2']);
+    const getColour = (text: string): Promise<string> =>
+      editor
+        .getByText(text)
+        .first()
+        .evaluate((element) => getComputedStyle(element).color);
+    const colours = await Promise.all(['image', '"sh"', 'bb:1'].map(getColour));
+    expect(new Set(colours).size).toBe(3);
     expect(await page.getByRole('textbox', { name: 'MODE' }).inputValue()).toBe('live');
     for (const path of ['key.txt', 'conf/app.conf', 'web.env'])
       await page.locator(`[data-reference="${path}"]`).getByText('Unchanged').waitFor();
+    // At this width, the file scrolls sideways.
+    await page.setViewportSize({ width: 390, height: 844 });
+    await expectAccessible();
+    await page.setViewportSize({ width: 1400, height: 900 });
     await expectAccessible();
     await deploy('more visitors');
     expect(await page.evaluate('clicks')).toBe(4);
@@ -165,7 +176,7 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await chooseAction(page, 'Actions for version 2', 'Roll back');
     await dialog
       .locator('[data-step="shop_web"]')
-      .getByText(/Replicas: \d+ → 2$/)
+      .getByText(/deploy\.replicas: \d+ → 2$/)
       .waitFor();
     await expectAccessible();
     await confirmAction(dialog, 'Roll back', 'too many');
@@ -183,7 +194,7 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await openEditor();
     await page
       .locator('[data-overwrites="shop_web"]')
-      .getByText(/Replicas: \d+ → 4$/)
+      .getByText(/deploy\.replicas: \d+ → 4$/)
       .waitFor();
     await fixture.goto(`/services/${cluster}/shop_web?tab=history`);
     await page.getByRole('row', { name: /^2 Succeeded Scaled/ }).waitFor();
@@ -203,7 +214,7 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await page.getByText(/The files of version 6/).waitFor();
     await page
       .locator('[data-overwrites="shop_web"]')
-      .getByText(/Hostname/)
+      .getByText(/hostname/)
       .first()
       .waitFor();
   });
@@ -300,12 +311,13 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     const { page, system } = fixture;
     const { host } = at(system.members, 0);
     const Labels = { 'com.docker.stack.namespace': 'blog' };
+    const Image = `bb:1@sha256:${'a'.repeat(64)}`;
     await callDocker(host, 'POST', '/networks/create', { Name: 'blog_default', Driver: 'overlay', Labels });
     await callDocker(host, 'POST', '/services/create', {
       Name: 'blog_web',
       Labels: { ...Labels, 'com.docker.stack.image': 'bb:1' },
       TaskTemplate: {
-        ContainerSpec: { Image: 'bb:1', Command: gracefulCommand, Env: ['HASH=$2y$10'], Labels },
+        ContainerSpec: { Image, Command: gracefulCommand, Env: ['HASH=$2y$10'], Labels },
         Networks: [{ Target: 'blog_default', Aliases: ['web'] }],
       },
       Mode: { Replicated: { Replicas: 1 } },
@@ -313,10 +325,15 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await openEditor('blog');
     await page.getByText(/Skep has no files for this stack/).waitFor();
     await page.getByText('No changes').waitFor();
+    await editor.getByText('bb:1').waitFor();
+    expect(await editor.innerText()).not.toContain('sha256');
+    const query = `{ exportStack(cluster: "${fixture.cluster}", stack: "blog") { content } }`;
+    expect((await system.graphql(query)).exportStack.content).toContain('bb:1 # exported at sha256:aaaa');
     await setReplicas(2, 'blog_web');
     await deploy('taken over');
     const { Mode, TaskTemplate } = await readSpec('blog_web');
     expect([Mode.Replicated.Replicas, TaskTemplate.ContainerSpec.Env]).toEqual([2, ['HASH=$2y$10']]);
+    expect(TaskTemplate.ContainerSpec.Image).toBe(Image);
     expect(fixture.faults).toEqual([]);
   });
 });

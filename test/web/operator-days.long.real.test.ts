@@ -135,7 +135,7 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
         for (const key of ['End', 'Backspace', String(replicas)]) await page.keyboard.press(key);
         await page
           .locator('[data-step="shop_web"]')
-          .getByText(new RegExp(`Replicas: \\d+ → ${replicas}$`))
+          .getByText(new RegExp(`deploy.replicas: \\d+ → ${replicas}$`))
           .waitFor();
         await deploy(`${replicas} replicas`);
         await waitForTasks(replicas);
@@ -143,7 +143,7 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
       await page.getByRole('tab', { name: 'History' }).click();
       await page.getByRole('row', { name: /^3 Succeeded/ }).waitFor();
       const dialog = await chooseAction(page, 'Actions for version 1', 'Roll back');
-      await dialog.getByText(/Replicas: \d+ → 3$/).waitFor();
+      await dialog.getByText(/deploy\.replicas: \d+ → 3$/).waitFor();
       await confirmAction(dialog, 'Roll back', 'as at first');
       await waitForSuccess('as at first');
       await waitForTasks(3);

@@ -90,7 +90,9 @@ describe.skipIf(browserSkipReason)(`a person who has only stacks${browserSkipRea
 
   it('edits, breaks and rolls back their stack', async () => {
     await session.goto(`/stacks/${fixture.cluster}/shop`);
-    expect(await deployInEditor(createStackFile({ replicas: 2 }), 'Replicas: 1 → 2')).toBe('SUCCEEDED');
+    expect(await deployInEditor(createStackFile({ replicas: 2 }), 'deploy.replicas: 1 → 2')).toBe(
+      'SUCCEEDED',
+    );
     const goodSpec = await fixture.readSpec('shop_web');
     expect(goodSpec.Mode.Replicated.Replicas).toBe(2);
 

@@ -54,7 +54,8 @@ export default ({
           yaml(),
           lintGutter(),
           changeMarks.of([]),
-          EditorView.contentAttributes.of({ 'aria-label': 'Stack file' }),
+          // Without `tabindex`, accessibility checkers take the scrolling text for unreachable by keyboard.
+          EditorView.contentAttributes.of({ 'aria-label': 'Stack file', tabindex: '0' }),
           EditorView.updateListener.of(({ docChanged, state }) => {
             if (docChanged) latest.current.onChange(state.doc.toString());
           }),

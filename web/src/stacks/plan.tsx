@@ -1,11 +1,13 @@
 // Shows a deployment's plan: the changes to each service, network, secret and config, what it overwrites, and
 // what would fail to start.
 
+import { type Change, toValueChanges } from '../../../shared/activity/value-changes.ts';
 import type { PlanStackQuery, StackStepFieldsFragment } from '../../generated/documents.ts';
 import { capitalize, formatEnum, plural } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
 import { labelMessage } from '../ui/label-message.ts';
-import { FieldDiff } from '../versions/diff.tsx';
+import { FieldDiff, ValueChanges } from '../versions/diff.tsx';
+import { toFileKey } from './file-keys.ts';
 
 export type StackPlan = NonNullable<PlanStackQuery['planStack']>;
 type Step = StackStepFieldsFragment;
@@ -29,6 +31,15 @@ const describeTasks = ({ restarts, stops }: Step): string =>
     .filter(Boolean)
     .join(' ');
 
+const StepDiff = ({ kind, changes }: { kind: Step['kind']; changes: readonly Change[] }) =>
+  kind === 'SERVICE' ? (
+    <ValueChanges
+      changes={toValueChanges(changes).map((change) => ({ ...change, field: toFileKey(change.field) }))}
+    />
+  ) : (
+    <FieldDiff changes={changes} />
+  );
+
 const StepView = ({ step, isOpen }: { step: Step; isOpen: boolean }) => {
   const { kind, name, action, changes, note } = step;
   const [text, className] = actionLabels[action];
@@ -41,7 +52,7 @@ const StepView = ({ step, isOpen }: { step: Step; isOpen: boolean }) => {
         <span className={className}>{text}</span>
       </summary>
       <div>
-        {changes.length > 0 && <FieldDiff changes={changes} />}
+        <StepDiff kind={kind} changes={changes} />
         <p className="note">
           {note && `${capitalize(note)}. `}
           {describeTasks(step)}
@@ -97,11 +108,11 @@ export const StackPlanView = ({
       <PlanSteps steps={steps} />
       {steps
         .filter(({ overwrites }) => overwrites.length > 0)
-        .map(({ name, overwrites }) => (
+        .map(({ kind, name, overwrites }) => (
           <div key={name} className="warning" data-overwrites={name}>
             <b>{name} was changed outside the file</b>
             <p>Deploying reverts this. To keep it, add it to the file.</p>
-            <FieldDiff changes={overwrites} />
+            <StepDiff kind={kind} changes={overwrites} />
           </div>
         ))}
       {steps

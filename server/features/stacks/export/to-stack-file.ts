@@ -7,7 +7,11 @@ import { createYamlDocument, formatYamlDocument } from '../../../../stack-file/w
 import { createDeclarations, type ExportedObjects } from './declarations.ts';
 import { toFileService } from './service.ts';
 
-export type StackSpecs = ExportedObjects & { services: readonly { name: string; spec: ServiceSpec }[] };
+export type StackSpecs = ExportedObjects & {
+  services: readonly { name: string; spec: ServiceSpec }[];
+  /** Whether a comment after each image names the digest that runs. Default true. */
+  withDigestComments?: boolean;
+};
 
 export type ExportedStackFile = {
   content: string;
@@ -29,7 +33,7 @@ export const toStackFile = (stack: StackSpecs): ExportedStackFile => {
     { services: Object.fromEntries(entries), ...declarations.toSections() },
     true,
   );
-  for (const { key, spec } of services) {
+  for (const { key, spec } of stack.withDigestComments === false ? [] : services) {
     const node = document.getIn(['services', key, 'image'], true);
     const digest = /@(\w+:\w+)$/.exec(String(spec.TaskTemplate?.ContainerSpec?.Image))?.[1];
     if (digest && isScalar(node) && !String(node.value).includes('@'))

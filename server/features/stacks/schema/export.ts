@@ -63,6 +63,9 @@ builder.queryField('exportStack', (t) =>
         description:
           'Also return the contents of the stack’s own configs, which needs config:reveal. Otherwise the file refers to them as external.',
       }),
+      withDigestComments: t.arg.boolean({
+        description: 'Name the digest of each image in a comment, which deployments ignore. Default true.',
+      }),
     },
     resolve: async (_, { cluster, stack, ...args }, context) => {
       const { clusters, scopeOf, requester, principals, recordAccess } = context;
@@ -98,7 +101,8 @@ builder.queryField('exportStack', (t) =>
       });
       const readStack = stale ? readLastKnownStack : readRunningStack;
       const found = await readStack(context, clusterId, { name, services, withConfigs });
-      return { ...(await exportStack(context, services, found)), stale };
+      const specs = { ...found.specs, withDigestComments: args.withDigestComments ?? true };
+      return { ...(await exportStack(context, services, { ...found, specs })), stale };
     },
   }),
 );
