@@ -1,5 +1,6 @@
 // User interactions for tests of the console.
 import type { Locator, Page } from 'playwright-core';
+import { replaceFocusedText } from './input-devices.ts';
 
 /** Opens a menu and chooses an action. @returns its dialog. */
 export const chooseAction = async (page: Page, menu: string, title: string): Promise<Locator> => {
@@ -18,13 +19,9 @@ export const confirmAction = async (dialog: Locator, title: string, reason: stri
   await dialog.getByRole('button', { name: title, exact: true }).click();
 };
 
-/**
- * Replaces the text in the editor of stack files. Playwright's `fill` selects the old text in the DOM only, and the
- * editor puts its own selection back at its next update, so the new text could be added to the old one.
- */
 export const fillStackFile = async (page: Page, text: string): Promise<void> => {
-  await page.getByRole('textbox', { name: 'Stack file' }).press('ControlOrMeta+a');
-  await page.keyboard.insertText(text);
+  await page.getByRole('textbox', { name: 'Stack file' }).focus();
+  await replaceFocusedText(page, text);
 };
 
 const finalStates = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED'];

@@ -44,6 +44,12 @@ const focusWithKeyboard = async (page: Page, target: Locator): Promise<void> => 
   throw new Error(`no key leads to ${target}`);
 };
 
+/** Uses the keyboard, because Playwright's `fill` has sometimes left the old text in the editor of stack files. */
+export const replaceFocusedText = async (page: Page, text: string): Promise<void> => {
+  await page.keyboard.press('ControlOrMeta+a');
+  await page.keyboard.insertText(text);
+};
+
 export const createInputDevice = (name: InputDevice['name'], page: Page): InputDevice => {
   let pressed = 0;
   const press = async (target: Locator): Promise<void> => {
@@ -62,8 +68,7 @@ export const createInputDevice = (name: InputDevice['name'], page: Page): InputD
       await field.waitFor();
       if (name === 'keyboard') await focusWithKeyboard(page, field);
       else if (!(await isFocused(field))) await press(field);
-      await page.keyboard.press('ControlOrMeta+a');
-      await page.keyboard.insertText(text);
+      await replaceFocusedText(page, text);
     },
     count: () => {
       const counted = pressed;
