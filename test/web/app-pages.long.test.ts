@@ -145,6 +145,18 @@ describe.skipIf(browserSkipReason)(
       await page.unrouteAll({ behavior: 'wait' });
     });
 
+    it('wraps the output of a crash on a phone, and shows only one "…" button', async () => {
+      const cause = `${'starting '.repeat(10)}parameter not set`;
+      const { ID } = (await createWithDocker('forum', `echo ${cause}; exit 1`, 1)) as { ID: string };
+      await open('forum');
+      await page.setViewportSize({ width: 390, height: 844 });
+      const log = page.locator('[data-failed-task] pre', { hasText: cause });
+      expect(await log.evaluate((pre) => pre.scrollWidth - pre.clientWidth)).toBe(0);
+      expect(await page.locator('.i-more:visible').count()).toBe(1);
+      await page.setViewportSize({ width: 1400, height: 900 });
+      await callDocker(at(swarm.system.members, 0).host, 'DELETE', `/services/${ID}`);
+    });
+
     it('puts a crashing stack first among 200, and shows its output after two clicks', async () => {
       for (let index = 0; index < 198; index++) await createWithDocker(`preview-${index}`, 'sleep 1d', 0);
       await createWithDocker('wiki', 'echo missing DB_URL; exit 1', 1);

@@ -54,7 +54,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
           <RecordChanges record={record} />
           <details className="more">
             <summary>Recorded values as JSON</summary>
-            <pre className="diff wrap">
+            <pre className="diff">
               <span>{JSON.stringify(record.changes, null, 2)}</span>
             </pre>
           </details>
@@ -79,7 +79,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
       </Section>
       {input !== null && input !== undefined && (
         <Section title={phase === 'OBSERVED' ? 'Source' : 'Request'}>
-          <pre className="diff wrap">
+          <pre className="diff">
             <span>{JSON.stringify(input, null, 2)}</span>
           </pre>
         </Section>

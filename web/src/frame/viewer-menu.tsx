@@ -24,7 +24,7 @@ export const ViewerMenu = ({
       : []),
   ];
   return (
-    <Menu label={`Signed in as ${name}`} items={items}>
+    <Menu label={`Signed in as ${name}`} icon={isCompact ? 'user' : 'down'} items={items}>
       {isCompact ? undefined : <span>{name}</span>}
     </Menu>
   );

@@ -19,9 +19,11 @@ export const TaskLog = ({ cluster, task }: { cluster: string; task: FailedTaskSu
   return (
     <div data-failed-task={task.id}>
       <p>{formatFailedTaskTitle(task)}</p>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: long lines scroll, also with the keyboard */}
-      <pre className="diff" tabIndex={0}>
-        <span>{lines.map(({ text }) => toDisplayText(text)).join('\n')}</span>
+      <pre className="diff">
+        {lines.map(({ text }, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: lines can repeat, and the list is only replaced as a whole
+          <span key={index}>{toDisplayText(text)}</span>
+        ))}
       </pre>
     </div>
   );

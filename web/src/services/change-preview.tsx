@@ -10,7 +10,7 @@ export const ChangePreview = ({ title, changes }: { title: string; changes: read
       <p className="small quiet">Nothing yet.</p>
     ) : (
       // biome-ignore lint/a11y/noNoninteractiveTabindex: the preview is scrolled with the keyboard
-      <pre className="diff wrap" tabIndex={0}>
+      <pre className="diff" tabIndex={0}>
         {changes.flatMap(({ label, before, after }) => [
           ...before
             .filter((line) => !after.includes(line))

@@ -26,6 +26,7 @@ export type IconName =
   | 'menu'
   | 'out'
   | 'edit'
+  | 'user'
   | 'shell';
 
 export const Icon = ({ name }: { name: IconName }) => <i className={`i i-${name}`} aria-hidden="true" />;

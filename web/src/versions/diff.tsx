@@ -8,7 +8,7 @@ const contextLines = 2;
 const maxLines = 2_000;
 
 const DiffLines = ({ lines }: { lines: readonly DiffLine[] }) => (
-  <pre className="diff wrap">
+  <pre className="diff">
     {lines.slice(0, maxLines).map(({ kind, text }, index) => (
       // biome-ignore lint/suspicious/noArrayIndexKey: lines can repeat, and the list is only replaced as a whole
       <span key={index} className={lineStyles[kind][1]}>{`${lineStyles[kind][0]} ${text}`}</span>
@@ -26,7 +26,7 @@ export const ValueChanges = ({
   showsKind?: boolean;
 }) =>
   changes.length > 0 && (
-    <pre className="diff wrap">
+    <pre className="diff">
       {changes.slice(0, maxLines).map(({ field, kind, old, new: next }, index) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: a field can change twice, and the list is only replaced as a whole
         <span key={index}>
