@@ -1,5 +1,6 @@
 // Rewrites server messages, which name mutations and their inputs, to name CLI commands and flags instead.
 import { hints } from '../shared/hints.ts';
+import type { MutationName } from '../shared/mutation-names.ts';
 import { rewriteOlderServerHint } from './older-server.ts';
 import { serverSentences } from './server-sentences.ts';
 
@@ -97,7 +98,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   updateRepository: 'repo update',
   updateService: 'service update',
   updateWebhook: 'webhook update',
-};
+} satisfies Record<MutationName, string | null>;
 
 /**
  * Converts an input to its CLI form: `role: WORKER` is `worker`, `hosts: ["x"]` is `--host x`, `enabled:
@@ -195,7 +196,7 @@ const stepLabels: Readonly<Record<string, string>> = {
   createService: 'create service',
   updateService: 'update service',
   scaleService: 'scale service',
-};
+} satisfies Partial<Record<MutationName, string>>;
 
 /** Formats an operation's targets for a table cell. Long lists, such as those of a stack, are abbreviated. */
 export const formatTargets = (targets: readonly { name: string }[], action: string): string => {

@@ -1,8 +1,8 @@
 // Validates grants in inputs and in the groups file.
 import * as z from 'zod';
 import { roleNames } from '../../shared/grants.ts';
+import { isPermission, permissions } from '../../shared/permissions.ts';
 import { optional } from '../operations/input.ts';
-import { isPermission, permissions } from '../operations/permissions.ts';
 import { Failure } from '../platform/failure.ts';
 import { type Grant, type Grants, includesOwner, ownerGrants } from './grants.ts';
 import { stackPermissions } from './permissions.ts';

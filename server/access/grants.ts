@@ -7,7 +7,7 @@ import {
   roleNames,
   type StackScope,
 } from '../../shared/grants.ts';
-import { isPermission, type Permission } from '../operations/permissions.ts';
+import { isPermission, type Permission } from '../../shared/permissions.ts';
 import { legacyStackPermissions, roles, stackPermissions } from './permissions.ts';
 
 /** A single grant must cover permission, cluster and stack together. Its clusters are ids. */

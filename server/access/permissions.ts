@@ -1,5 +1,5 @@
 // Defines the roles and the permissions that they include.
-import { isPermission, type Permission, permissions } from '../operations/permissions.ts';
+import { isPermission, type Permission, permissions } from '../../shared/permissions.ts';
 
 export type { Permission };
 

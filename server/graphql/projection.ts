@@ -1,7 +1,7 @@
 // Marks the fields that only read in-memory state, so that compiled queries can resolve them. Each type lists
 // its own fields.
 import type { GraphQLField, GraphQLObjectType } from 'graphql';
-import { isPermission, type Permission } from '../operations/permissions.ts';
+import { isPermission, type Permission } from '../../shared/permissions.ts';
 
 /**
  * What a field depends on, apart from its arguments and the caller's permissions:

@@ -3,11 +3,11 @@
 import type { z } from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import type { Place } from '../../shared/grants.ts';
+import type { Permission } from '../../shared/permissions.ts';
 import type { Actor, Requester } from '../audit/actor.ts';
 import type { Change } from '../platform/events/event.ts';
 import type { Failure } from '../platform/failure.ts';
 import type { Guard, Impact, Operation, Progress, Target, Warning } from './operation.ts';
-import type { Permission } from './permissions.ts';
 import type { TaskEffect } from './task-effect.ts';
 
 /** The cluster and targets of an action, resolved to ids when the intent is recorded. */

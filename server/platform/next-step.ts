@@ -1,5 +1,6 @@
 // A suggested fix, as text, as a command to paste, and as a mutation or a view to open.
 import type { Json } from '../../shared/json.ts';
+import type { MutationName } from '../../shared/mutation-names.ts';
 
 export const stepViewKinds = [
   'SERVICE',
@@ -39,7 +40,7 @@ export type NextStep = {
   /** A `skep` or `docker` shell command, or null if there is none. Words in capitals are placeholders. */
   command: string | null;
   /** A mutation that can be sent unchanged, or null if there is none. */
-  mutation: { name: string; input: Json } | null;
+  mutation: { name: MutationName; input: Json } | null;
   /** The page or form for a step that only reads, or that needs input. */
   view?: StepView;
   /** Whom the reader has to ask, such as `an owner`. The API derives it from the command, if there is one. */

@@ -1,4 +1,6 @@
 // Describes actions in prose: `Draining w-1`, `Drained w-1`, `platform drained w-1`.
+
+import type { MutationName } from '../mutation-names.ts';
 import { formatEnum, formatNames } from '../wording.ts';
 
 /**
@@ -7,7 +9,7 @@ import { formatEnum, formatNames } from '../wording.ts';
  */
 type Verb = readonly [base: string, doing: string, done: string, what?: string];
 
-const verbs: Readonly<Record<string, Verb>> = {
+const mutationVerbs: Readonly<Record<MutationName, Verb>> = {
   addRepository: ['add', 'adding', 'added', 'the repository {}'],
   adoptCluster: ['adopt', 'adopting', 'adopted'],
   applyFleet: ['apply', 'applying', 'applied', 'a fleet document'],
@@ -59,7 +61,6 @@ const verbs: Readonly<Record<string, Verb>> = {
   removeSecret: ['remove', 'removing', 'removed', 'the secret {}'],
   removeService: ['remove', 'removing', 'removed'],
   removeStack: ['remove', 'removing', 'removed', 'the stack {}'],
-  removeTemporaryChanges: ['remove', 'removing', 'removed', 'temporary changes from {}'],
   renameCluster: ['rename', 'renaming', 'renamed', 'the cluster {}'],
   renameHost: ['rename', 'renaming', 'renamed', 'the host {}'],
   resumeMaintenance: ['resume', 'resuming', 'resumed', 'the maintenance'],
@@ -101,7 +102,10 @@ const verbs: Readonly<Record<string, Verb>> = {
   updateRepository: ['change', 'changing', 'changed', 'the repository {}'],
   updateService: ['update', 'updating', 'updated'],
   updateWebhook: ['change', 'changing', 'changed', 'the webhook {}'],
-  // Events that Skep observed but that were not run as operations.
+};
+
+/** Audit records without a mutation: what Skep observed, or did by itself. */
+const eventVerbs: Readonly<Record<string, Verb>> = {
   attachAgent: ['connect', 'connecting', 'connected', 'an agent'],
   exec: ['run', 'running', 'ran', 'a command in a task'],
   readMetrics: ['read', 'reading', 'read', 'the metrics'],
@@ -128,6 +132,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   quarantineHost: ['quarantine', 'quarantining', 'quarantined', 'the host {}'],
   readConfig: ['read', 'reading', 'read', 'the config {}'],
   readLogs: ['read', 'reading', 'read', 'the logs of {}'],
+  removeTemporaryChanges: ['remove', 'removing', 'removed', 'temporary changes from {}'],
   restored: ['restore', 'restoring', 'restored', 'the database from a backup'],
   runInTask: ['run', 'running', 'ran', 'a command in {}'],
   signIn: ['sign in', 'signing in', 'signed in', ''],
@@ -136,6 +141,8 @@ const verbs: Readonly<Record<string, Verb>> = {
   various: ['do', 'doing', 'did', 'different things'],
   webhookDisabled: ['switch off', 'switching off', 'switched off', 'the webhook {}'],
 };
+
+const verbs: Readonly<Record<string, Verb>> = { ...mutationVerbs, ...eventVerbs };
 
 /** Verbs for observed changes such as `networkAdded` and `serviceChanged`. */
 const observedVerbs = { Added: 'created', Changed: 'changed', Removed: 'removed' } as const;

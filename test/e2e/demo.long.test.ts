@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../lab/client.ts';
 import { callEngine } from '../../lab/engines/engine-http.ts';
 import { isRunning, listNetnsProcesses, type ProcessIdentity } from '../../lab/engines/processes.ts';
-import { permissions } from '../../server/operations/permissions.ts';
+import { permissions } from '../../shared/permissions.ts';
 import { type Demo, startDemo } from '../support/demo.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
 import { until } from '../support/until.ts';

@@ -1,7 +1,7 @@
 // The owner's account at the first sign-in, and what the console lets an admin do with it.
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { permissions } from '../../server/operations/permissions.ts';
+import { permissions } from '../../shared/permissions.ts';
 import {
   browserSkipReason,
   getConsoleUrl,

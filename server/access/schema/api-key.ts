@@ -1,9 +1,9 @@
 // The GraphQL types for API keys and the viewer.
 
 import { roleNames } from '../../../shared/grants.ts';
+import { type Permission, permissions } from '../../../shared/permissions.ts';
 import { ActorKindEnum } from '../../audit/schema/enums.ts';
 import { builder, deprecateId } from '../../graphql/builder.ts';
-import { type Permission, permissions } from '../../operations/permissions.ts';
 import type { ApiKey } from '../api-keys.ts';
 import { listGrantPermissions } from '../grants.ts';
 import { roles, stackPermissions } from '../permissions.ts';

@@ -1,6 +1,6 @@
 // The mutations for API keys and sign-in links.
 
-import { isPermission, permissions } from '../../operations/permissions.ts';
+import { isPermission, permissions } from '../../../shared/permissions.ts';
 import {
   operationMutation,
   type PayloadFields,

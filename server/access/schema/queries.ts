@@ -1,6 +1,7 @@
 // The queries for the viewer, permissions and API keys.
+
+import { isPermission, permissions } from '../../../shared/permissions.ts';
 import { builder, withPermission } from '../../graphql/builder.ts';
-import { isPermission, permissions } from '../../operations/permissions.ts';
 import { canAdminister } from '../delegation.ts';
 import { ApiKeyRef, PermissionRef, Viewer } from './api-key.ts';
 

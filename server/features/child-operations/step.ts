@@ -1,5 +1,5 @@
 // A mutation that an operation plans to run as its child.
-import type { Permission } from '../../operations/permissions.ts';
+import type { Permission } from '../../../shared/permissions.ts';
 
 export type PlannedStep = {
   /** Identifies the child within its parent. It must be the same after a restart. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseGroupRules } from '../../../server/access/oidc-groups.ts';
-import { permissions } from '../../../server/operations/permissions.ts';
+import { permissions } from '../../../shared/permissions.ts';
 import { getOrigin, signIn } from '../../support/console-session.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type CliRunner, createAdminCli } from '../../support/skep.ts';

@@ -8,13 +8,15 @@ import { operationMutation } from '../../../server/operations/schema/operation-m
 
 const description = 'An example.';
 const rename = defineMutation(
-  'rename',
+  'renameHost',
   'host:update',
   z.object({ id: z.string(), name: optional(z.string()) }),
 );
 
 // @ts-expect-error The permission does not exist.
-defineMutation('rename', 'host:rename', rename.input);
+defineMutation('renameHost', 'host:rename', rename.input);
+// @ts-expect-error The name is not in `MutationName`, so it would have no verb and no command.
+defineMutation('rename', 'host:update', rename.input);
 
 operationMutation(rename, {
   description,
@@ -33,7 +35,7 @@ operationMutation(rename, {
 });
 
 const label = defineMutation(
-  'label',
+  'updateNodeLabels',
   'node:label',
   z.object({ set: z.array(z.object({ key: z.string() })) }),
 );

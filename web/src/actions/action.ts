@@ -2,6 +2,7 @@
 
 import type { TypedDocument } from '../../../client/document.ts';
 import type { VerbTense } from '../../../shared/activity/verbs.ts';
+import type { Permission } from '../../../shared/permissions.ts';
 import type { Guard } from '../../generated/documents.ts';
 import type { LiveOperation } from '../live/store.ts';
 import type { RequestFn } from '../live/transport.ts';
@@ -29,7 +30,7 @@ export type Action = {
   /** A one-sentence description of the action's effect. */
   meaning: string;
   /** The required permission, or null if only the server can determine it. */
-  permission: string | null;
+  permission: Permission | null;
   /** Where the permission is needed. Without places, the dry run finds out whether the viewer has it there. */
   places?: readonly PlaceFilter[];
   /** Identifies the input. The dialog repeats the dry run when the key changes. */

@@ -1,4 +1,6 @@
 // Builds an action from a mutation name and input that the server suggests.
+
+import type { MutationName } from '../../../shared/mutation-names.ts';
 import { OperationPartsFragmentDoc } from '../../generated/documents.ts';
 import type { RequestFn } from '../live/transport.ts';
 import { type Action, type ActionMutation, createAction } from './action.ts';
@@ -27,7 +29,7 @@ const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permis
   updateNotificationChannel: { title: 'Enable', permission: 'webhook:write' },
   updateService: { title: 'Update service', permission: 'service:write' },
   updateWebhook: { title: 'Enable', permission: 'webhook:write' },
-};
+} satisfies Partial<Record<MutationName, Pick<Action, 'title' | 'permission'>>>;
 
 /** @returns null if the mutation has its own dialog or the name is invalid. */
 export const createMutationAction = (

@@ -1,5 +1,6 @@
 // A dialog whose result is displayed only once, such as a new API key.
 import { type ReactNode, useState } from 'react';
+import type { Permission } from '../../../shared/permissions.ts';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -23,7 +24,7 @@ export const OneTimeResultDialog = <Result,>({
   text: string;
   /** The label of the submit button. */
   submitLabel: string;
-  permission: string;
+  permission: Permission;
   /** What is missing from the fields, if their `required` attribute cannot express it. */
   incompleteReason?: string | undefined;
   run: (reason: string | null) => Promise<{ result: Result | null; failure: ApiError | null }>;

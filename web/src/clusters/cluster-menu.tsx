@@ -62,7 +62,7 @@ const menuActions = {
   'join-command': { title: 'Show join command', permission: 'secret:reveal', Content: JoinCommandDialog },
   'rotate-token': { title: 'Rotate join token', permission: 'secret:rotate', Content: RotateTokenDialog },
   rename: { title: 'Rename', permission: 'cluster:update', Content: RenameDialog },
-};
+} as const;
 
 export const ClusterMenu = ({ cluster }: { cluster: ClusterSummary }) => {
   const checkPermission = usePermission(wholeCluster(cluster.id));

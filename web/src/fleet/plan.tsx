@@ -2,6 +2,7 @@
 // that it does not declare.
 
 import { describeAction } from '../../../shared/activity/verbs.ts';
+import { isPermission } from '../../../shared/permissions.ts';
 import type { PlanFleetQuery } from '../../generated/documents.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { capitalize, formatEnum, plural } from '../ui/format.ts';
@@ -16,7 +17,10 @@ export const describePlanStep = ({ mutation, kind, name }: FleetPlan['steps'][nu
 export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared } }: { plan: FleetPlan }) => {
   const checkPermission = usePermission();
   const findPermissionError = ({ permission, additionalPermissions }: FleetPlan['steps'][number]) =>
-    [permission, ...additionalPermissions].map((name) => checkPermission(name)).find(Boolean);
+    [permission, ...additionalPermissions]
+      .filter(isPermission)
+      .map((name) => checkPermission(name))
+      .find(Boolean);
   const unchangeable = differences.filter(({ changeable }) => !changeable);
   const kinds = [...new Set(undeclared.map(({ kind }) => kind))];
   return (

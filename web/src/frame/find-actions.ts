@@ -1,4 +1,6 @@
 // Finds the actions that match a search such as `drain w-12`, `roll back web` or `shell web`.
+
+import type { Permission } from '../../../shared/permissions.ts';
 import {
   SearchHostsDocument,
   SearchNodesDocument,
@@ -20,7 +22,7 @@ export type SearchResult = {
   state?: StateName;
   href: string;
   /** The result is offered only to users who have it. */
-  permission?: string;
+  permission?: Permission;
   /** Where the permission is needed. By default, in any whole cluster. */
   place?: PlaceFilter;
 };
@@ -113,7 +115,7 @@ const findShellActions = async (
       name: `Open a shell in ${node.name}`,
       ...(clusters.length > 1 && { note: cluster }),
       href: `/services/${id}/${encodeURIComponent(node.name)}/shell`,
-      permission: 'task:exec',
+      permission: 'task:exec' as const,
       place: { cluster: id, stack: node.stack },
     }));
   });

@@ -1,4 +1,6 @@
 // Actions on nodes. The same definitions serve one node or many.
+
+import type { Permission } from '../../../shared/permissions.ts';
 import {
   DecommissionNodesDocument,
   DemoteNodesDocument,
@@ -30,7 +32,7 @@ export type NodeActionOptions = {
 
 /** The menu title, description and required permission of each action. */
 export const nodeActions: Readonly<
-  Record<NodeActionName, { title: string; text: string; permission: string; isRisky?: boolean }>
+  Record<NodeActionName, { title: string; text: string; permission: Permission; isRisky?: boolean }>
 > = {
   activate: { title: 'Activate', text: 'Takes new tasks again', permission: 'node:availability' },
   pause: { title: 'Pause', text: 'Takes no new tasks; those it has run on', permission: 'node:availability' },

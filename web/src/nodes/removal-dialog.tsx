@@ -2,6 +2,7 @@
 // confirmation.
 import '../style/guide.css';
 import { type ReactNode, useState } from 'react';
+import type { Permission } from '../../../shared/permissions.ts';
 import { ForgetDialog, LeaveDialog, RevokeDialog } from '../hosts/host-dialogs.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -13,7 +14,7 @@ import { NodeActionDialog } from './node-action-dialog.tsx';
 type RemovalOption = {
   title: string;
   text: string;
-  permission: string;
+  permission: Permission;
   renderDialog: (close: () => void) => ReactNode;
 };
 

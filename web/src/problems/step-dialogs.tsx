@@ -1,5 +1,6 @@
 // The steps of problems that have a dialog of their own. They are rare, so they are not part of the first load.
 import type { ReactNode } from 'react';
+import type { Permission } from '../../../shared/permissions.ts';
 import { lazyComponent } from '../frame/lazy-component.tsx';
 import type { ProblemSummary } from '../frame/situation.tsx';
 import type { ProblemStep } from './step-link.ts';
@@ -9,7 +10,7 @@ const RollbackStackDialog = lazyComponent(() => import('../stacks/rollback-dialo
 const UnlockDialog = lazyComponent(() => import('../clusters/unlock-dialog.tsx'));
 const UnlockKeyDialog = lazyComponent(() => import('../clusters/unlock-key-dialog.tsx'));
 
-type StepDialog = { label: string; permission: string; render: (close: () => void) => ReactNode };
+type StepDialog = { label: string; permission: Permission; render: (close: () => void) => ReactNode };
 
 export const findStepDialog = (
   { mutation, view }: ProblemStep,

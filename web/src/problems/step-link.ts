@@ -1,4 +1,6 @@
 // Maps problems, and the views that their steps suggest, to pages of the console.
+
+import type { Permission } from '../../../shared/permissions.ts';
 import type { ProblemSummary } from '../frame/situation.tsx';
 import { getDiskUsageHref } from '../nodes/machine.ts';
 
@@ -7,7 +9,7 @@ type StepView = NonNullable<ProblemStep['view']>;
 type ProblemPlace = Pick<ProblemSummary, 'subject' | 'clusterId'>;
 
 /** `needsInput` marks a form, whose suggested values are only in the step's command. */
-export type StepLink = { label: string; href: string; permission?: string; needsInput?: boolean };
+export type StepLink = { label: string; href: string; permission?: Permission; needsInput?: boolean };
 
 /** Returns the URL of the object that has the problem. */
 export const getSubjectHref = ({ subject: { kind, id, name }, clusterId }: ProblemPlace): string | null => {

@@ -59,7 +59,12 @@ export const buildServiceAction = (
     'service',
   );
   const { title } = serviceActions[name];
-  const common = { title, subject, permission: 'service:write', places: services.map(toServicePlace) };
+  const common = {
+    title,
+    subject,
+    permission: 'service:write' as const,
+    places: services.map(toServicePlace),
+  };
   const inputs = services.map(({ clusterId, id }) => ({ cluster: clusterId, service: id }));
   if (name === 'scale')
     return createAction(

@@ -1,5 +1,6 @@
 // Decides what the viewer's grants allow. The server has the last word; this only disables and hides things.
 import { coversCluster, isInStackScope } from '../../../shared/grants.ts';
+import type { Permission } from '../../../shared/permissions.ts';
 import type { ViewerQuery } from '../../generated/documents.ts';
 import { formatPermissionError, formatPlaceError } from './permission-error.ts';
 
@@ -49,7 +50,7 @@ export const listGrantedStacks = (grants: readonly Grant[], cluster?: string | n
 /** @returns null if a single grant covers both the permission and the place. */
 export const findPermissionError = (
   grants: readonly Grant[],
-  permission: string,
+  permission: Permission,
   place: PlaceFilter,
 ): string | null => {
   const holders = grants.filter(({ effectivePermissions }) => effectivePermissions.includes(permission));

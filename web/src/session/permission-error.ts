@@ -1,10 +1,16 @@
 // Explains a missing permission.
+
+import type { Permission } from '../../../shared/permissions.ts';
 import { formatList } from '../ui/format.ts';
 
-/** What the permissions that viewers lack allow. */
-const activities: Readonly<Record<string, string>> = {
+/** What each permission allows. With null, the message names only the permission. */
+const activities: Readonly<Record<Permission, string | null>> = {
   'audit:export': 'export the audit log',
+  'audit:read': null,
+  'audit:seal': null,
+  'cluster:force': null,
   'cluster:init': 'create swarms',
+  'cluster:read': null,
   'cluster:update': 'change clusters',
   'config:reveal': 'read configs',
   'config:write': 'change configs',
@@ -14,10 +20,12 @@ const activities: Readonly<Record<string, string>> = {
   'host:leave': 'take hosts out of a swarm',
   'host:preflight': 'check hosts',
   'host:prune': 'prune hosts',
+  'host:read': null,
   'host:update': 'change hosts',
   'key:admin': 'manage keys and accounts',
   'log:read': 'read logs',
   'maintenance:run': 'run maintenance',
+  'metrics:read': null,
   'network:write': 'change networks',
   'node:availability': 'drain, pause or activate nodes',
   'node:demote': 'demote nodes',
@@ -25,6 +33,7 @@ const activities: Readonly<Record<string, string>> = {
   'node:promote': 'promote nodes',
   'node:remove': 'remove nodes',
   'operation:cancel': 'stop operations',
+  'operation:read': null,
   'operation:undo': 'undo changes',
   'problem:silence': 'silence problems',
   'registry:write': 'change registries',
@@ -32,16 +41,19 @@ const activities: Readonly<Record<string, string>> = {
   'secret:reveal': 'read join tokens',
   'secret:rotate': 'rotate join tokens',
   'secret:write': 'change secrets',
+  'service:engine': null,
+  'service:privileged': null,
   'service:write': 'change services and stacks',
+  'session:create': null,
   'task:exec': 'open shells',
   'webhook:read': 'see notifications and webhooks',
   'webhook:write': 'change notifications and webhooks',
 };
 
 /** Other roles are not named, because a key may have fewer permissions than its role. */
-export const formatPermissionError = (permission: string, isViewer: boolean): string => {
+export const formatPermissionError = (permission: Permission, isViewer: boolean): string => {
   const activity = activities[permission];
-  if (activity === undefined) return `You need the permission ${permission}`;
+  if (activity === null) return `You need the permission ${permission}`;
   return isViewer
     ? `Viewers cannot ${activity} (permission ${permission})`
     : `You need the permission ${permission} to ${activity}`;
@@ -52,7 +64,7 @@ export const formatPermissionError = (permission: string, isViewer: boolean): st
  * @param stacks those for which the viewer has it in the place's cluster.
  */
 export const formatPlaceError = (
-  permission: string,
+  permission: Permission,
   place: { cluster?: string | null | undefined; stack?: string | null | undefined },
   stacks: readonly string[],
 ): string => {

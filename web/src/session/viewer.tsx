@@ -1,5 +1,6 @@
 // Provides the signed-in principal, a user or an API key, and its permissions.
 import { createContext, type ReactNode, useContext } from 'react';
+import type { Permission } from '../../../shared/permissions.ts';
 import type { ViewerQuery } from '../../generated/documents.ts';
 import { anywhere, findPermissionError, hasWholeCluster, type PlaceFilter, wholeCluster } from './grants.ts';
 
@@ -18,10 +19,10 @@ export const useViewer = (): Viewer => {
 };
 
 /** @returns a message if the viewer lacks the permission in one of the places, and otherwise null. */
-export type CheckPermission = (permission: string | null, ...places: PlaceFilter[]) => string | null;
+export type CheckPermission = (permission: Permission | null, ...places: PlaceFilter[]) => string | null;
 
 /** Without a place, any grant that is not limited to stacks counts. Signing in belongs to no place. */
-const getDefaultPlace = (permission: string): PlaceFilter =>
+const getDefaultPlace = (permission: Permission): PlaceFilter =>
   permission === 'session:create' ? anywhere : wholeCluster();
 
 /** @param defaultPlace applies to checks that name no place. */

@@ -36,7 +36,7 @@ const ChannelMenu = ({ channel }: { channel: Channel }) => {
   const disabledReason = usePermission()('webhook:write');
   const { id, name } = channel;
   const isOff = channel.disabledReason !== null;
-  const common = { subject: name, permission: 'webhook:write' };
+  const common = { subject: name, permission: 'webhook:write' as const };
   const toItem = (action: Action) => ({
     title: action.title,
     disabledReason,

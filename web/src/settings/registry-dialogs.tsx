@@ -95,7 +95,7 @@ export const SaveRegistryDialog = ({ saved, onClose }: { saved: Registry | null;
     title: 'Save',
     subject: `credentials for ${login.registry}`,
     meaning: 'Skep signs in once before it saves them. It never shows the password again.',
-    permission: 'registry:write',
+    permission: 'registry:write' as const,
   };
   const action = combineActions(
     clusters.map((cluster) => createSaveAction(request, { cluster, ...login }, passwordDraft, details)),
@@ -166,7 +166,7 @@ export const RemoveRegistryDialog = ({ saved, onClose }: { saved: Registry; onCl
     title: 'Remove',
     subject: `credentials for ${saved.id}`,
     meaning: 'Services keep those that they have, so change the password at the registry too.',
-    permission: 'registry:write',
+    permission: 'registry:write' as const,
   };
   const action = combineActions(
     clusters.map((cluster) =>

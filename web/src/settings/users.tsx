@@ -89,7 +89,7 @@ const AccountMenu = ({ account }: { account: Account }) => {
   const isOwn = useViewer().id === account.id;
   const ownerError = useOwnerError(account);
   const { id, name, disabledAt } = account;
-  const common = { subject: name, permission: 'key:admin' };
+  const common = { subject: name, permission: 'key:admin' as const };
   const toggleBlockAction = createAction(
     request,
     UpdateAccountDocument,

@@ -161,7 +161,7 @@ const WebhookMenu = ({ webhook }: { webhook: Webhook }) => {
   const openDialog = useDialog();
   const permissionError = usePermission()('webhook:write');
   const { id, name, disabledAt } = webhook;
-  const common = { subject: name, permission: 'webhook:write' };
+  const common = { subject: name, permission: 'webhook:write' as const };
   const toggleAction = createAction(
     request,
     UpdateWebhookDocument,

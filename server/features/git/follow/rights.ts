@@ -1,9 +1,9 @@
 // The rights of a source. Whoever decides what it deploys gains them, and so must have them already.
 
+import type { Permission } from '../../../../shared/permissions.ts';
 import { gitSourceIdPrefix, type Principal, type Principals, toActor } from '../../../access/principals.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { needsPermission } from '../../../operations/needs-permission.ts';
-import type { Permission } from '../../../operations/permissions.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { uuidv7 } from '../../../platform/ids.ts';

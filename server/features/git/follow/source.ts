@@ -1,5 +1,5 @@
 // The types of a git source, which makes a stack follow files of a repository.
-import type { Permission } from '../../../operations/permissions.ts';
+import type { Permission } from '../../../../shared/permissions.ts';
 import type { FailureInfo } from '../../../platform/failure.ts';
 import type { DeployedCommit } from '../../../swarm/versions/version.ts';
 import type { ObjectName } from '../../stacks/order.ts';

@@ -1,9 +1,9 @@
 // GraphQL queries for the versions of stacks and services.
 
 import { isInStackScope } from '../../../../shared/grants.ts';
+import type { Permission } from '../../../../shared/permissions.ts';
 import { builder, type FieldArgBuilder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
-import type { Permission } from '../../../operations/permissions.ts';
 import { findCommonStack } from '../../../platform/indexed-stack.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../../../swarm/networks/network.ts';

@@ -1,4 +1,4 @@
-// Lists the permissions. The roles that include them are in access/permissions.ts.
+// Lists the permissions. The roles that include them are in server/access/permissions.ts.
 
 /** Every permission with what it allows. */
 export const permissions = {
