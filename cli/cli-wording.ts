@@ -1,8 +1,5 @@
-// Rewrites server messages, which name mutations and their inputs, to name CLI commands and flags instead.
-import { hints } from '../shared/hints.ts';
+// Names mutations and their targets in the words of the command line.
 import type { MutationName } from '../shared/mutation-names.ts';
-import { rewriteOlderServerHint } from './older-server.ts';
-import { serverSentences } from './server-sentences.ts';
 
 /** The CLI command for each mutation, or null if it has none. */
 export const commandByMutation: Readonly<Record<string, string | null>> = {
@@ -100,88 +97,11 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   updateWebhook: 'webhook update',
 } satisfies Record<MutationName, string | null>;
 
-/**
- * Converts an input to its CLI form: `role: WORKER` is `worker`, `hosts: ["x"]` is `--host x`, `enabled:
- * true` is `--enable`.
- */
-const toCliArgument = (text: string): string => {
-  const [key = '', value = ''] = text.split(/:\s*/);
-  const unquoted = value.replace(/[["\]]/g, '');
-  if (key === 'role') return unquoted.toLowerCase();
-  const flag = { hosts: 'host', enabled: 'enable' }[key] ?? key;
-  return unquoted === 'true' ? `--${flag}` : `--${flag} ${unquoted}`;
+/** `drainNodes` is `skep drain`. An action without a command keeps its name. */
+export const formatAction = (action: string): string => {
+  const command = commandByMutation[action];
+  return command && command !== action ? `skep ${command}` : action;
 };
-
-/** Input fields that messages name, with their flags. */
-const flagByInputField: Readonly<Record<string, string>> = {
-  waitSeconds: '--wait',
-  updateServices: '--update-services',
-  skipCheck: '--skip-check',
-};
-
-/** Matches a name from the schema and the optional input after a mutation: `updateWebhook(enabled: true)`. */
-const apiNamePattern = new RegExp(
-  `\\b(${Object.keys({ ...commandByMutation, ...flagByInputField }).join('|')})\\b(?:\\((\\w+: [^)]*)\\))?`,
-  'g',
-);
-
-const replaceApiNames = (text: string): string =>
-  text.replace(apiNamePattern, (match, name: string, input?: string) => {
-    const command = commandByMutation[name];
-    // `preflight` is also an English word.
-    if (!command || command === name) return flagByInputField[name] ?? match;
-    return ['skep', command, ...(input ? [toCliArgument(input)] : [])].join(' ');
-  });
-
-const cliHints = new Map<string, string>(Object.values(hints).map(({ api, cli }) => [api, cli]));
-
-/** `override: [LOCAL_DATA, HOSTS_SKEP]` is `--override local-data,hosts-skep`. */
-const replaceOverrides = (text: string): string =>
-  text.replace(
-    /\boverride: \[([A-Z_, ]+)\]/g,
-    (_, names: string) => `--override ${names.toLowerCase().replaceAll('_', '-').replaceAll(' ', '')}`,
-  );
-
-/** `drainNodes` is `skep drain`. */
-export const formatAction = (action: string): string => replaceApiNames(action);
-
-/** The groups alternate between the server's own words and the text of a `*`. */
-const toSentencePattern = (sentence: string): RegExp => {
-  const parts = sentence.split('*').map((part) =>
-    part
-      .replace(/[.+?^${}()|[\]\\]/g, '\\$&')
-      .replace('ACTION', '\\w+')
-      .replace(/\bID\b/, '[\\w-]+')
-      .replace('OVERRIDE', 'override: \\[[A-Z_, ]+\\]'),
-  );
-  return new RegExp(`^(${parts.join(')(.*?)(')})$`, 's');
-};
-
-/** Translates a known sentence of the server to the commands and flags of `skep`, and returns any other text as it is. */
-export const toCliWording = (text: string): string => {
-  for (const sentence of serverSentences) {
-    const parts = toSentencePattern(sentence).exec(text)?.slice(1);
-    if (parts)
-      return parts
-        .map((part, index) =>
-          index % 2 === 1 ? part : replaceOverrides(replaceApiNames(rewriteOlderServerHint(part))),
-        )
-        .join('');
-  }
-  return cliHints.get(text) ?? text;
-};
-
-/** The refusal of a fleet document starts with the step that was refused: `drainNodes web-2: …`. */
-export const formatFailureMessage = (message: string, action: string): string => {
-  const [, mutation = '', name, cause = ''] = /^([a-z]+[A-Z]\w+) (\S+): (.*)$/s.exec(message) ?? [];
-  return action === 'applyFleet' && name
-    ? `${formatAction(mutation)} ${name}: ${toCliWording(cause)}`
-    : toCliWording(message);
-};
-
-/** A hint has one line for each thing to do. */
-export const formatHint = (hint: string): string[] =>
-  hint.split('\n').map((line) => `Hint: ${toCliWording(line)}`);
 
 /** The label for each kind of fleet step, printed before the name of its target. */
 const stepLabels: Readonly<Record<string, string>> = {

@@ -1,9 +1,11 @@
 // The entry point of `skep`: runs the command line and sets the exit code.
 
+import type { Command } from 'commander';
 import { normalizeBooleanFlags } from './boolean-flags.ts';
 import type { ExitState } from './command.ts';
 import { toExitCode } from './command.ts';
 import type { ExitStatus } from './exit-codes.ts';
+import { formatError } from './output/format-finding.ts';
 import { printError, reportError } from './output/report-error.ts';
 import { createProgram } from './program.ts';
 
@@ -17,21 +19,28 @@ process.once('SIGINT', () => {
 // EPIPE means that the reader has all it needs, as in `skep node ls | head -1`.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(0);
-  printError(`Error: OUTPUT_LOST: Cannot write the output (${error.code}).`);
-  printError('Hint: The change itself may be done. Check: skep op ls');
+  const hint = 'The change itself may be done. Check: skep op ls';
+  printError(formatError('OUTPUT_LOST', `Cannot write the output (${error.code}).`, hint));
   process.exit(toExitCode('failed'));
 });
 
+const formatCommandPath = (command: Command): string =>
+  command.parent ? `${formatCommandPath(command.parent)} ${command.name()}` : command.name();
+
 const run = async (): Promise<ExitStatus> => {
+  let commandPath: string | undefined;
   try {
     const program = createProgram({ exit, signal: interrupt.signal, env: process.env }, process.argv[2]);
+    program.hook('preAction', (_, command) => {
+      commandPath = formatCommandPath(command);
+    });
     if (process.argv[2] === 'complete' && process.argv[3] === '--') {
       const { complete } = await import('./complete.ts');
       await complete(program, process.argv.slice(4), process.env);
     } else await program.parseAsync(normalizeBooleanFlags(program, process.argv));
     return exit.status;
   } catch (error) {
-    return reportError(error);
+    return reportError(error, commandPath);
   }
 };
 

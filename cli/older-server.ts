@@ -1,4 +1,4 @@
-// Keeps commands working with older servers. This is the only file that parses the text of their messages.
+// Keeps commands working with older servers. Only this file and legacy-wording.ts parse the text of their messages.
 
 /** Fields that `skep` can do without. No other field that it selects may have one of these names. */
 export const newerFields = [
@@ -31,6 +31,21 @@ export const newestFields = [
 /** The fields of that sort that 0.3.0 lacks too. */
 export const fieldsAfter030 = ['failedDeployment', 'additionalPermissions'];
 
+/** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */
+export const fragmentsAfter030 = [
+  'OperationDetails',
+  'GuardDetails',
+  'WarningDetails',
+  'FailureDetails',
+  'ProblemDetails',
+  'SubjectDetails',
+  'StepDetails',
+];
+
+/** Matches each error that a server can report first about those fragments. */
+const missingDetailsPattern =
+  /^(?:Cannot query field "(?:title|ask)" on type "(?:GuardResult|Warning|Failure|NextStep)"|Unknown type "(?:Subject|NextStep)")/;
+
 /** 0: the server has all fields. 1: it is 0.3.0. 2: it is 0.2.0. 3: it is older. */
 export type ServerAge = 0 | 1 | 2 | 3;
 
@@ -38,7 +53,7 @@ export type ServerAge = 0 | 1 | 2 | 3;
 export const inferServerAge = (error: unknown): ServerAge => {
   const message = error instanceof Error ? error.message : '';
   const isRejected = (field: string): boolean => message.startsWith(`Cannot query field "${field}" `);
-  if (fieldsAfter030.some(isRejected)) return 1;
+  if (fieldsAfter030.some(isRejected) || missingDetailsPattern.test(message)) return 1;
   if (newestFields.some(isRejected)) return 2;
   return message.startsWith('Cannot query field "services" on type "Impact"') ||
     message.startsWith('Unknown argument "allowStale" on field "Query.stacks"') ||
@@ -63,15 +78,6 @@ export const parseOlderServerWaitReason = (detail: string): string | null =>
 /** A fallback for `ReadinessFinding.groupKey`. */
 export const deriveOlderServerGroupKey = (message: string, hostName: string): string =>
   message.replace(`host ${hostName} `, 'host ');
-
-/** Translates the phrases of earlier releases, which their stored operations still contain. */
-export const rewriteOlderServerHint = (text: string): string =>
-  text
-    .replace('leaveSwarm by force', 'skep swarm leave --force')
-    .replace('leaveSwarm with force', 'skep swarm leave --force')
-    .replace('give unlockKey, from where it is kept', 'give it with --unlock-key-file, from where it is kept')
-    .replace('until it is Down, or use force', 'until it is Down, or use --force')
-    .replace('name the cluster, or give', 'Choose one with --cluster NAME, or give');
 
 /** Whether a server rejected a whole query, because it lacks the root field or the type of a fragment. */
 export const isUnknownQueryError = (error: unknown): boolean =>

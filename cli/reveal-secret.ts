@@ -1,11 +1,9 @@
 // Shows a join token or unlock key, with or without rotating it first.
-import { formatHint, toCliWording } from './cli-wording.ts';
 import type { ExitStatus } from './exit-codes.ts';
+import { type Finding, formatSteps, getCause, toFinding } from './output/format-finding.ts';
 import { type ActionOptions, type ActionResult, reportResult } from './run-action.ts';
 import { runInSequence } from './run-sequence.ts';
 import type { Session } from './session.ts';
-
-type Refusal = { code?: string; message: string; hint?: string | null };
 
 /**
  * Reading needs other permissions than rotating, so a caller that may only rotate still succeeds. With --quiet or
@@ -31,9 +29,9 @@ export const revealSecret = async <Payload>(
 ): Promise<ExitStatus> => {
   const revealOrFail = async (): Promise<ExitStatus> => reportResult(session, await reveal(), lines);
   if (!options.rotate) return revealOrFail();
-  const reportNotShown = ({ message, hint }: Refusal): ExitStatus => {
-    session.err(`The ${name} was rotated, but the new one is not shown: ${toCliWording(message)}`);
-    if (hint) for (const line of formatHint(hint)) session.err(line);
+  const reportNotShown = (refusal: Finding): ExitStatus => {
+    session.err(`The ${name} was rotated, but the new one is not shown: ${getCause(refusal)}`);
+    for (const line of formatSteps(refusal)) session.err(line);
     return 'succeeded';
   };
   // The server refuses either the request or its operation, depending on which permission is missing.
@@ -43,9 +41,9 @@ export const revealSecret = async <Payload>(
         result.operation.failure?.code === 'FORBIDDEN'
           ? reportNotShown(result.operation.failure)
           : reportResult(session, result, lines),
-      (error: Refusal) => {
+      (error: Error & { code?: string }) => {
         if (error.code !== 'FORBIDDEN') throw error;
-        return reportNotShown(error);
+        return reportNotShown(toFinding(error));
       },
     );
   const isOutputParsed = session.quiet || session.format === 'json';

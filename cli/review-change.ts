@@ -1,9 +1,9 @@
 // Shows the warnings of a change before it is sent, and asks if data or a running service is at risk.
 import { listWarningsToConfirm } from '../shared/confirmation.ts';
 import { CliError } from './cli-error.ts';
-import { toCliWording } from './cli-wording.ts';
 import { confirm } from './confirm.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
+import { getCause } from './output/format-finding.ts';
 import { type PrintedWarnings, printWarnings } from './output/warnings.ts';
 import type { Session } from './session.ts';
 
@@ -27,7 +27,7 @@ export const reviewChange = async (
   if (dryRun.failure) {
     // The obstacle may be gone a moment later, and the change would then run without a question.
     if (!mayAsk || !dryRun.failure.retryable) return;
-    session.err(`Warning: Skep cannot check this change now: ${toCliWording(dryRun.failure.message)}`);
+    session.err(`Warning: Skep cannot check this change now: ${getCause(dryRun.failure)}`);
     return requireConfirmation(session);
   }
   // NODES_EXCLUDED is a detail for --dry-run, which the change itself does not report.

@@ -7,9 +7,11 @@ import { createOperationFinder } from './find-operation.ts';
 import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow-operation.ts';
 import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
 import { printFailedTaskLogs } from './output/failed-task-logs.ts';
-import { describeDryRun, describeFailure } from './output/format-operation.ts';
+import { formatFailureAdvice, formatFailureCauses } from './output/format-failure.ts';
+import { formatJson } from './output/format-json.ts';
+import { describeDryRun } from './output/format-operation.ts';
 import { createProgressReporter } from './output/progress.ts';
-import { type PrintedWarnings, printWarnings } from './output/warnings.ts';
+import { listWarningsToPrint, type PrintedWarnings, printWarnings } from './output/warnings.ts';
 import { reviewChange } from './review-change.ts';
 import type { Session } from './session.ts';
 
@@ -229,14 +231,16 @@ export const reportResult = async <Payload>(
   lines: (operation: OperationFieldsFragment, answer: Payload) => readonly string[] = () => [],
 ): Promise<ExitStatus> => {
   const status = exitStatusFromOperation(operation);
-  printWarnings(session, operation.warnings, printedWarnings);
-  if (session.format === 'json') session.out(JSON.stringify(payload, null, 2));
+  printWarnings(session, listWarningsToPrint(operation), printedWarnings);
+  if (session.format === 'json') session.out(formatJson(payload));
   else if (status === 'succeeded') {
     if (operation.dryRun) session.out(describeDryRun(operation));
     else for (const line of lines(operation, payload)) session.out(line);
   }
-  if (status !== 'succeeded') session.err(describeFailure(operation));
+  if (status === 'succeeded') return status;
+  session.err(formatFailureCauses(operation).join('\n'));
   await printFailedTaskLogs(session, operation);
+  for (const line of formatFailureAdvice(operation)) session.err(line);
   return status;
 };
 

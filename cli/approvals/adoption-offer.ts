@@ -6,7 +6,7 @@ import { CliError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
 import { type ExitStatus, exitStatusFromOperation } from '../exit-codes.ts';
 import { StackRequirementsDocument } from '../generated/documents.ts';
-import { describeFailure } from '../output/format-operation.ts';
+import { describeFailure } from '../output/format-failure.ts';
 import type { ActionOptions } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import {

@@ -12,6 +12,7 @@ import {
   VerifyAuditDocument,
 } from '../generated/documents.ts';
 import { formatSummary, isSummarized, readLastRecords, toSummaryFilter } from '../output/audit-summary.ts';
+import { formatError } from '../output/format-finding.ts';
 import { type Column, formatValue, printList } from '../output/print.ts';
 import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
@@ -181,7 +182,12 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       }
       if (!result.ok)
         session.err(
-          `Error: HISTORY_CHANGED: ${result.fault ? `record ${result.fault.seq}: ${result.fault.message}` : 'the audit log does not match'}`,
+          formatError(
+            'HISTORY_CHANGED',
+            result.fault
+              ? `record ${result.fault.seq}: ${result.fault.message}`
+              : 'the audit log does not match',
+          ),
         );
       return result.ok ? 'succeeded' : 'failed';
     },

@@ -2,9 +2,9 @@
 import type { Command } from 'commander';
 import { sh } from '../../shared/shell-quote.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
-import { toCliWording } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { ClusterAdviceDocument, RecoverClusterDocument } from '../generated/documents.ts';
+import { translateLegacyText } from '../legacy-wording.ts';
 import { formatRecoveryPlan } from '../output/format-recovery.ts';
 import { resolveCluster, resolveHostsOrSelected } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
@@ -33,7 +33,7 @@ export const addClusterRecovery = (runtime: CliRuntime, cluster: Command): void 
       const isDissolved = found.state === 'DISSOLVED';
       if (session.format === 'json') session.out(JSON.stringify(found, null, 2));
       else if (isDissolved) session.out(describeDissolved(name));
-      else if (advice !== null) session.out(toCliWording(advice));
+      else if (advice !== null) session.out(translateLegacyText(advice));
       else if (!session.quiet) session.out('Nothing to do: the quorum is fine.');
       if (found.recoveryPlan && session.format !== 'json')
         session.out(formatRecoveryPlan(found.recoveryPlan));

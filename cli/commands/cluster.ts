@@ -1,7 +1,6 @@
 // `skep cluster`: manages the swarms that a server knows.
 import type { Command } from 'commander';
 import { notFoundError } from '../cli-error.ts';
-import { toCliWording } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
   ClusterDetailsDocument,
@@ -12,6 +11,7 @@ import {
   ForgetClusterDocument,
   RenameClusterDocument,
 } from '../generated/documents.ts';
+import { translateLegacyText } from '../legacy-wording.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { noClusterHint, resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
@@ -47,16 +47,16 @@ const formatCluster = (cluster: ClusterDetails): string =>
     `State:\t\t\t${formatState(cluster)}`,
     `Nodes:\t\t\t${cluster.counts.nodes}, ${cluster.counts.ready} ready, ${cluster.counts.active} active`,
     `Managers:\t\t${cluster.quorum.managers}, ${cluster.quorum.reachable} reachable, ${cluster.quorum.tolerates < 0 ? 'quorum lost' : `${cluster.quorum.tolerates} can fail`}`,
-    ...(cluster.quorum.advice ? [`Advice:\t\t\t${toCliWording(cluster.quorum.advice)}`] : []),
+    ...(cluster.quorum.advice ? [`Advice:\t\t\t${translateLegacyText(cluster.quorum.advice)}`] : []),
     `Root CA:\t\t${cluster.caDigest ?? 'unknown'}${cluster.rootRotationInProgress ? ' (rotation in progress)' : ''}`,
     `Autolock:\t\t${cluster.settings?.autolock ? 'on' : 'off'}`,
     ...(cluster.watcher.stale ? [`Out of date:\t\t${cluster.watcher.trouble}`] : []),
     ...cluster.reminders.map(
-      ({ code, message, hint }) => `Reminder:\t\t${message}; ${toCliWording(hint)} (${code})`,
+      ({ code, message, hint }) => `Reminder:\t\t${message}; ${translateLegacyText(hint)} (${code})`,
     ),
     ...cluster.cleanup.map(
       ({ kind, advice, node, mutation }) =>
-        `Clean up:\t\t${node?.hostname ?? 'host'}: ${toCliWording(advice)} (${kind})${node && mutation ? `; skep decommission ${node.id}` : ''}`,
+        `Clean up:\t\t${node?.hostname ?? 'host'}: ${translateLegacyText(advice)} (${kind})${node && mutation ? `; skep decommission ${node.id}` : ''}`,
     ),
   ].join('\n');
 

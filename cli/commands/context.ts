@@ -12,6 +12,7 @@ import {
   writeContexts,
 } from '../contexts.ts';
 import { ViewerDocument } from '../generated/documents.ts';
+import { formatError } from '../output/format-finding.ts';
 import { formatTable } from '../output/print.ts';
 import { printError, reportError } from '../output/report-error.ts';
 import { parsePins, requireTlsForPins } from '../pins.ts';
@@ -47,11 +48,10 @@ const testContext = async (name: string, env: NodeJS.ProcessEnv, retryCommand: s
   } catch (error) {
     printError(`Warning: Context ${name} is saved, but does not work yet.`);
     if ((error as { code?: unknown }).code === 'UNAUTHENTICATED') {
-      printError(
-        'Error: UNAUTHENTICATED: The server refused the key. It may be mistyped, expired or revoked.',
-      );
-      printError(`Hint: Run this with a valid key: ${retryCommand}`);
-    } else if (signal.aborted) printError(`Error: UNREACHABLE: ${session.settings.url} does not answer`);
+      const message = 'The server refused the key. It may be mistyped, expired or revoked.';
+      printError(formatError('UNAUTHENTICATED', message, `Run this with a valid key: ${retryCommand}`));
+    } else if (signal.aborted)
+      printError(formatError('UNREACHABLE', `${session.settings.url} does not answer`));
     else reportError(error);
   } finally {
     await session.close();

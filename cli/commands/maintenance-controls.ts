@@ -9,6 +9,7 @@ import {
   ProceedMaintenanceDocument,
   ResumeMaintenanceDocument,
 } from '../generated/documents.ts';
+import { formatJson } from '../output/format-json.ts';
 import { formatMaintenance, getWaitingNodeIds } from '../output/format-maintenance.ts';
 import { getSelectedClusterId, resolveNodeRefs } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
@@ -66,7 +67,7 @@ export const addMaintenanceControls = (runtime: CliRuntime, maintenance: Command
           `There is no rolling maintenance ${id}.`,
           `List them: skep op ls --action ${action}`,
         );
-      if (session.format === 'json') session.out(JSON.stringify(operation, null, 2));
+      if (session.format === 'json') session.out(formatJson(operation));
       else if (session.quiet) for (const node of getWaitingNodeIds(operation)) session.out(node);
       else session.out(formatMaintenance(operation));
       return 'succeeded';

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
 import { CliError, notFoundError } from '../cli-error.ts';
-import { formatTargetName, formatTargets, toCliWording } from '../cli-wording.ts';
+import { formatTargetName, formatTargets } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
 import { followOperation } from '../follow-operation.ts';
 import {
@@ -13,7 +13,10 @@ import {
   OperationsDocument,
   UndoOperationDocument,
 } from '../generated/documents.ts';
-import { describeFailure } from '../output/format-operation.ts';
+import { translateLegacyText } from '../legacy-wording.ts';
+import { describeFailure } from '../output/format-failure.ts';
+import { formatSteps, formatSubjects, getCause } from '../output/format-finding.ts';
+import { formatJson } from '../output/format-json.ts';
 import { type Column, formatTimeAgo, printList } from '../output/print.ts';
 import { createProgressReporter } from '../output/progress.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
@@ -48,15 +51,19 @@ const formatOperation = (operation: OperationFieldsFragment): string =>
     'Targets:',
     ...operation.targets.map(({ kind, name, state, failure }) => {
       // If the whole operation failed, the failure printed below already includes this message.
-      const detail = failure && !operation.failure ? ` (${toCliWording(failure.message)})` : '';
+      const detail = failure && !operation.failure ? ` (${getCause(failure)})` : '';
       return ` ${kind} ${formatTargetName(name, operation.action)}:\t${state}${detail}`;
     }),
     'Steps:',
     ...operation.steps.map(
       ({ name, state, detail }) =>
-        ` ${name}:\t${state}${detail === null ? '' : ` (${toCliWording(detail)})`}`,
+        ` ${name}:\t${state}${detail === null ? '' : ` (${translateLegacyText(detail)})`}`,
     ),
-    ...operation.warnings.map(({ code, message }) => `Warning:\t${message} (${code})`),
+    ...operation.warnings.flatMap((warning) => [
+      `Warning:\t${getCause(warning)} (${warning.code})`,
+      ...formatSubjects(warning),
+      ...formatSteps(warning),
+    ]),
     ...(operation.failure ? [describeFailure(operation)] : []),
   ].join('\n');
 
@@ -122,9 +129,7 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
     async (session, [id = '']) => {
       const { operation } = await session.request(OperationByIdDocument, { id });
       if (!operation) throw notFoundError(`There is no operation ${id}.`, 'List operations: skep op ls');
-      session.out(
-        session.format === 'json' ? JSON.stringify(operation, null, 2) : formatOperation(operation),
-      );
+      session.out(session.format === 'json' ? formatJson(operation) : formatOperation(operation));
       return 'succeeded';
     },
   );

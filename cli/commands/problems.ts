@@ -7,6 +7,8 @@ import {
   type ProblemFieldsFragment,
   ProblemsDocument,
 } from '../generated/documents.ts';
+import { formatStep, formatStepText, type Step } from '../output/format-finding.ts';
+import { formatJson } from '../output/format-json.ts';
 import { formatTable, formatTimeAgo } from '../output/print.ts';
 import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
@@ -28,8 +30,8 @@ const formatProblems = (all: readonly ProblemFieldsFragment[]): string => {
       formatTimeAgo(since),
     ]),
   ).split('\n');
-  const formatStep = (text: string, command: string | null): string[] =>
-    command ? [`${text}:`, `  ${command}`] : [`${text}.`];
+  const formatStepLines = (step: Step): string[] =>
+    step.command ? [`${formatStepText(step)}:`, `  ${step.command}`] : [`${formatStepText(step)}.`];
   const details = problems.map(
     ({ cause, nextStep, alternativeStep: other, symptoms, isPlanned, silencedUntil }) =>
       [
@@ -38,9 +40,12 @@ const formatProblems = (all: readonly ProblemFieldsFragment[]): string => {
         ...(silencedUntil ? [`Silenced until ${silencedUntil}.`] : []),
         ...(symptoms.length > 0 ? ['As a result:'] : []),
         ...symptoms.map(({ what, summary }) => `  ${what}${summary ? `: ${summary}` : ''}`),
-        ...formatStep(nextStep.text, nextStep.command),
+        ...formatStepLines(nextStep),
         ...(other
-          ? formatStep(`Or ${other.text.charAt(0).toLowerCase()}${other.text.slice(1)}`, other.command)
+          ? formatStepLines({
+              ...other,
+              text: `Or ${other.text.charAt(0).toLowerCase()}${other.text.slice(1)}`,
+            })
           : []),
       ].map((line) => `           ${toSingleLine(line)}`),
   );
@@ -57,13 +62,10 @@ const watchProblems = async (session: Session, cluster: string | undefined, afte
   for await (const { problemChanged: event } of session.subscribe(ProblemChangedDocument, {}, { after })) {
     if (!isSelected(event.problem, cluster)) continue;
     const { severity, what, cause, nextStep } = event.problem;
-    const detail =
-      event.kind === 'REMOVED'
-        ? ''
-        : `: ${cause}. ${nextStep.text}${nextStep.command ? `: ${nextStep.command}` : ''}`;
+    const detail = event.kind === 'REMOVED' ? '' : `: ${cause}. ${formatStep(nextStep)}`;
     session.out(
       session.format === 'json'
-        ? JSON.stringify(event)
+        ? formatJson(event, 0)
         : toSingleLine(
             `${event.at} ${labelByChangeKind[event.kind]} ${severity.toLowerCase()} ${what}${detail}`,
           ),
@@ -86,7 +88,7 @@ export const addProblems = (runtime: CliRuntime, program: Command): void => {
       const { problems: all, eventCursor } = await session.request(ProblemsDocument, {});
       const problems = all.filter((problem) => isSelected(problem, cluster));
       if (session.quiet) for (const { id } of problems) session.out(toSingleLine(id));
-      else if (session.format === 'json') session.out(JSON.stringify(problems, null, 2));
+      else if (session.format === 'json') session.out(formatJson(problems));
       else session.out(problems.length === 0 ? 'No problems.' : formatProblems(problems));
       if (options.watch) await watchProblems(session, cluster, eventCursor);
       return problems.some(({ severity }) => severity !== 'NOTE') ? 'differs' : 'succeeded';

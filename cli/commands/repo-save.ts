@@ -6,6 +6,7 @@ import { addSubcommand, type CliRuntime, parsedOption, repeatableOption } from '
 import {
   AddRepositoryDocument,
   type AddRepositoryMutation,
+  type OperationFieldsFragment,
   UpdateRepositoryDocument,
 } from '../generated/documents.ts';
 import { formatHead } from '../output/format-repository.ts';
@@ -89,7 +90,11 @@ const readSettings = async (session: Session, options: SettingOptions, showsSecr
 
 const formatSaved = (
   session: Session,
-  { repository, webhookSecret, operation }: AddRepositoryMutation['addRepository'],
+  {
+    repository,
+    webhookSecret,
+    operation,
+  }: Omit<AddRepositoryMutation['addRepository'], 'operation'> & { operation: OperationFieldsFragment },
   { showsSecret, output }: { showsSecret: boolean; output: string | undefined },
 ): string[] => {
   const name = operation.targets[0]?.name ?? '';

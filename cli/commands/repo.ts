@@ -6,6 +6,7 @@ import {
   RepositoriesDocument,
   RepositoryStacksDocument,
 } from '../generated/documents.ts';
+import { formatJson } from '../output/format-json.ts';
 import { formatRepository, repositoryColumns } from '../output/format-repository.ts';
 import { printList } from '../output/print.ts';
 import { resolveCluster, resolveRepository } from '../resolve-names.ts';
@@ -49,7 +50,7 @@ export const addRepo = (runtime: CliRuntime, program: Command): void => {
       const stacks = gitSources
         .filter(({ repositoryId }) => repositoryId === repository.id)
         .map(({ stack }) => stack);
-      if (session.format === 'json') session.out(JSON.stringify({ ...repository, stacks }, null, 2));
+      if (session.format === 'json') session.out(formatJson({ ...repository, stacks }));
       else session.out(session.quiet ? repository.id : formatRepository(repository, stacks));
       return 'succeeded';
     },

@@ -20,6 +20,7 @@ import { assertStackGranted } from '../grants.ts';
 import { addTaskFlags, type ListOptions } from '../list-filters.ts';
 import { lacksDeployQueue } from '../older-server.ts';
 import { printFailedDeployments } from '../output/failed-deployments.ts';
+import { formatJson } from '../output/format-json.ts';
 import { type Column, printList } from '../output/print.ts';
 import { reportStackResult } from '../output/stack-result.ts';
 import { printTasks } from '../output/tasks.ts';
@@ -146,7 +147,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
         const { isDeployable, formatStackPlan, formatStackWarnings } = await import(
           '../output/format-stack-plan.ts'
         );
-        if (session.format === 'json') session.out(JSON.stringify(plan, null, 2));
+        if (session.format === 'json') session.out(formatJson(plan));
         else {
           if (!session.quiet) for (const line of formatStackWarnings(plan)) session.err(line);
           printWarnings(session, plan.clusterWarnings);

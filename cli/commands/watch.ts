@@ -8,6 +8,7 @@ import {
   OperationChangedDocument,
   ServiceChangedDocument,
 } from '../generated/documents.ts';
+import { formatJson } from '../output/format-json.ts';
 import { formatValue } from '../output/print.ts';
 import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
@@ -126,7 +127,7 @@ export const addWatch = (runtime: CliRuntime, program: Command): void => {
         onLine,
       })) {
         cursor = watchEvent.cursor;
-        session.out(session.format === 'json' ? JSON.stringify(watchEvent.event) : formatEvent(watchEvent));
+        session.out(session.format === 'json' ? formatJson(watchEvent.event, 0) : formatEvent(watchEvent));
         remaining -= 1;
         if (remaining <= 0) break;
       }

@@ -6,8 +6,9 @@ import {
   listNeededApprovals,
 } from '../../shared/follow-plan.ts';
 import { formatCommit } from '../../shared/git-wording.ts';
-import { formatHint, toCliWording } from '../cli-wording.ts';
 import type { FollowPlanFieldsFragment } from '../generated/documents.ts';
+import { translateLegacyText } from '../legacy-wording.ts';
+import { formatHint } from '../output/format-finding.ts';
 import { formatStackPlan, formatStackWarnings } from '../output/format-stack-plan.ts';
 import { formatTable } from '../output/print.ts';
 import { toSingleLine } from '../output/printable.ts';
@@ -46,13 +47,13 @@ const formatMessages = (preview: FollowPreview): string[] => {
   const { stack, plan } = preview;
   const label = getFollowAction(preview) === 'wait' ? 'Warning' : 'Error';
   const warnings = [
-    ...plan.clusterWarnings.map(({ message }) => toCliWording(message)),
+    ...plan.clusterWarnings.map(({ message }) => translateLegacyText(message)),
     ...plan.steps.flatMap(({ name, waits }) => (waits === null ? [] : `${name}: ${waits}`)),
   ];
   return [
     ...formatStackWarnings(plan),
     ...warnings.map((message) => `Warning: ${stack}: ${message}`),
-    ...listFollowProblems(preview).map((problem) => `${label}: ${stack}: ${toCliWording(problem)}`),
+    ...listFollowProblems(preview).map((problem) => `${label}: ${stack}: ${translateLegacyText(problem)}`),
   ];
 };
 

@@ -1,6 +1,5 @@
 // Fetches and prints the state of the stacks that follow git.
 import { describeSyncIssue, shortenCommitId } from '../../shared/git-wording.ts';
-import { formatHint, toCliWording } from '../cli-wording.ts';
 import type { ExitStatus } from '../exit-codes.ts';
 import {
   type GitSourceFieldsFragment,
@@ -8,6 +7,7 @@ import {
   type OperationFieldsFragment,
 } from '../generated/documents.ts';
 import { isUnknownQueryError } from '../older-server.ts';
+import { formatSteps, formatSubjects, getCause } from '../output/format-finding.ts';
 import { type Column, capitalize } from '../output/print.ts';
 import { toPrintable, toSingleLine } from '../output/printable.ts';
 import { type ActionResult, reportResult } from '../run-action.ts';
@@ -41,10 +41,10 @@ export const printSyncIssues = (session: Session, sources: readonly GitSource[])
   if (session.quiet || session.format === 'json' || session.template !== undefined) return;
   for (const { stack, issue } of sources) {
     if (!issue) continue;
-    const { message, hint } = issue.failure;
     const lines = [
-      `Warning: ${stack}: ${describeSyncIssue(issue)}: ${toCliWording(message)}`,
-      ...(hint ? formatHint(hint) : []),
+      `Warning: ${stack}: ${describeSyncIssue(issue)}: ${getCause(issue.failure)}`,
+      ...formatSubjects(issue.failure),
+      ...formatSteps(issue.failure),
     ];
     session.err(toPrintable(lines.join('\n')));
   }
@@ -56,7 +56,7 @@ export const reportSyncs = async (
   cluster: string,
   result: ActionResult<OperationFieldsFragment>,
 ): Promise<ExitStatus> => {
-  const { dryRun, targets, failure } = result.operation;
+  const { dryRun, targets } = result.operation;
   const synced = targets.filter(({ state }) => state === 'SUCCEEDED').map(({ name }) => name);
   if (!dryRun && synced.length > 0 && session.format !== 'json')
     for (const { stack, runningCommit: commit } of await fetchGitSources(session, cluster)) {
@@ -65,8 +65,5 @@ export const reportSyncs = async (
         commit && !session.quiet ? `${stack} runs ${shortenCommitId(commit.id)}: ${commit.subject}` : stack;
       session.out(toSingleLine(line));
     }
-  const status = await reportResult(session, result);
-  const hints = new Set(targets.flatMap((target) => target.failure?.hint ?? []));
-  for (const hint of hints) if (hint !== failure?.hint) session.err(toPrintable(formatHint(hint).join('\n')));
-  return status;
+  return reportResult(session, result);
 };

@@ -1,8 +1,9 @@
 // Formats the status of a rolling maintenance for the terminal.
 
-import { toCliWording } from '../cli-wording.ts';
 import type { MaintenanceByIdQuery } from '../generated/documents.ts';
-import { describeFailure } from './format-operation.ts';
+import { translateLegacyText } from '../legacy-wording.ts';
+import { describeFailure } from './format-failure.ts';
+import { getCause } from './format-finding.ts';
 import { capitalize, formatTable } from './print.ts';
 
 export type MaintenanceOperation = NonNullable<MaintenanceByIdQuery['operation']>;
@@ -19,7 +20,9 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
   const { id, state, reason, cluster, progress, maintenance, targets, steps, failure } = operation;
   /** Returns the detail of a target's unfinished step. Null selects the steps that have no target. */
   const getCurrentDetail = (target: string | null): string =>
-    toCliWording(steps.findLast((step) => step.target === target && step.endedAt === null)?.detail ?? '');
+    translateLegacyText(
+      steps.findLast((step) => step.target === target && step.endedAt === null)?.detail ?? '',
+    );
   const rows = targets.map((target) => {
     const startedNode = maintenance?.nodes.find((node) => node.id === target.id);
     return [
@@ -28,9 +31,7 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
       capitalize(target.state),
       startedNode ? capitalize(startedNode.phase) : '',
       startedNode ? capitalize(startedNode.earlier) : '',
-      target.failure
-        ? `${target.failure.code}: ${toCliWording(target.failure.message)}`
-        : getCurrentDetail(target.id),
+      target.failure ? `${getCause(target.failure)} (${target.failure.code})` : getCurrentDetail(target.id),
     ];
   });
   const isWaitingForServices = (nodeId: string | null): boolean =>

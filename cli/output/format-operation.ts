@@ -1,13 +1,6 @@
 // Formats the result of an operation for the terminal.
 
-import { isOpen } from '../../shared/operation-states.ts';
-import {
-  formatAction,
-  formatFailureMessage,
-  formatHint,
-  formatTargetName,
-  toCliWording,
-} from '../cli-wording.ts';
+import { formatAction, formatTargetName } from '../cli-wording.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
 import { formatServiceImpacts } from './format-impact.ts';
 import { capitalize } from './print.ts';
@@ -19,7 +12,11 @@ export const toKebabCase = (word: string): string => word.toLowerCase().replaceA
 export const hasWarning = ({ warnings }: OperationFieldsFragment, code: string, id: string | null): boolean =>
   warnings.some((warning) => warning.code === code && warning.target === id);
 
-const formatImpactLines = ({ impact }: OperationFieldsFragment): string[] => {
+/** @param statedServices the names of services that already have a line in the output. */
+export const formatImpactLines = (
+  { impact }: OperationFieldsFragment,
+  statedServices: readonly string[] = [],
+): string[] => {
   if (!impact) return [];
   const lines: string[] = [];
   const addChange = (label: string, before: number | null, after: number | null): void => {
@@ -40,7 +37,8 @@ const formatImpactLines = ({ impact }: OperationFieldsFragment): string[] => {
     lines.push(`Tasks that no other node can run: ${impact.unplaceable.join(', ')}`);
   if (impact.standaloneContainers)
     lines.push(`Standalone containers (not moved): ${impact.standaloneContainers}`);
-  if (impact.services?.length) lines.push('', formatServiceImpacts(impact.services));
+  const services = impact.services?.filter(({ name }) => !statedServices.includes(name)) ?? [];
+  if (services.length > 0) lines.push('', formatServiceImpacts(services));
   return lines;
 };
 
@@ -59,38 +57,3 @@ export const describeDryRun = (operation: OperationFieldsFragment): string =>
     ...formatTargetLines(operation),
     ...formatImpactLines(operation),
   ].join('\n');
-
-/** Describes an operation that did not succeed: its error code, message, hint, guards and failed targets. */
-export const describeFailure = (operation: OperationFieldsFragment): string => {
-  const { id, action, state, failure, guards, overrides, targets, dryRun } = operation;
-  const blocking = guards.filter(({ guard }) => !overrides.includes(guard));
-  const lines: string[] = [];
-  if (failure) {
-    const failed = targets.filter((target) => target.state === 'FAILED').length;
-    // The message would repeat the first of the failures that are listed below.
-    const isListed = failure.code === 'PARTIAL' && failed > 0 && failed < targets.length;
-    const message = isListed ? `${failed} of ${targets.length} targets failed` : failure.message;
-    lines.push(`Error: ${state} ${failure.code}: ${formatFailureMessage(message, action)}`);
-    // For guards, the lines below show how to override them with CLI flags instead.
-    if (failure.hint && blocking.length === 0) lines.push(...formatHint(failure.hint));
-  } else lines.push(`${formatAction(action)} is ${state}`);
-  for (const { guard, message } of blocking)
-    lines.push(`Guard ${toKebabCase(guard)}: ${toCliWording(message)}`);
-  if (blocking.length > 0) {
-    lines.push(...formatImpactLines(operation));
-    // The next call needs the earlier overrides too.
-    const names = [...new Set(guards.map(({ guard }) => toKebabCase(guard)))].join(',');
-    lines.push(`To do it anyway: --override ${names} --reason '…'`);
-  }
-  if (targets.length > 1 || !failure)
-    for (const target of targets)
-      if (target.failure)
-        lines.push(
-          `${formatTargetName(target.name, action)}: ${target.state} ${target.failure.code}: ${toCliWording(target.failure.message)}`,
-        );
-  if (dryRun) return lines.join('\n');
-  if (isOpen(state))
-    lines.push(`The operation continues. Follow it: skep op wait ${id}; cancel it: skep op cancel ${id}`);
-  lines.push(`Operation: ${id}`);
-  return lines.join('\n');
-};

@@ -1,8 +1,8 @@
 // Formats a stack deployment plan as a table, followed by its problems.
 
 import { formatValueChange, toValueChanges } from '../../shared/activity/value-changes.ts';
-import { formatHint } from '../cli-wording.ts';
 import type { PlanStackQuery, StackStepFieldsFragment } from '../generated/documents.ts';
+import { formatHint } from './format-finding.ts';
 import { formatTable } from './print.ts';
 import { toSingleLine } from './printable.ts';
 

@@ -1,6 +1,7 @@
 // Prints tables in Docker's plain style, and JSON for scripts.
 
 import type { Session } from '../session.ts';
+import { formatJson } from './format-json.ts';
 import { toSingleLine } from './printable.ts';
 import { renderRowsWithTemplate } from './template-rows.ts';
 
@@ -37,7 +38,7 @@ export const printList = <Row>(
     for (const text of renderRowsWithTemplate(session.template, rows, columns, getExtraFields, formatTable))
       session.out(text);
   } else if (session.quiet) for (const row of rows) session.out(toSingleLine(formatQuiet(row)));
-  else if (session.format === 'json') session.out(JSON.stringify(rows, null, 2));
+  else if (session.format === 'json') session.out(formatJson(rows));
   else
     session.out(
       formatTable(

@@ -1,12 +1,13 @@
 // Shows an operation's progress: as a bar on a terminal, otherwise as one line per step.
 
 import type { SingleBar } from 'cli-progress';
-import { formatAction, toCliWording } from '../cli-wording.ts';
+import { formatAction } from '../cli-wording.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
+import { translateLegacyText } from '../legacy-wording.ts';
 import { parseOlderServerWaitReason } from '../older-server.ts';
 import type { Session } from '../session.ts';
 import { explainQueued } from './explain-queued.ts';
-import { type PrintedWarnings, printWarnings } from './warnings.ts';
+import { listWarningsToPrint, type PrintedWarnings, printWarnings } from './warnings.ts';
 
 type OperationProgress = NonNullable<OperationFieldsFragment['progress']>;
 
@@ -24,8 +25,8 @@ const formatWaitReason = ({ steps, targets }: OperationFieldsFragment): string =
       return (waitReason === undefined ? parseOlderServerWaitReason(detail) : waitReason) ?? [];
     if (['await empty', 'move tasks', 'await services'].includes(name)) return detail;
     // While a node is in maintenance, it is the reason why the next one waits.
-    if (name === 'await turn') return isAnyTargetRunning ? [] : toCliWording(detail);
-    return name === 'go-ahead' || name === 'back' ? toCliWording(detail) : (waitReason ?? []);
+    if (name === 'await turn') return isAnyTargetRunning ? [] : translateLegacyText(detail);
+    return name === 'go-ahead' || name === 'back' ? translateLegacyText(detail) : (waitReason ?? []);
   });
   return reasons.length > 0 ? `: ${reasons.join('; ')}` : '';
 };
@@ -74,7 +75,7 @@ export const createProgressReporter = (
       const action = formatAction(operation.action);
       if (session.quiet || hasEnded) return;
       // Events mask the values in warnings about a stack file, so those wait for the response to the mutation.
-      const warnings = operation.warnings.filter(({ code }) => code !== 'STACK_FILE');
+      const warnings = listWarningsToPrint(operation).filter(({ code }) => code !== 'STACK_FILE');
       printWarnings({ ...session, err: printAboveBar }, warnings, printedWarnings);
       if (state !== 'QUEUED') clearTimeout(queuedTimer);
       else

@@ -2,8 +2,15 @@
 import { CommanderError } from 'commander';
 import { getErrorMessage } from '../../shared/error-message.ts';
 import { CliError } from '../cli-error.ts';
-import { formatHint, toCliWording } from '../cli-wording.ts';
 import { type ExitStatus, exitStatusFromError } from '../exit-codes.ts';
+import {
+  formatCodes,
+  formatError,
+  formatSteps,
+  formatSubjects,
+  getRefusalCause,
+  toFinding,
+} from './format-finding.ts';
 import { scrubSecrets } from './scrub.ts';
 
 export const printError = (text: string): void => void process.stderr.write(`${scrubSecrets(text)}\n`);
@@ -61,55 +68,60 @@ const getGatewayHint = ({ status }: ClientError): string | null =>
     ? 'Check that the server is running and that the proxy forwards to its address; the proxy’s log names the cause. A change that was already sent may still be made: skep op ls'
     : null;
 
+const unreachableHint =
+  'Check that the server is running and that the address is right (http or https): skep context show. A change that was already sent may still be made: skep op ls';
+
+/** The API's own hint is about an HTTP header, which does not help a CLI user. */
+const unauthenticatedHint =
+  'Hint: The key may be wrong, expired or revoked, or its grants changed while this ran. See where it comes from: skep context show. To get in without a key, run this on the server: skep-server sign-in-link';
+
+/** The CLI's queries are valid for the server version that it was built with, so this server has another version. */
+const schemaMismatchHint =
+  'Hint: The server has a different version and does not support this command. Update the server first, or use the skep that came with it';
+
+const reportServerError = (error: ClientError, command: string): ExitStatus => {
+  const { code = 'INTERNAL', requestId } = error;
+  const finding = toFinding(error);
+  const isMismatch = isSchemaMismatch(error.message);
+  const lines = [
+    `Error: ${getRefusalCause({ ...finding, code }, command)}`,
+    ...formatSubjects(finding),
+    ...(code === 'UNAUTHENTICATED' ? [unauthenticatedHint] : formatSteps(finding)),
+    ...(isMismatch ? [schemaMismatchHint] : []),
+    ...(code === 'INTERNAL' && requestId ? [`Request: ${requestId}`] : []),
+    formatCodes([code]),
+  ];
+  printError(lines.join('\n'));
+  return isMismatch ? 'failed' : exitStatusFromError(code);
+};
+
 /**
- * Prints an error and a hint to standard error.
+ * Prints an error, what to do about it, and its code to standard error.
+ * @param command the command that failed, without its arguments: `skep node ls`
  * @returns the command's exit status
  */
-export const reportError = (error: unknown): ExitStatus => {
+export const reportError = (error: unknown, command = 'this command'): ExitStatus => {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return 'succeeded';
     return 'usage';
   }
   if (error instanceof CliError) {
-    printError(`Error: ${error.code}: ${error.message}`);
-    for (const line of error.hint?.split('\n') ?? []) printError(`Hint: ${line}`);
+    printError(formatError(error.code, error.message, error.hint));
     return error.exitStatus;
   }
-  const { name, message, code = 'INTERNAL', hint, requestId } = error as ClientError;
+  const { name, message } = error as ClientError;
   if (name === 'SkepUnreachable') {
     const cause = findCause(error as Error);
-    printError(`Error: UNREACHABLE: ${message}${cause ? ` (${formatCause(cause)})` : ''}`);
-    const advice =
+    const hint =
       getConnectionHint(cause?.code ?? '') ??
       getGatewayHint(error as ClientError) ??
-      getSubPathHint(error as ClientError);
-    if (advice) printError(`Hint: ${advice}`);
-    else
-      printError(
-        'Hint: Check that the server is running and that the address is right (http or https): skep context show. A change that was already sent may still be made: skep op ls',
-      );
+      getSubPathHint(error as ClientError) ??
+      unreachableHint;
+    printError(formatError('UNREACHABLE', `${message}${cause ? ` (${formatCause(cause)})` : ''}`, hint));
     return 'unreachable';
   }
-  if (name === 'SkepError') {
-    printError(`Error: ${code}: ${toCliWording(message)}`);
-    // The API's own hint is about an HTTP header, which does not help a CLI user.
-    if (code === 'UNAUTHENTICATED')
-      printError(
-        'Hint: The key may be wrong, expired or revoked, or its grants changed while this ran. See where it comes from: skep context show. To get in without a key, run this on the server: skep-server sign-in-link',
-      );
-    else if (hint) printError(formatHint(hint).join('\n'));
-    // The CLI's queries are valid for the server version that it was built with, so this server has another
-    // version.
-    if (isSchemaMismatch(message)) {
-      printError(
-        'Hint: The server has a different version and does not support this command. Update the server first, or use the skep that came with it',
-      );
-      return 'failed';
-    }
-    if (code === 'INTERNAL' && requestId) printError(`Request: ${requestId}`);
-    return exitStatusFromError(code);
-  }
+  if (name === 'SkepError') return reportServerError(error as ClientError, command);
   if (name === 'AbortError') return 'interrupted';
-  printError(`Error: INTERNAL: ${getErrorMessage(error)}`);
+  printError(formatError('INTERNAL', getErrorMessage(error)));
   return 'failed';
 };

@@ -11,6 +11,7 @@ import { filterRows, type ListOptions, matchesEnum, startsWith } from '../list-f
 import { fetchAllPages } from '../pagination.ts';
 import { resolveSelfNodeId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
+import { formatStep } from './format-finding.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from './print.ts';
 import { toSingleLine } from './printable.ts';
 
@@ -93,8 +94,8 @@ export const formatTaskCauses = (tasks: readonly TaskWithCause[]): string[] => {
     return relevantTask?.cause ?? [];
   });
   return [...groupBy(causes, ({ text }) => text)].flatMap(([text, [first, ...others]]) => {
-    const { text: step, command } = first?.nextStep ?? { text: '', command: null };
+    const step = first?.nextStep ?? { text: '', command: null };
     const count = others.length > 0 ? `${others.length + 1} tasks do not run` : 'A task does not run';
-    return ['', `${count}: ${text}.`, `${step}${command ? `: ${command}` : '.'}`].map(toSingleLine);
+    return ['', `${count}: ${text}.`, `${formatStep(step)}${step.command ? '' : '.'}`].map(toSingleLine);
   });
 };

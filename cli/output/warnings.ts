@@ -1,13 +1,30 @@
 // Prints the warnings of a change, each once, although its dry run, progress and result all contain them.
-import { toCliWording } from '../cli-wording.ts';
+import { groupBy } from '../../shared/group-by.ts';
+import type { OperationFieldsFragment } from '../generated/documents.ts';
 import type { Session } from '../session.ts';
+import {
+  type Finding,
+  formatSteps,
+  formatSubjects,
+  getCause,
+  isSameSubject,
+  type Subject,
+} from './format-finding.ts';
 
-type Warning = { code: string; message: string };
+type Warning = Finding & { code: string };
 
-/** The lines that were already printed for one change. */
+/** The warnings and steps that were already printed for one change. */
 export type PrintedWarnings = Set<string>;
 
-const formatWarning = ({ code, message }: Warning): string => `Warning: ${toCliWording(message)} (${code})`;
+/** Warnings that differ only in their subjects become one. */
+const mergeWarnings = (warnings: readonly Warning[]): Warning[] =>
+  [...groupBy(warnings, (warning) => `${warning.code} ${getCause(warning)}`).values()].flatMap((group) =>
+    group.slice(0, 1).map((first) => ({
+      ...first,
+      subjects: group.flatMap(({ subjects = [] }) => subjects),
+      nextSteps: group.flatMap(({ nextSteps = [] }) => nextSteps),
+    })),
+  );
 
 export const printWarnings = (
   { quiet, err }: Pick<Session, 'quiet' | 'err'>,
@@ -15,8 +32,36 @@ export const printWarnings = (
   printed: PrintedWarnings = new Set(),
 ): void => {
   if (quiet) return;
-  for (const line of warnings.map(formatWarning).filter((line) => !printed.has(line))) {
-    printed.add(line);
-    err(line);
+  const markPrinted = (key: string): boolean => !printed.has(key) && Boolean(printed.add(key));
+  for (const warning of mergeWarnings(warnings)) {
+    const heading = `Warning: ${getCause(warning)} (${warning.code})`;
+    const isNew = markPrinted(heading);
+    const subjects = formatSubjects(warning).filter((line) => markPrinted(`${heading}\n${line}`));
+    if (!isNew && subjects.length === 0) continue;
+    for (const line of [heading, ...subjects, ...formatSteps(warning).filter(markPrinted)]) err(line);
   }
+};
+
+/** Returns an operation's warnings without the risks and steps that the guards which refuse it state anyway. */
+export const listWarningsToPrint = ({ warnings, guards, overrides }: OperationFieldsFragment): Warning[] => {
+  const blocking: (Finding & { guard: string })[] = guards.filter(({ guard }) => !overrides.includes(guard));
+  const guardSteps = blocking.flatMap(({ nextSteps = [] }) => nextSteps);
+  return warnings.flatMap((warning: Warning) => {
+    const sameRisk = blocking.filter(({ guard }) => guard === warning.code);
+    const isStated = (subject: Subject): boolean =>
+      blocking.some(({ guard, subjects = [] }) =>
+        subjects.some(
+          (other) =>
+            isSameSubject(subject, other) && (guard === warning.code || other.detail === subject.detail),
+        ),
+      );
+    const { subjects: all = [], nextSteps = [] } = warning;
+    const subjects = all.filter((subject) => !isStated(subject));
+    const isRepeated =
+      all.length > 0 ? subjects.length === 0 : sameRisk.some(({ message }) => message === warning.message);
+    const ownSteps = nextSteps.filter(
+      (step) => !guardSteps.some(({ text, command }) => text === step.text && command === step.command),
+    );
+    return isRepeated ? [] : { ...warning, subjects, nextSteps: ownSteps };
+  });
 };

@@ -1,7 +1,7 @@
 // Imports a stack whose file Portainer stores: a deployment that changes nothing makes it a version in Skep.
 import { notFoundError } from '../cli-error.ts';
-import { toCliWording } from '../cli-wording.ts';
 import { DeployStackDocument, PlanStackDocument, StackVersionsDocument } from '../generated/documents.ts';
+import { translateLegacyText } from '../legacy-wording.ts';
 import { performAction } from '../run-action.ts';
 import type { PortainerStack } from './api.ts';
 import { describeChanges, describeOutcome, type ImportContext, type ImportResult, skip } from './result.ts';
@@ -49,7 +49,7 @@ export const importFileStack = async (
   const changes = describeChanges(plan.steps);
   if (changes) return skip(`it would ${changes}`);
   const problems = plan.steps.flatMap((step) => step.problems);
-  if (problems.length > 0) return skip(toCliWording(problems.join('; ')));
+  if (problems.length > 0) return skip(translateLegacyText(problems.join('; ')));
   if (options.dryRun) return { action: 'import', note: '' };
 
   const deployInput = { ...input, baseVersion: plan.baseVersion, deadlineSeconds };

@@ -2,9 +2,9 @@
 import { listFollowProblems, listNeededApprovals } from '../../shared/follow-plan.ts';
 import { shortenCommitId } from '../../shared/git-wording.ts';
 import { notFoundError } from '../cli-error.ts';
-import { toCliWording } from '../cli-wording.ts';
 import { FollowStackDocument, PlanFollowDocument } from '../generated/documents.ts';
 import type { FollowPreview } from '../git/format-follow-plan.ts';
+import { translateLegacyText } from '../legacy-wording.ts';
 import { performAction } from '../run-action.ts';
 import type { PortainerGitSource, PortainerStack } from './api.ts';
 import { findOrAddRepository } from './find-repository.ts';
@@ -45,7 +45,9 @@ const compareWithCluster = async (
 
 const findReasonToSkip = ({ preview }: Comparison): string | null => {
   const changes = describeChanges(preview.plan.steps);
-  return changes ? `it would ${changes}` : toCliWording(listFollowProblems(preview).join('; ')) || null;
+  return changes
+    ? `it would ${changes}`
+    : translateLegacyText(listFollowProblems(preview).join('; ')) || null;
 };
 
 /** Without the repository, only the copy of the entry file that Portainer has deployed can be compared. */

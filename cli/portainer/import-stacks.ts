@@ -1,8 +1,8 @@
 // Runs `skep import portainer`: decides what happens to each of Portainer's stacks, and prints the list.
 import { CliError } from '../cli-error.ts';
-import { toCliWording } from '../cli-wording.ts';
 import type { ExitStatus } from '../exit-codes.ts';
 import { fetchGitSources } from '../git/sources.ts';
+import { getCause, toFinding } from '../output/format-finding.ts';
 import { type Column, printList } from '../output/print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import type { ActionOptions } from '../run-action.ts';
@@ -61,13 +61,13 @@ const importStack = async (
 
 /** An error about one stack must not hold up the others. One about the connection or a key ends the import. */
 const toSkipped = (error: unknown): ImportResult => {
-  const { name, code, message } = error as Error & { code?: string };
+  const { name, code } = error as Error & { code?: string };
   const isAboutStack =
     error instanceof CliError
       ? error.exitStatus === 'failed'
       : name === 'SkepError' && code !== 'UNAUTHENTICATED';
   if (!isAboutStack) throw error;
-  return skip(toCliWording(message).replaceAll('\n', '; '));
+  return skip(getCause(toFinding(error as Error)).replaceAll('\n', '; '));
 };
 
 const createAccessLister = async (portainer: PortainerApi, stacks: readonly PortainerStack[]) => {

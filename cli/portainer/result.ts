@@ -1,7 +1,7 @@
 // What the import does with one stack.
-import { toCliWording } from '../cli-wording.ts';
 import type { OperationFieldsFragment, StackStepFieldsFragment } from '../generated/documents.ts';
 import type { GitSource } from '../git/sources.ts';
+import { getCause } from '../output/format-finding.ts';
 import type { ActionOptions } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import type { PortainerApi } from './api.ts';
@@ -28,7 +28,7 @@ export const skip = (note: string): ImportResult => ({ action: 'skip', note });
 
 /** Says why an operation has not succeeded. */
 export const describeOutcome = ({ id, failure }: OperationFieldsFragment): string =>
-  failure ? toCliWording(failure.message) : `operation ${id} has not ended`;
+  failure ? getCause(failure) : `operation ${id} has not ended`;
 
 type Step = Pick<StackStepFieldsFragment, 'action' | 'kind' | 'name' | 'changes' | 'restarts' | 'note'>;
 

@@ -10,6 +10,7 @@ import { optional } from '../operations/input.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import { needsPermission } from '../operations/needs-permission.ts';
 import { Failure, interrupted, nameTaken } from '../platform/failure.ts';
+import { remedies } from '../platform/remedies.ts';
 import { type Account, type Accounts, newAccountId } from './accounts.ts';
 import {
   assertCanGrant,
@@ -66,7 +67,7 @@ const account = z.string().trim().min(1).max(200);
 const requireManagedAccount = ({ accounts, principals }: AccountDeps, ref: string, actor: Actor): Account => {
   const found = accounts.find(ref);
   if (!found || !canAdminister(principals, actor, found.grants))
-    throw new Failure('NOT_FOUND', `no account ${ref}`, 'list accounts');
+    throw new Failure('NOT_FOUND', `no account ${ref}`, remedies.listAccounts);
   assertCanManage(principals, actor, found.grants, 'change an owner’s account');
   return found;
 };

@@ -9,6 +9,7 @@ import { assertCallerPresent, runSingleTarget } from '../operations/action-resul
 import { optional } from '../operations/input.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import { Failure } from '../platform/failure.ts';
+import { remedies } from '../platform/remedies.ts';
 import { type ApiKey, type ApiKeys, newKeyId } from './api-keys.ts';
 import {
   assertCanGrant,
@@ -100,7 +101,7 @@ const requireManagedKey = (
 ): ApiKey => {
   const key = keys.find(id);
   if (!key || !canAdminister(principals, actor, key.grants))
-    throw new Failure('NOT_FOUND', `no API key ${id}`, 'list apiKeys');
+    throw new Failure('NOT_FOUND', `no API key ${id}`, remedies.listApiKeys);
   assertCanManage(principals, actor, key.grants, `${verb} an owner’s key`);
   return key;
 };

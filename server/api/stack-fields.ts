@@ -5,13 +5,16 @@ import {
   type DefinitionNode,
   type GraphQLSchema,
   getNamedType,
+  isObjectType,
   Kind,
   type OperationDefinitionNode,
   TypeInfo,
   visit,
   visitWithTypeInfo,
 } from 'graphql';
+import { getAtPath } from '../../shared/json.ts';
 import type { Grants } from '../access/grants.ts';
+import { describeStackLimit } from '../operations/needs-permission.ts';
 import { Failure } from '../platform/failure.ts';
 
 /**
@@ -236,6 +239,15 @@ export const findClusterField = (
     .find(([type, field]) => !isStackField(type, field, hasLegacyLimits))
     ?.join('.');
 
+/** @param path `Type.field`. A field without a permission of its own is a part of the cluster's state. */
+const getFieldPermission = (schema: GraphQLSchema, path: string): string => {
+  const [typeName = '', fieldName = ''] = path.split('.');
+  const type = schema.getType(typeName);
+  const options = isObjectType(type) ? type.getFields()[fieldName]?.extensions.pothosOptions : undefined;
+  const permission = getAtPath(options, 'authScopes.permission');
+  return typeof permission === 'string' ? permission : 'cluster:read';
+};
+
 /**
  * Refuses an operation of a caller that has only stacks, if it selects more.
  * @throws Failure FORBIDDEN
@@ -252,5 +264,6 @@ export const checkStackFields = (schema: GraphQLSchema, selection: Selection, gr
       'FORBIDDEN',
       `a key for stacks cannot read ${field}`,
       'use a key that is not limited to stacks',
+      { title: describeStackLimit(getFieldPermission(schema, field)) },
     );
 };

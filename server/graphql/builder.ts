@@ -42,6 +42,12 @@ export const builder = new SchemaBuilder<{
         missing.length > 0
           ? `it needs ${missing.join(', ')}; ${principals.getPermissionHint(requester.actor, missing, 'anywhere')}`
           : 'the field’s description names the permission',
+        {
+          title:
+            missing.length > 0
+              ? `this requires the permission ${missing.join(', ')}`
+              : 'this requires a permission that you lack',
+        },
       );
       // Only denials of root fields are recorded. A client that selects every field would otherwise cause a
       // record for a nested field in each response.

@@ -1,7 +1,6 @@
 // The actions on hosts themselves: enrol, rename, revoke, release and forget.
 
 import * as z from 'zod';
-import { hints } from '../../shared/hints.ts';
 import type { Requester } from '../audit/actor.ts';
 import { defineAction, type ValidationResult } from '../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
@@ -9,6 +8,7 @@ import { optional } from '../operations/input.ts';
 import { defineMutation, type Mutation } from '../operations/mutation.ts';
 import type { Operation } from '../operations/operation.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
+import { remedies } from '../platform/remedies.ts';
 import type { AgentConnections } from './agents/agent-connections.ts';
 import { allowSchema } from './agents/allow-input.ts';
 import type { HostDeps } from './deps.ts';
@@ -32,7 +32,7 @@ export const isHostInScope = (host: Host, scope: readonly string[] | null): bool
 export const findHost = (hosts: Hosts, id: string, scope: readonly string[] | null): Host => {
   const host = hosts.find(id);
   if (!host || !isHostInScope(host, scope))
-    throw new Failure('NOT_FOUND', `no host ${id}`, hints.listHosts.api);
+    throw new Failure('NOT_FOUND', `no host ${id}`, remedies.listHosts);
   return host;
 };
 

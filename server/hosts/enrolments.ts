@@ -6,7 +6,8 @@ import type { Enrolment as Row } from '../../prisma/generated/client.ts';
 import type { FailedAttemptLimiter } from '../access/rate-limits.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { failpoint } from '../platform/failpoints.ts';
-import { Failure } from '../platform/failure.ts';
+import { Failure, remedy } from '../platform/failure.ts';
+import { nextStep } from '../platform/next-step.ts';
 import type { ServerIdentity } from './agents/server-identity.ts';
 import type { Host } from './host.ts';
 import type { Hosts } from './registry.ts';
@@ -70,7 +71,14 @@ export const createEnrolments = ({
 }) => {
   // The install script recognizes "enrolment secret is" and "enrolment secret is revoked".
   const invalidSecret = (cause = 'unknown, used or expired'): Failure =>
-    new Failure('NOT_FOUND', `the enrolment secret is ${cause}`, 'create a new one with createEnrolment');
+    new Failure(
+      'NOT_FOUND',
+      `the enrolment secret is ${cause}`,
+      remedy(
+        'create a new one with createEnrolment',
+        nextStep('Create a new install command', 'skep host add'),
+      ),
+    );
 
   /** Only the holder of the secret learns that it is used up or expired. */
   const explainRejection = async (id: string, hash: string, now: Date): Promise<Failure> => {

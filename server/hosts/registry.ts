@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Host as Row } from '../../prisma/generated/client.ts';
 import { type HostReport, reportSchema } from '../../protocol/report.ts';
-import { hints } from '../../shared/hints.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { createBatcher } from '../platform/batcher.ts';
 import { diffValues } from '../platform/changes.ts';
@@ -11,6 +10,7 @@ import type { Transaction } from '../platform/database/database.ts';
 import type { Emit } from '../platform/events/event.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
+import { remedies } from '../platform/remedies.ts';
 import { type Host, type Quarantine, toHostScalars } from './host.ts';
 import { createHostIndex } from './host-index.ts';
 
@@ -125,7 +125,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
   };
 
   const applyUpdate = (before: Host | null, { id, change }: HostUpdate): Host => {
-    if (!before) throw new Failure('NOT_FOUND', `no host ${id}`, hints.listHosts.api);
+    if (!before) throw new Failure('NOT_FOUND', `no host ${id}`, remedies.listHosts);
     const next: Host = { ...before, ...change };
     // An unchanged report, as after each reconnect, needs neither a write nor a second copy in memory.
     if (isDeepStrictEqual(next.report, before.report)) next.report = before.report;

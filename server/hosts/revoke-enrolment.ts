@@ -1,7 +1,6 @@
 // The action that revokes an enrolment, and the warning about the open enrolments of a key or account.
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
-import { hints } from '../../shared/hints.ts';
 import { redactText } from '../../shared/redact.ts';
 import { plural } from '../../shared/wording.ts';
 import type { Principals } from '../access/principals.ts';
@@ -10,6 +9,7 @@ import { defineMutation } from '../operations/mutation.ts';
 import type { Warning } from '../operations/operation.ts';
 import { Failure } from '../platform/failure.ts';
 import { formatNames } from '../platform/format-names.ts';
+import { remedies } from '../platform/remedies.ts';
 import type { GetClusterScope } from './actions.ts';
 import { type Enrolment, type Enrolments, minIdPrefixLength } from './enrolments.ts';
 import type { Host } from './host.ts';
@@ -25,7 +25,7 @@ const selectOne = (reference: string, matches: readonly Enrolment[]): Enrolment 
   if (!first) {
     const isShortPrefix = reference.length < minIdPrefixLength && /^[0-9a-f]+$/.test(reference);
     const note = isShortPrefix ? `; the start of an id needs at least ${minIdPrefixLength} characters` : '';
-    throw new Failure('NOT_FOUND', `no install line ${name}${note}`, hints.listEnrolments.api);
+    throw new Failure('NOT_FOUND', `no install line ${name}${note}`, remedies.listEnrolments);
   }
   if (second)
     throw new Failure(

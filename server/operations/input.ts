@@ -3,6 +3,7 @@ import { createHash, createHmac } from 'node:crypto';
 import * as z from 'zod';
 import { redactedValue } from '../../shared/redact.ts';
 import { Failure } from '../platform/failure.ts';
+import { nextStep } from '../platform/next-step.ts';
 import { guardNames } from './operation.ts';
 
 /** Wraps the schema of an optional GraphQL field, so that both null and undefined become the default. */
@@ -52,6 +53,10 @@ export const parseInput = <T>(
       'BAD_USER_INPUT',
       'input.override requires input.reason',
       'say why you skip this safety check',
+      {
+        title: 'an override needs a reason',
+        nextSteps: [nextStep('Say why you skip this safety check, with --reason')],
+      },
     );
   if (parsedCommon.data.dryRun && parsedCommon.data.idempotencyKey !== null)
     throw new Failure(

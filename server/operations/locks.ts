@@ -1,8 +1,14 @@
 // Named locks, granted in request order. They live in memory, because only one server is active per database
 // and recovery reacquires them.
+
+import { describeAction } from '../../shared/activity/verbs.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { Failure } from '../platform/failure.ts';
+import { nextStep } from '../platform/next-step.ts';
+import { describeBlocker } from '../platform/remedies.ts';
+import type { Operation } from './operation.ts';
 
+type LockOwner = Pick<Operation, 'action' | 'targets'>;
 type Waiter = { owner: string; grant: () => void };
 type Lock = { owner: string; waiting: Waiter[] };
 
@@ -25,10 +31,23 @@ export type Locks = {
 const sortLockNames = (names: readonly string[]): string[] =>
   [...new Set(names)].sort().sort((a, b) => Number(b.startsWith('stack:')) - Number(a.startsWith('stack:')));
 
-/** @param describeOwner describes the operation that holds a lock, for the waiter's error message. */
+const createBusyFailure = (id: string, owner: LockOwner | null): Failure =>
+  new Failure(
+    'BUSY',
+    `${owner ? `${owner.action} of ${owner.targets.map(({ name }) => name).join(', ')}` : 'another change'} is still running: operation ${id}`,
+    `wait for it: skep op wait ${id}; or cancel it: skep op cancel ${id}`,
+    owner
+      ? describeBlocker(
+          id,
+          `another operation is still ${describeAction(owner.action, owner.targets, 'doing')}`,
+        )
+      : { title: 'another change is still running', nextSteps: [nextStep('Try again when it has ended')] },
+  );
+
+/** @param findOwner returns the operation that holds a lock, or null if the waiter may not see it. */
 export const createLocks = (
   clock: Clock,
-  describeOwner: (owner: string, waiter: string) => string,
+  findOwner: (owner: string, waiter: string) => LockOwner | null,
 ): Locks => {
   const locks = new Map<string, Lock>();
 
@@ -63,13 +82,7 @@ export const createLocks = (
       };
       const onAbort = (): void => abandon(signal.reason);
       const cancelTimer = clock.after(waitMs, () =>
-        abandon(
-          new Failure(
-            'BUSY',
-            `${describeOwner(lock.owner, owner)} is still running: operation ${lock.owner}`,
-            `wait for it: skep op wait ${lock.owner}; or cancel it: skep op cancel ${lock.owner}`,
-          ),
-        ),
+        abandon(createBusyFailure(lock.owner, findOwner(lock.owner, owner))),
       );
       signal.addEventListener('abort', onAbort, { once: true });
       lock.waiting.push(waiter);

@@ -11,19 +11,33 @@ export type PermissionHintDeps = {
   };
 };
 
+/**
+ * What requires a permission: an activity in plain words, or a mutation. The title leaves out the mutation, because
+ * each client has its own name for it.
+ */
+type PermissionSubject = string | { mutation: string; isAdditional?: boolean; where?: string };
+
 /** @param subject what requires the permissions. It starts the message. */
 export const needsPermission = (
   { principals }: PermissionHintDeps,
   actor: Actor,
   place: Place | 'anywhere',
-  subject: string,
+  subject: PermissionSubject,
   ...permissions: readonly string[]
-): Failure =>
-  new Failure(
-    'FORBIDDEN',
-    `${subject} requires the permission ${permissions.join(', ')}`,
-    principals.getPermissionHint(actor, permissions, place),
-  );
+): Failure => {
+  const requirement = `requires the permission ${permissions.join(', ')}`;
+  const hint = principals.getPermissionHint(actor, permissions, place);
+  if (typeof subject === 'string') return new Failure('FORBIDDEN', `${subject} ${requirement}`, hint);
+  const { mutation, isAdditional, where } = subject;
+  const join = (...words: (string | false | undefined)[]): string => words.filter(Boolean).join(' ');
+  return new Failure('FORBIDDEN', join(mutation, isAdditional && 'also', where, requirement), hint, {
+    title: join('this', isAdditional && 'also', requirement, where),
+  });
+};
+
+/** The title of a refusal for a caller that has only grants for stacks. */
+export const describeStackLimit = (permission: string): string =>
+  `this requires the permission ${permission} for a whole cluster, but your grants cover only stacks`;
 
 /** The failure is the same for objects that do not exist and objects that the requester may not see. */
 export const notFoundOrHidden = (): Failure =>
@@ -38,7 +52,7 @@ export const refuseAt = (
   deps: PermissionHintDeps & { authorize: Authorize },
   actor: Actor,
   place: Place,
-  subject: string,
+  subject: Exclude<PermissionSubject, string>,
   permission: string,
 ): Failure =>
   place.cluster !== null && deps.authorize(actor, 'cluster:read', place)
@@ -46,7 +60,7 @@ export const refuseAt = (
         deps,
         actor,
         place,
-        place.stack === null ? subject : `${subject} in the stack ${place.stack}`,
+        place.stack === null ? subject : { ...subject, where: `in the stack ${place.stack}` },
         permission,
       )
     : notFoundOrHidden();

@@ -56,7 +56,7 @@ export const findClusterRefusal = (
     return null;
   const place = wholeCluster(cluster);
   return principals.authorize(actor, 'cluster:read', place)
-    ? needsPermission({ principals }, actor, place, `${name} in this cluster`, permission)
+    ? needsPermission({ principals }, actor, place, { mutation: name, where: 'in this cluster' }, permission)
     : null;
 };
 

@@ -80,8 +80,8 @@ export const createOperationRunner = ({
         principals.isLimitedToStacks(waiting.actor) &&
         !canAccessOperation(principals, waiting.actor, 'operation:read', operation))
     )
-      return 'another change';
-    return `${operation.action} of ${operation.targets.map(({ name }) => name).join(', ')}`;
+      return null;
+    return operation;
   });
   const stopping = new AbortController();
   // Every wait of every operation listens to this signal.

@@ -201,7 +201,7 @@ export const createOperations = ({
           { principals, authorize: principals.authorize },
           actor,
           forbidden,
-          action.name,
+          { mutation: action.name },
           permission,
         );
       operation.clusterId = resolved.clusterId;
@@ -278,7 +278,13 @@ export const createOperations = ({
   ): Promise<OperationResponse> => {
     const action = getAction(name);
     if (!principals.authorize(requester.actor, action.permission, 'anywhere')) {
-      const failure = needsPermission({ principals }, requester.actor, 'anywhere', name, action.permission);
+      const failure = needsPermission(
+        { principals },
+        requester.actor,
+        'anywhere',
+        { mutation: name },
+        action.permission,
+      );
       await denials.denied({ ...requester, action: name, failure });
       throw failure;
     }

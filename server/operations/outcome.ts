@@ -1,8 +1,29 @@
 // Determines the final state of an operation.
-import { Failure, toFailureInfo } from '../platform/failure.ts';
-import type { Operation } from './operation.ts';
+import { Failure, type FailureInfo, toFailureInfo } from '../platform/failure.ts';
+import type { FindingDetails } from '../platform/finding.ts';
+import type { Operation, Target } from './operation.ts';
 
 export type OperationOutcome = Pick<Operation, 'state' | 'failure'>;
+
+const getCause = (failure: FailureInfo | null): string | undefined => failure?.title ?? failure?.message;
+
+/** The first cause is the title. A target with the same cause does not repeat it. */
+const describePartialFailure = (failed: readonly Target[], first: FailureInfo | null): FindingDetails => {
+  const title = getCause(first);
+  return {
+    ...(title !== undefined && { title }),
+    subjects: failed.map(({ kind, id, name, failure }) => {
+      const cause = getCause(failure);
+      return {
+        kind,
+        id,
+        name,
+        ...(cause !== undefined && cause !== title && { detail: `failed: ${cause}` }),
+      };
+    }),
+    nextSteps: first?.nextSteps ?? [],
+  };
+};
 
 /** Combines the states of the targets into the outcome of the operation. */
 export const computeOutcome = ({ targets }: Operation, cancelled: boolean): OperationOutcome => {
@@ -18,6 +39,7 @@ export const computeOutcome = ({ targets }: Operation, cancelled: boolean): Oper
             'PARTIAL',
             `${failed.length} of ${targets.length} targets failed: ${firstFailure?.message ?? ''}`,
             firstFailure?.hint,
+            describePartialFailure(failed, firstFailure),
           ),
         ),
         retryable: failed.every(({ failure }) => failure?.retryable),

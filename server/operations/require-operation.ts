@@ -1,6 +1,7 @@
 // Finds the operation that a cancellation or an undo refers to.
 import type { Requester } from '../audit/actor.ts';
 import { Failure } from '../platform/failure.ts';
+import { remedies } from '../platform/remedies.ts';
 import { needsPermission } from './needs-permission.ts';
 import type { Operation } from './operation.ts';
 import { canAccessOperation, type OperationPrincipals } from './operation-access.ts';
@@ -18,7 +19,7 @@ export const requireOperation = async (
   const operation = found?.clusterId == null || (clusters?.includes(found.clusterId) ?? true) ? found : null;
   if (operation && canAccessOperation(principals, actor, permission, operation)) return operation;
   if (!operation || !canAccessOperation(principals, actor, 'operation:read', operation))
-    throw new Failure('NOT_FOUND', `no operation ${id}`, 'list operations');
+    throw new Failure('NOT_FOUND', `no operation ${id}`, remedies.listOperations);
   const place = { cluster: operation.clusterId, stack: operation.stack };
   throw needsPermission({ principals }, actor, place, 'this operation', permission);
 };

@@ -2,6 +2,7 @@
 // help.
 import { redact, redactText } from '../../shared/redact.ts';
 import { type FindingDetails, pickFindingDetails } from './finding.ts';
+import type { NextStep } from './next-step.ts';
 
 /**
  * Every value of an operation's `failure.code` or an error's `extensions.code`, with its meaning. Guard names
@@ -205,6 +206,11 @@ export type FailureDetails = FindingDetails & {
   stackErrors?: readonly { file: string; line: number; path: string; message: string }[];
 };
 
+/** What to do about a failure: in the words of the API, and as steps for clients that lay them out. */
+export type Remedy = { hint: string; nextSteps: readonly NextStep[] };
+
+export const remedy = (hint: string, ...nextSteps: readonly NextStep[]): Remedy => ({ hint, nextSteps });
+
 /** An expected error. Any error that is not a Failure is a bug and is masked. */
 export class Failure extends Error {
   readonly code: FailureCode;
@@ -215,20 +221,21 @@ export class Failure extends Error {
 
   /**
    * @param message what is wrong, and with which object. It must not contain a secret.
-   * @param hint what to do about it.
+   * @param hint what to do about it. A hint that names a mutation or an input must be a `Remedy`.
    */
   constructor(
     code: FailureCode,
     message: string,
-    hint: string | null = null,
+    hint: string | Remedy | null = null,
     { retryAfterSeconds = null, ...details }: FailureDetails & { retryAfterSeconds?: number | null } = {},
   ) {
     super(message);
     this.name = 'Failure';
     this.code = code;
-    this.hint = hint;
+    const isRemedy = hint !== null && typeof hint === 'object';
+    this.hint = isRemedy ? hint.hint : hint;
     this.retryAfterSeconds = retryAfterSeconds;
-    this.details = details;
+    this.details = isRemedy ? { ...details, nextSteps: hint.nextSteps } : details;
   }
 }
 
@@ -281,3 +288,13 @@ export const toFailureInfo = (error: unknown): FailureInfo =>
         ...(error.details.missingAccess && { missingAccess: error.details.missingAccess }),
       }
     : { code: 'INTERNAL', message: 'a defect of Skep', hint: 'the log has it', retryable: false };
+
+/** Passes a failure on with its subjects and steps. `extend` adds context to its message and to its title. */
+export const extendFailure = (
+  { code, message, hint, title, ...details }: FailureInfo,
+  extend: (text: string) => string,
+): Failure =>
+  new Failure(code, extend(message), hint, {
+    ...pickFindingDetails(details),
+    ...(title !== undefined && { title: extend(title) }),
+  });

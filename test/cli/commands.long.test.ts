@@ -397,7 +397,7 @@ __skep_complete 2>/dev/null; printf '%s\\n' "\${COMPREPLY[@]}"`;
       env: skep.env,
     });
     expect(ran.status).toBe(1);
-    expect(ran.stderr).toContain('Error: OUTPUT_LOST: ');
+    expect(ran.stderr).toContain('Code: OUTPUT_LOST');
   });
 
   it('a closed pipe while printing a table is not an error', async () => {

@@ -46,7 +46,7 @@ describe('a server with a self-signed certificate', () => {
     const options = `--server ${url} --pin ${trusted.NODE_EXTRA_CA_CERTS} --cluster shop`;
     const { code, err } = await skep(`context create typo ${options}`, { input: `${server.adminKey}x` });
     expect(code).toBe(0);
-    expect(err).toContain('UNAUTHENTICATED: The server refused the key');
+    expect(err).toMatch(/^Error: The server refused the key.*^Code: UNAUTHENTICATED$/ms);
     const command = /valid key: skep (.*)/.exec(err)?.[1] ?? '';
     expect(command).toBe(`context create typo --replace ${options}`);
     expect(await skep(command, { input: server.adminKey })).toMatchObject({ code: 0, err: '' });

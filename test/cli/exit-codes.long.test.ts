@@ -83,7 +83,7 @@ describe('exit codes, on SIMULATED engines', () => {
   it('1: started and failed', async () => {
     const { code, err } = await skep(`drain ${worker} --deadline 1s --reason 'in a hurry'`);
     expect(code).toBe(1);
-    expect(err).toMatch(/^Error: FAILED DRAIN_DEADLINE: /m);
+    expect(err).toMatch(/^Code: DRAIN_DEADLINE \(FAILED\)$/m);
     expect(err).toMatch(/^Operation: [\da-f-]{36}$/m);
   });
 
@@ -91,7 +91,7 @@ describe('exit codes, on SIMULATED engines', () => {
     for (const line of ['node inspect nosuch', 'op show 00000000-0000-7000-8000-000000000000']) {
       const { code, out, err } = await skep(line);
       expect({ line, code, out }).toEqual({ line, code: 1, out: '' });
-      expect(err).toMatch(/^Error: NOT_FOUND: /);
+      expect(err).toMatch(/^Error: .*\nCode: NOT_FOUND\n$/s);
     }
   });
 
@@ -125,7 +125,7 @@ describe('exit codes, on SIMULATED engines', () => {
   it('3: refused', async () => {
     const { code, err } = await skep(`node rm ${worker}`);
     expect(code).toBe(3);
-    expect(err).toMatch(/^Error: REFUSED NODE_NOT_DOWN: /m);
+    expect(err).toMatch(/^Code: NODE_NOT_DOWN \(REFUSED\)$/m);
     expect(err).toMatch(/^Hint: /m);
     expect(await skep(`node rm ${manager} --dry-run`)).toMatchObject({ code: 3 });
   });
@@ -210,24 +210,24 @@ describe('exit codes, on SIMULATED engines', () => {
   it('5: no key, a wrong key, and a key without the permission', async () => {
     const none = await skep('node ls', { env: { SKEP_KEY: '' } });
     expect(none).toMatchObject({ code: 5, out: '' });
-    expect(none.err).toContain('Error: NO_KEY: ');
+    expect(none.err).toContain('Code: NO_KEY');
     const wrong = `skep_key_${'0'.repeat(8)}_${'x'.repeat(43)}`;
     const refused = await skep('node ls', { env: { SKEP_KEY: wrong } });
     expect(refused).toMatchObject({ code: 5, out: '' });
-    expect(refused.err).toContain('Error: UNAUTHENTICATED: ');
+    expect(refused.err).toContain('Code: UNAUTHENTICATED');
     expect(refused.err).not.toContain(wrong);
     const looks = { env: { SKEP_KEY: viewer } };
     expect(await skep('node ls -q', looks)).toMatchObject({ code: 0 });
     const forbidden = await skep(`node promote ${worker}`, looks);
     expect(forbidden).toMatchObject({ code: 5, out: '' });
-    expect(forbidden.err).toContain('Error: FORBIDDEN: ');
+    expect(forbidden.err).toContain('Code: FORBIDDEN');
   });
 
   it('6: no server, or something that is not a Skep server', async () => {
     const nobody = `http://127.0.0.1:${await reservePort()}`;
     const { code, err } = await skep('node ls', { env: { SKEP_SERVER: nobody } });
     expect(code).toBe(6);
-    expect(err).toMatch(/^Error: UNREACHABLE: .*ECONNREFUSED/);
+    expect(err).toMatch(/^Error: .*ECONNREFUSED.*\nHint: .*\nCode: UNREACHABLE\n$/);
     const other = new URL('/healthz', system.server.url).href;
     expect(await skep('node ls', { env: { SKEP_SERVER: other } })).toMatchObject({ code: 6 });
   });

@@ -92,7 +92,7 @@ nodes:
     for (const dry of [' --dry-run', '']) {
       const { code, err } = await skep(`fleet apply -${dry}`, { input });
       expect(code, err).toBe(3);
-      expect(err).toContain('Guard last-active-node: ');
+      expect(err).toMatch(/--override last-active-node .*^Code: LAST_ACTIVE_NODE/ms);
     }
     expect(await labels()).toEqual([]);
   });

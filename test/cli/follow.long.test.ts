@@ -168,7 +168,7 @@ it('pauses, resumes, syncs and unfollows, and a sync reports each stack', async 
   expect(await skep('repo sync pair')).toMatchObject({
     code: 1,
     out: `good runs ${commit.slice(0, 7)}: Commit 2\n`,
-    err: expect.stringMatching(/^bad: FAILED /m),
+    err: expect.stringMatching(/^Error: .*\bbad.*^Code: PARTIAL, .*\(FAILED\)$/ms),
   });
   expect((await skep('stack ls')).err).toContain('failed and was rolled back');
   expect(await skep('stack unfollow good')).toMatchObject({ code: 0, out: 'good\n' });

@@ -1,7 +1,9 @@
-// What the command line prints about the guards of an operation that did not succeed.
+// What the command line prints about warnings, guards and failures.
 import { expect, it } from 'vitest';
 import type { OperationFieldsFragment } from '../../cli/generated/documents.ts';
-import { describeFailure } from '../../cli/output/format-operation.ts';
+import { describeFailure } from '../../cli/output/format-failure.ts';
+import { formatJson } from '../../cli/output/format-json.ts';
+import { listWarningsToPrint, printWarnings } from '../../cli/output/warnings.ts';
 
 const failed: OperationFieldsFragment = {
   id: 'op',
@@ -34,6 +36,75 @@ it('lists only the blocking guards, but keeps earlier overrides in the flag', ()
     ...failed,
     guards: [...failed.guards, { guard: 'LOCAL_DATA', message: 'db moves' }],
   });
-  expect(text.match(/^Guard .*/gm)).toEqual(['Guard local-data: db moves']);
+  expect(text.match(/^Error: .*/gm)).toEqual(['Error: w1 is not back', 'Error: db moves']);
   expect(text).toContain('--override manager-outage,local-data');
+});
+
+const step = (text: string, command: string | null, ask: string | null = null) => ({ text, command, ask });
+const subject = (name: string) => ({ kind: 'SERVICE', name, detail: 'leaves its volume', nextStep: null });
+const risk = {
+  message: 'a long sentence',
+  title: 'services leave their data',
+  nextSteps: [step('Keep the data', 'skep maintenance roll w1', 'an operator')],
+};
+const guards = [{ ...risk, guard: 'LOCAL_DATA' as const, subjects: [subject('db')] }];
+const warnings = ['db', 'cache', 'queue'].map((name) => ({
+  ...risk,
+  code: 'LOCAL_DATA',
+  target: name,
+  subjects: [subject(name)],
+}));
+const refused: OperationFieldsFragment = {
+  ...failed,
+  state: 'REFUSED',
+  overrides: [],
+  guards,
+  warnings,
+  failure: { code: 'LOCAL_DATA', message: risk.message, hint: 'use override', retryable: false },
+};
+
+it('prints the cause, a line for each subject, the steps with whom to ask, and the code last', () => {
+  expect(describeFailure(refused).split('\n')).toEqual([
+    'Error: services leave their data',
+    '  db leaves its volume',
+    'Hint: Keep the data. Ask an operator to run: skep maintenance roll w1',
+    "To do it anyway: --override local-data --reason '…'",
+    'Operation: op',
+    'Code: LOCAL_DATA (REFUSED)',
+  ]);
+});
+
+it('warns once, and only of the risks that no guard states', () => {
+  const lines: string[] = [];
+  const printed = new Set<string>();
+  const output = { quiet: false, err: (line: string) => void lines.push(line) };
+  printWarnings(output, listWarningsToPrint(refused), printed);
+  printWarnings(output, listWarningsToPrint(refused), printed);
+  expect(lines).toEqual([
+    'Warning: services leave their data (LOCAL_DATA)',
+    '  cache leaves its volume',
+    '  queue leaves its volume',
+  ]);
+});
+
+it('starts with the cause of a partial failure, also if an older server sends only a count', () => {
+  const target = (name: string, message: string | null) => ({
+    kind: 'NODE',
+    id: name,
+    name,
+    state: message === null ? ('SUCCEEDED' as const) : ('FAILED' as const),
+    failure: message === null ? null : { code: 'NOT_BACK', message, hint: null },
+  });
+  const text = describeFailure({
+    ...failed,
+    failure: { code: 'PARTIAL', message: '2 of 3 targets failed: w1 is off', hint: null, retryable: false },
+    targets: [target('w1', 'w1 is off'), target('w2', null), target('w3', 'it does not answer')],
+  });
+  expect(text).toBe(
+    'Error: w1 is off\n  w3 failed: it does not answer\nOperation: op\nCode: PARTIAL, NOT_BACK (FAILED)',
+  );
+});
+
+it('keeps titles, subjects and steps out of the JSON', () => {
+  expect(JSON.parse(formatJson(refused)).guards).toEqual([{ guard: 'LOCAL_DATA', message: risk.message }]);
 });

@@ -1,11 +1,18 @@
 // How `skep` resolves and completes names, and shows which one is meant: host names, letter case, domains and typos.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { commandByMutation, toCliWording } from '../../cli/cli-wording.ts';
+import { commandByMutation } from '../../cli/cli-wording.ts';
+import { translateLegacyText } from '../../cli/legacy-wording.ts';
 import { createProgram } from '../../cli/program.ts';
 import { at } from '../support/at.ts';
 import { changeNode, readNode } from '../support/docker.ts';
 import { createEngineApi } from '../support/engine-api.ts';
+import {
+  type RewordingProxy,
+  reword,
+  startRewordingProxy,
+  undoRewording,
+} from '../support/rewording-proxy.ts';
 import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type Member, type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
@@ -110,6 +117,90 @@ describe('names, on SIMULATED engines', () => {
     });
   });
 
+  describe('in warnings and refusals', () => {
+    let proxy: RewordingProxy;
+    const keys: Record<string, string> = {};
+
+    beforeAll(async () => {
+      proxy = await startRewordingProxy(system.server.url);
+      keys.admin = system.server.adminKey;
+      keys.viewer = (await skep('key create reader --role viewer')).out.trim();
+      keys.team = (await skep('key create shop-team --grant operator:stack=shop')).out.trim();
+    });
+    afterAll(() => proxy?.close());
+
+    const hideIds = (output: string): string => output.replace(/[\da-f]{8}-[\da-f-]{27}/g, 'ID');
+
+    /** Runs a command directly and with reworded messages, which must change nothing but the words. */
+    const runBothWays = async (line: string, caller: string, input = ''): Promise<string> => {
+      const env = { SKEP_KEY: keys[caller] };
+      const direct = await skep(line, { env, input });
+      const reworded = await skep(line, { env: { ...env, SKEP_SERVER: proxy.url }, input });
+      expect(reworded.err).toContain(reword(' '));
+      expect({
+        code: reworded.code,
+        out: undoRewording(reworded.out),
+        err: hideIds(undoRewording(reworded.err)),
+      }).toEqual({ ...direct, err: hideIds(direct.err) });
+      return direct.err;
+    };
+
+    it.each([
+      [
+        'admin',
+        'network rm nosuch',
+        /^Error: .*nosuch.*\nHint: List networks: skep network ls\n(.*\n)?Code: NOT_FOUND/,
+      ],
+      [
+        'admin',
+        'node rm br5',
+        /\nHint: .*: skep swarm leave --host br5\nHint: .*: skep node rm --force \w+\n.*\nCode: NODE_NOT_DOWN \(REFUSED\)\n$/,
+      ],
+      [
+        'admin',
+        'swarm update --autolock --dry-run',
+        /\(UNLOCK_KEY_TO_KEEP\)\nHint: .*: skep swarm unlock-key/,
+      ],
+      [
+        'viewer',
+        'drain br5',
+        /^Error: Cannot run skep drain: this requires the permission node:availability\n/,
+      ],
+      ['viewer', 'key ls', /^Error: Cannot run skep key ls: this requires the permission key:admin\n/],
+      [
+        'team',
+        'cluster ls',
+        /^Error: Cannot run skep cluster ls: this requires the permission cluster:read for a whole cluster/,
+      ],
+      [
+        'team',
+        'host ls',
+        /^Error: Cannot run skep host ls: this requires the permission host:read for a whole cluster/,
+      ],
+    ])('as %s, %s names commands however the server words it', async (caller, line, expected) =>
+      expect(await runBothWays(line, caller)).toMatch(expected),
+    );
+
+    it('derives the override from the guards, and states the risk once', async () => {
+      const err = await runBothWays(`drain ${ids.join(' ')} --dry-run`, 'admin');
+      expect(err).toMatch(
+        /\nTo do it anyway: --override last-active-node\S* --reason '…'\nCode: LAST_ACTIVE_NODE.* \(REFUSED\)\n$/,
+      );
+      const lines = err.split('\n').filter(Boolean);
+      expect(lines).toEqual([...new Set(lines)]);
+    });
+
+    it('suggests a command for what a fleet document cannot set', async () => {
+      const input = `skepFleet: 1\ncluster: test\nservices:\n  - { name: probe, image: "bb:1", env: [A=1] }\n`;
+      expect(await runBothWays('fleet plan -', 'admin', input)).toContain(': skep service update --env-add');
+    });
+
+    it('prints the same JSON as before', async () => {
+      const { failure } = JSON.parse((await skep('node rm br5 --format json')).out);
+      expect(Object.keys(failure)).toEqual(['code', 'message', 'hint', 'retryable']);
+    });
+  });
+
   it('removes a label with an empty key, which Docker allows', async () => {
     const { host } = member(0);
     await changeNode(host, ids[2] ?? '', () => ({ Labels: { '': 'x', zone: 'b' } }));
@@ -189,5 +280,5 @@ describe('the server’s messages', () => {
       'to do it anyway, use --override local-data,hosts-skep with a reason',
     ],
     ['a preflight says more', 'a preflight says more'],
-  ])('%s', (input, expected) => expect(toCliWording(input)).toBe(expected));
+  ])('%s', (input, expected) => expect(translateLegacyText(input)).toBe(expected));
 });

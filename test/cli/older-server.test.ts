@@ -8,6 +8,7 @@ import { useServer } from 'graphql-ws/use/ws';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { withoutNewerFields } from '../../cli/fallback-document.ts';
+import * as documents from '../../cli/generated/documents.ts';
 import {
   AccountsDocument,
   ApiKeysDocument,
@@ -118,7 +119,9 @@ it('omits only what 0.2.0 lacks from a query to that release', () => {
     readFileSync(new URL('../fixtures/releases/0.2.0/schema.graphql', import.meta.url), 'utf8'),
   );
   for (const document of [StacksDocument, ServiceDetailsDocument].map(String)) {
-    expect(inferServerAge(validate(released, parse(document))[0])).toBe(2);
+    // The first error may be about a field that 0.3.0 lacks too, so the age is found in two steps.
+    expect(inferServerAge(validate(released, parse(document))[0])).toBeGreaterThan(0);
+    expect(inferServerAge(validate(released, parse(withoutNewerFields(document, 1)))[0])).toBe(2);
     const adapted = withoutNewerFields(document, 2);
     expect(validate(released, parse(adapted))).toEqual([]);
     expect(adapted).toContain('allowStale: true');
@@ -138,6 +141,23 @@ it('omits only the additional permissions from a fleet plan for 0.3.0', () => {
   expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
   expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
   expect(withoutNewerFields(String(WhoamiDocument), 1)).toContain('grants');
+});
+
+it('adapts the documents of all commands that 0.3.0 had to that release', () => {
+  const folder = '../fixtures/releases/0.3.0/';
+  const readFixture = (file: string): string => readFileSync(new URL(folder + file, import.meta.url), 'utf8');
+  const released = buildSchema(readFixture('schema.graphql'));
+  const names = [
+    ...readFixture('documents.graphql').matchAll(/^(?:query|mutation|subscription) (\w+)/gm),
+  ].map(([, name]) => `${name}Document`);
+  const current = Object.entries(documents).filter(([name]) => names.includes(name));
+  expect(current.length).toBeGreaterThan(100);
+  for (const [name, document] of current) {
+    const [error] = validate(released, parse(String(document)));
+    if (!error) continue;
+    expect(inferServerAge(error), `${name}: ${error.message}`).toBe(1);
+    expect(validate(released, parse(withoutNewerFields(String(document), 1))), name).toEqual([]);
+  }
 });
 
 it('omits fields however a document is formatted', () => {

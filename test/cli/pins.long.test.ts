@@ -105,7 +105,7 @@ const expectAllTransports = async (skep: CliRunner): Promise<void> => {
     code: 0,
     out: expect.stringContaining(system.members[0]?.host.hostname ?? '?'),
   });
-  expect((await skep('exec nosuch.1 sh')).err).toMatch(/^Error: NOT_FOUND/m);
+  expect((await skep('exec nosuch.1 sh')).err).toMatch(/^Code: NOT_FOUND/m);
 };
 let cursor: string;
 

@@ -41,7 +41,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
 
   it('is refused for a typo, an unknown target, or a missing permission', async () => {
     for (const [line, code, message] of [
-      ['preflight nosuch', 1, 'NOT_FOUND: There is no host nosuch.'],
+      ['preflight nosuch', 1, 'Error: There is no host nosuch.'],
       [`preflight ${first} ${first}`, 2, 'names a host twice'],
       ['preflight --role leader', 2, "Unknown value 'leader'; use worker or manager."],
       ['preflight --advertise-addr 10.0.0.1', 2, "'10.0.0.1' has no host."],

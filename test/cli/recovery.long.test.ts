@@ -75,7 +75,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
     expect(wrong.err).toContain('NOT_CONFIRMED');
     const guarded = await skep(`cluster recover test --host ${first} --confirm test --reason x`);
     expect(guarded).toMatchObject({ code: 3, out: '' });
-    expect(guarded.err).toContain('Guard majority-recoverable: ');
+    expect(guarded.err).toMatch(/--override majority-recoverable .*^Code: MAJORITY_RECOVERABLE/ms);
     expect(await managers()).toBe(3);
   });
 

@@ -17,7 +17,10 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
   /** Types a line that must succeed. @returns what it printed */
   const type = async (line: string, env: NodeJS.ProcessEnv = {}): Promise<string> => {
     const { code, out, err } = await skep(line, { env });
-    const errors = err.split('\n').filter((each) => each !== '' && !each.startsWith('Warning: '));
+    const errors = err
+      .replace(/^Warning: .*\n(?:(?: {2}|Hint: ).*\n)*/gm, '')
+      .split('\n')
+      .filter(Boolean);
     expect({ line, code, errors }).toEqual({ line, code: 0, errors: [] });
     return out;
   };
@@ -144,7 +147,7 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
     const before = await readSwarmSettings(manager);
     const refused = await skep(`node demote ${cloud02} ${cloud03}`);
     expect(refused).toMatchObject({ code: 3, out: '' });
-    expect(refused.err).toContain('Error: REFUSED NO_FAULT_TOLERANCE: ');
+    expect(refused.err).toContain('Code: NO_FAULT_TOLERANCE (REFUSED)');
     expect(refused.err).toContain('Managers that can fail: 1 before, 0 after');
     expect(refused.err).toContain('--override no-fault-tolerance --reason');
     expect(await readSwarmSettings(manager)).toEqual(before);

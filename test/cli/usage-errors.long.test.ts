@@ -53,7 +53,7 @@ describe('mistakes, on SIMULATED engines', () => {
   it('reports that there is no unlock key without autolock', async () => {
     const { code, out, err } = await one('swarm unlock-key');
     expect({ code, out }).toEqual({ code: 1, out: '' });
-    expect(err).toContain('Error: AUTOLOCK_OFF: Autolock is off');
+    expect(err).toMatch(/^Error: Autolock is off.*^Code: AUTOLOCK_OFF$/ms);
   });
 
   it('a bare --autolock does not consume the next flag as its value', async () => {
@@ -100,7 +100,7 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(guarded).toMatchObject({ code: 3, out: '' });
     const half = await one(`node update --label-add half --role worker ${first}`);
     expect(half).toMatchObject({ code: 1, out: '' });
-    expect(half.err).toContain('Error: REFUSED ');
+    expect(half.err).toContain(' (REFUSED)');
     expect(half.err).toContain('1 of 2 changes were made before this one.');
     expect(await labelsOf(first)).toHaveProperty('half');
     // A dry run changes nothing, however far it came.

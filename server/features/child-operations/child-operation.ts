@@ -8,6 +8,7 @@ import type { GuardName, Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { PlannedStep } from './step.ts';
 
 /** What the parent stores before it requests a child: the mutation, and the child's id once it is known. */
@@ -147,11 +148,27 @@ export const waitForChild = async (
   return finished;
 };
 
+/** The parent does not list the guards that refused its child, so clients cannot offer the override themselves. */
+const listOverrideSteps = ({ state, guards, overrides }: Operation): NextStep[] => {
+  if (state !== 'REFUSED' || guards.every(({ guard }) => overrides.includes(guard))) return [];
+  const names = new Set(guards.map(({ guard }) => guard.toLowerCase().replaceAll('_', '-')));
+  return [nextStep(`To do it anyway, repeat it with --override ${[...names].join(',')} and a reason`)];
+};
+
 /** Converts a child's outcome to the failure of its parent's target. Returns null if the child succeeded. */
-export const toChildFailure = ({ id, state, failure }: Operation): Failure | null => {
+export const toChildFailure = (child: Operation): Failure | null => {
+  const { id, state, failure } = child;
   if (state === 'SUCCEEDED') return null;
-  const message = `operation ${id} is ${state}${failure ? `: ${failure.message}` : ''}`;
-  const hint = failure?.hint ?? 'check that operation, then try again; finished steps are not repeated';
-  if (state === 'UNRESOLVED') return new Failure('OUTCOME_UNKNOWN', message, hint);
-  return new Failure(failure?.code ?? 'CANCELLED', message, hint);
+  return new Failure(
+    state === 'UNRESOLVED' ? 'OUTCOME_UNKNOWN' : (failure?.code ?? 'CANCELLED'),
+    `operation ${id} is ${state}${failure ? `: ${failure.message}` : ''}`,
+    failure?.hint ?? 'check that operation, then try again; finished steps are not repeated',
+    failure
+      ? {
+          title: `${failure.title ?? failure.message} (operation ${id})`,
+          subjects: failure.subjects ?? [],
+          nextSteps: [...(failure.nextSteps ?? []), ...listOverrideSteps(child)],
+        }
+      : {},
+  );
 };

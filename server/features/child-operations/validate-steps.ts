@@ -1,11 +1,13 @@
 // Validates planned child operations by a dry run of each step that does not depend on an earlier one.
 
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import type { ValidationWithEffect } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
 import { findForbiddenPlace, type OperationPrincipals } from '../../operations/operation-access.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { pickFindingDetails } from '../../platform/finding.ts';
 import { type RefusalDeps, toAccessRefusal } from '../../swarm/clusters/object-rules/access-refusal.ts';
 import { checkAccess } from '../../swarm/clusters/object-rules/host-access.ts';
 import { getRequester } from './child-operation.ts';
@@ -55,13 +57,13 @@ export type StepValidationDeps = RefusalDeps &
 /**
  * Validates the steps against the current state, by the rules of their mutations. A step that depends on an
  * earlier one is validated when it runs, and may still be refused then.
+ * @param namesStep whether a refusal starts with the step that was refused.
  */
 export const validateSteps = async (
   deps: StepValidationDeps,
   { clusterId, steps }: StepPlan,
   operation: Operation,
-  formatRefusal = ({ mutation, name }: PlannedStep, message: string): string =>
-    `${mutation} ${name}: ${message}`,
+  { namesStep = true }: { namesStep?: boolean } = {},
 ): Promise<Required<Omit<ValidationWithEffect, 'impact'>>> => {
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
@@ -99,9 +101,11 @@ export const validateSteps = async (
     } else if (!failure || !isPermanentDenial(failure.code, steps)) continue;
     if (!failure || guardNames.some((name) => name === failure.code)) continue;
     const { code, hint, missingAccess } = failure;
-    const message = formatRefusal(step, failure.message);
-    if (missingAccess) denials.push({ code, message, missingAccess });
-    else refusal ??= new Failure(code, message, hint);
+    const cause = failure.title ?? failure.message;
+    const message = namesStep ? `${step.mutation} ${step.name}: ${failure.message}` : failure.message;
+    const title = namesStep ? `cannot ${describeAction(step.mutation, [step], 'base')}: ${cause}` : cause;
+    if (missingAccess) denials.push({ code, message, title, missingAccess });
+    else refusal ??= new Failure(code, message, hint, { ...pickFindingDetails(failure), title });
   }
   if (denials.length > 0)
     refusal = toAccessRefusal(deps, operation.actor, { cluster: clusterId, stack: operation.stack }, denials);

@@ -2,13 +2,13 @@
 // existing mutation as a child operation.
 
 import * as z from 'zod';
-import { hints } from '../../../shared/hints.ts';
 import { scrubSecrets } from '../../../shared/secrets.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { getRequester } from '../child-operations/child-operation.ts';
 import { type StepValidationDeps, validateSteps } from '../child-operations/validate-steps.ts';
 import { describeDifferences } from './describe-differences.ts';
@@ -98,7 +98,7 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
           'remove it; everyone who can read the cluster can see the document',
         );
       if (!planFleet.canResolveCluster(parsed, requester))
-        throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, hints.listClusters.api);
+        throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, remedies.listClusters);
       const stackFiles = parseStackFiles(stacks);
       const { clusterId, steps } = await planFleet.plan(parsed, requester, stackFiles);
       const plan: ApplyPlan = { document, clusterId, keys: steps.map(({ key }) => key), begun: {} };

@@ -1,9 +1,9 @@
 // Resolves a document's node entries to hosts. An entry that names a host takes precedence over entries that
 // match it.
-import { hints } from '../../../shared/hints.ts';
 import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { FleetDocument, NodeEntry } from './document.ts';
 
 export type DeclaredHost = { host: Host; entry: NodeEntry };
@@ -73,7 +73,7 @@ const findNamedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): 
     similar.length > 1
       ? `${ref} in line ${line} of the document matches several hosts: ${similar.map(({ name }) => name).join(', ')}`
       : `no host ${ref}, from line ${line} of the document`,
-    suggestion === null ? hints.listHosts.api : `did you mean ${suggestion}?`,
+    suggestion === null ? remedies.listHosts : `did you mean ${suggestion}?`,
   );
 };
 

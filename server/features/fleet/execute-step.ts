@@ -1,11 +1,13 @@
 // Executes one step of a fleet document: plans again, then starts a child operation unless the step is no
 // longer needed.
 
+import { describeAction } from '../../../shared/activity/verbs.ts';
 import type { Authorize, Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, toFailureInfo } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { NodeUpdater } from '../../swarm/nodes/change.ts';
 import {
@@ -117,7 +119,10 @@ const startStep = async (
     throw new Failure(
       'NOT_OBSERVED',
       `${step.mutation} ${step.name} needs the result of earlier steps, which is not there`,
-      'check planFleet, then apply the document again',
+      remedies.planFleet,
+      {
+        title: `cannot ${describeAction(step.mutation, [step], 'base')}: the result of earlier steps is not there`,
+      },
     );
   const begun: ChildRecord = { mutation: step.mutation, id: null };
   plan.begun[key] = begun;
@@ -177,6 +182,6 @@ export const waitForConvergence = (deps: StepDeps, run: Run, plan: ApplyPlan): P
     throw new Failure(
       'NOT_OBSERVED',
       `the cluster still differs: ${describeDifferences(remaining)}`,
-      'check planFleet, then apply the document again',
+      remedies.planFleet,
     );
   });

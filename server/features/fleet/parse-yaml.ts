@@ -8,7 +8,7 @@ import {
 } from '../../../stack-file/bounded-yaml.ts';
 import { createFleetBudget, fleetLimits, LimitError } from '../../../stack-file/limits.ts';
 import { findPasteArtifact } from '../../../stack-file/yaml.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, type Remedy } from '../../platform/failure.ts';
 
 export type DocumentPath = readonly (string | number)[];
 
@@ -28,7 +28,7 @@ export type ParsedYaml = {
   getLine(path: DocumentPath): number;
 };
 
-const invalidDocument = (message: string, hint: string | null = null): Failure =>
+const invalidDocument = (message: string, hint: string | Remedy | null = null): Failure =>
   new Failure('BAD_USER_INPUT', `document: ${message}`, hint);
 
 /** Creates the failure for an invalid value at a path. */
@@ -36,7 +36,7 @@ export const invalidValueAt = (
   source: Pick<ParsedYaml, 'getLine'>,
   path: DocumentPath,
   message: string,
-  hint: string | null = null,
+  hint: string | Remedy | null = null,
 ): Failure =>
   invalidDocument(
     `line ${source.getLine(path)}${path.length > 0 ? `, ${formatPath(path)}` : ''}: ${message}`,

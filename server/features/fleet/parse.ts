@@ -2,7 +2,8 @@
 // line and what is allowed.
 import { isObject, type Json } from '../../../shared/json.ts';
 import { findImageError } from '../../../stack-file/image-reference.ts';
-import type { Failure } from '../../platform/failure.ts';
+import { type Failure, remedy } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { FleetDocument, NetworkEntry, NodeEntry, ServiceEntry } from './document.ts';
 import {
   documentVersion,
@@ -19,7 +20,13 @@ const unknownKeyFailure = (source: ParsedYaml, path: DocumentPath, allowed: read
         source,
         path,
         'environment variables can be secrets, and Skep stores the fleet document',
-        'use secrets or configs, or set env with updateService; applyFleet does not change it',
+        remedy(
+          'use secrets or configs, or set env with updateService; applyFleet does not change it',
+          nextStep(
+            'Use secrets or configs, or set the variable outside the document, which then leaves it alone',
+            'skep service update --env-add NAME=VALUE SERVICE',
+          ),
+        ),
       )
     : invalidValueAt(source, path, 'is not a known key', `use ${allowed.join(', ')}`);
 

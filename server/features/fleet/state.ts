@@ -1,11 +1,11 @@
 // Reads the live state that a fleet document is compared with, limited to the caller's scope.
 
 import type { Network } from '../../../protocol/results/networks.ts';
-import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { isHostInScope } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { listClustersInScope } from '../../swarm/clusters/find.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
@@ -79,7 +79,7 @@ export const readFleetState = async (
   const deps = withConcurrencyLimits(unlimitedDeps);
   const cluster = findFleetCluster(deps, document.cluster, requester);
   if (cluster === undefined)
-    throw new Failure('NOT_FOUND', `no cluster ${document.cluster}`, hints.listClusters.api);
+    throw new Failure('NOT_FOUND', `no cluster ${document.cluster}`, remedies.listClusters);
   const scope = deps.scopeOf(requester);
   const listHosts = () =>
     deps.hosts.sorted().filter((host) => host.status !== 'REVOKED' && isHostInScope(host, scope));

@@ -81,7 +81,7 @@ const describeWait = (
   const prefix = absence ? `${name} was unreachable, but its engine did not restart; it` : name;
   return proceed === 'GO_AHEAD'
     ? `${name} ${state}; when its maintenance is done, run: skep maintenance proceed ${name}`
-    : `${prefix} ${state} and continues after a restart of its engine, or after proceedMaintenance${run.resumed && !engineStart?.isReliable ? '; an engine restart while this server was down may go unnoticed' : ''}`;
+    : `${prefix} ${state} and continues after a restart of its engine, or after skep maintenance proceed${run.resumed && !engineStart?.isReliable ? '; an engine restart while this server was down may go unnoticed' : ''}`;
 };
 
 /**

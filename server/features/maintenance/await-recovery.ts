@@ -2,12 +2,12 @@
 // list the node as Ready and, if it is a manager, as reachable. Only reads that start after the go-ahead
 // count.
 
-import { hints } from '../../../shared/hints.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { getUnreachableFailure, hostOffline } from '../../hosts/host.ts';
 import type { Run } from '../../operations/action.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { isReachable } from '../../swarm/clusters/health/quorum.ts';
 import { extendAfterRestart } from '../../swarm/drain/await-workload.ts';
 import type { MaintenanceDeps } from './deps.ts';
@@ -60,7 +60,7 @@ const checkRecovery = async (
   if (state instanceof Failure) return state.message;
   const node = state.nodes.find(({ id }) => id === nodeId);
   if (!node)
-    throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${nodeId}`, hints.listNodes.api);
+    throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${nodeId}`, remedies.listNodes);
   if (node.status.state !== 'READY')
     return `${node.hostname} is ${node.status.state}, not READY; if it stays so for over a minute, restart its engine`;
   if (node.role === 'WORKER' && node.managerStatus === null) return state.began;

@@ -10,6 +10,7 @@ import { defineMutation, type Mutation } from '../../operations/mutation.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
 
@@ -40,7 +41,7 @@ const findMaintenance = async (
     maintenance?.action !== 'rollMaintenance' ||
     !authorize(requester.actor, permission, wholeCluster(maintenance.clusterId))
   )
-    throw new Failure('NOT_FOUND', `no rolling maintenance ${id}`, 'list operations');
+    throw new Failure('NOT_FOUND', `no rolling maintenance ${id}`, remedies.listOperations);
   return maintenance;
 };
 

@@ -1,11 +1,11 @@
 // Maintains one node: drains it, waits for the go-ahead and its recovery, restores its availability and waits for
 // its services. Each phase is stored before it starts, so that the same phase resumes after a server restart.
 
-import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
-import { catchFailure, Failure } from '../../platform/failure.ts';
+import { catchFailure, Failure, remedy } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { readBaseline, recordBaseline } from '../../swarm/drain/baseline.ts';
 import { planAndPin, startDrain } from '../../swarm/drain/graceful.ts';
 import { removePins } from '../../swarm/drain/pins.ts';
@@ -34,7 +34,17 @@ import type { MaintainedNode, MaintenancePhase, MaintenancePlan } from './plan.t
 const withConcurrencyHint = ({ operation }: Run, failure: Failure): Failure =>
   failure.code === 'WORKLOAD_INCOMPLETE' &&
   operation.targets.filter(({ state }) => state === 'RUNNING').length > 1
-    ? new Failure(failure.code, failure.message, hints.oneNodeAtATime.api)
+    ? new Failure(
+        failure.code,
+        failure.message,
+        remedy(
+          'start the maintenance again for the remaining nodes, with maxUnavailable: 1',
+          nextStep(
+            'Start the maintenance again for the remaining nodes, one at a time',
+            'skep maintenance roll NODE --max-unavailable 1',
+          ),
+        ),
+      )
     : failure;
 
 /** @returns a description of the state that a cancelled graceful drain has restored, or else null. */

@@ -1,12 +1,12 @@
 // Waits until the next node may start. The node is validated on a fresh read, and again while holding its
 // locks.
 
-import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { inRequestOrder } from '../../swarm/nodes/plan.ts';
 import { explainSharedServices } from './await-services.ts';
@@ -151,7 +151,7 @@ const tryReserveNextNode = async (
 ): Promise<ReservationAttempt> => {
   const pending = run.operation.targets.filter(({ state }) => state === 'PENDING');
   if (pending.length === 0 || isCancelledOrFailed(run)) return 'END';
-  if (plan.paused) return `paused by ${plan.paused.by}; to continue, run resumeMaintenance`;
+  if (plan.paused) return `paused by ${plan.paused.by}; to continue, run skep maintenance resume`;
   try {
     const { nodes } = await deps.change.readForChange(plan.clusterId);
     const missing = pending.find(({ id }) => !nodes.some((node) => node.id === id));
@@ -175,7 +175,7 @@ const tryReserveNextNode = async (
 
 const failMissingNode = async (run: Run, target: Target): Promise<ReservationAttempt> => {
   await run.runTarget(target, async () => {
-    throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`, hints.listNodes.api);
+    throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`, remedies.listNodes);
   });
   return 'END';
 };

@@ -1,9 +1,9 @@
 // Resolves the nodes of a rolling maintenance. They are listed explicitly, or selected by role and labels
 // when the operation is created.
-import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { ResolvedAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import type { MaintenanceDeps } from './deps.ts';
@@ -30,7 +30,7 @@ export const resolveMaintenanceNodes = (
         [...cluster.nodes.values()].filter((node) => selector != null && matchesSelector(selector, node)),
         input.managersFirst,
       );
-  if (nodes.length === 0) throw new Failure('NOT_FOUND', 'the selector matches no node', hints.listNodes.api);
+  if (nodes.length === 0) throw new Failure('NOT_FOUND', 'the selector matches no node', remedies.listNodes);
   const unknownHook = [hook, returnHook].find((name) => name != null && !hooks.names.includes(name));
   if (unknownHook)
     throw new Failure(

@@ -45,9 +45,10 @@ export const planSettings = ({ from, into, current }: RebuildContext): PlanPart 
   const [before, after] = [getFixedSettings(swarm), getFixedSettings(current.swarm)];
   for (const name of Object.keys(fixedSettings) as (keyof typeof fixedSettings)[])
     if (String(before[name]) !== String(after[name]))
-      part.warnings.push(
-        notRestored(`${fixedSettings[name]} was ${before[name]}; only initCluster can set it`),
-      );
+      part.warnings.push({
+        ...notRestored(`${fixedSettings[name]} was ${before[name]}; only initCluster can set it`),
+        title: `${fixedSettings[name]} was ${before[name]}; only skep swarm init can set it`,
+      });
   for (const [path, name] of Object.entries(manualSettings))
     if (getAtPath(swarm.spec, path) && !getAtPath(current.swarm.spec, path))
       part.warnings.push(notRestored(`${name} is not restored; set it again`));

@@ -4,6 +4,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
 import { noEffect } from '../../operations/task-effect.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { checkConfirmed, findCluster, requireCluster } from '../../swarm/clusters/find.ts';
 import type { RebuildDeps } from './deps.ts';
 import { executeRebuild, type StoredPlan } from './execute.ts';
@@ -35,7 +36,7 @@ export const rebuildClusterAction = (deps: RebuildDeps) => {
         throw new Failure(
           'INVALID_ARGUMENT',
           `${from.name} cannot be rebuilt into itself`,
-          'create a new cluster with initCluster',
+          remedies.createCluster,
         );
       if (!principals.isOwner(requester.actor))
         throw new Failure(

@@ -6,6 +6,7 @@ import { mergeGuards } from '../../operations/validation.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { areAllLost, listManagers } from '../../swarm/clusters/health/manager-states.ts';
 import { formatRecord } from '../../swarm/services/inventory/record.ts';
@@ -46,7 +47,7 @@ const checkEmpty = async (deps: RebuildDeps, { from, into, current }: RebuildCon
     throw new Failure(
       'CLUSTER_NOT_EMPTY',
       `${into.name} is not empty: it has ${formatNames(names)}`,
-      'create a new cluster with initCluster',
+      remedies.createCluster,
     );
 };
 

@@ -2,6 +2,7 @@
 import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
+import { describeBlocker } from '../../platform/remedies.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
 import { stackLockKey } from './stack-lock.ts';
 
@@ -39,5 +40,6 @@ export const assertNotDeploying = (queue: readonly Operation[], stack: string): 
       'BUSY',
       `${stack} is still being deployed`,
       `wait for it: skep op wait ${open.id}; or stop it: skep op cancel ${open.id}`,
+      describeBlocker(open.id, `${stack} is still being deployed`),
     );
 };

@@ -8,7 +8,7 @@ import type { Principals } from '../../access/principals.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import type { AnyAction } from '../../operations/action.ts';
-import { notFoundOrHidden, refuseAt } from '../../operations/needs-permission.ts';
+import { describeStackLimit, notFoundOrHidden, refuseAt } from '../../operations/needs-permission.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { CheckLimits } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -115,7 +115,7 @@ const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
         { ...deps, authorize: deps.principals.authorize },
         actor,
         { cluster, stack },
-        action.name,
+        { mutation: action.name },
         action.permission,
       );
     const isTeam = !deps.principals.hasLegacyStackLimits(actor);
@@ -132,7 +132,12 @@ const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
           .some((grant) => grant.stacks === null && includesPermission(grant, action.permission))
       )
         return;
-      throw forbiddenForStackKey(`run ${action.name}`);
+      throw new Failure(
+        'FORBIDDEN',
+        `a key for stacks cannot run ${action.name}`,
+        'change the stack file and deploy it',
+        { title: describeStackLimit(action.permission) },
+      );
     }
     if (isStackAction) {
       for (const { name } of named) if (!isInStackScope(stacks, name)) throw refuse(name);

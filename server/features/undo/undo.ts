@@ -9,6 +9,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { requireOperation } from '../../operations/require-operation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { describeBlocker } from '../../platform/remedies.ts';
 import {
   type ChildRecord,
   findExistingChild,
@@ -98,6 +99,7 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
           'BUSY',
           `operation ${id} has not ended`,
           'wait for it, or cancel it: skep op cancel',
+          describeBlocker(id, 'the operation has not ended'),
         );
       const planned = await planUndo(operation, find);
       if (planned.restores.length === 0) throw createNothingToRestore(id, planned.left);
@@ -119,7 +121,7 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
       const { since } = undone ? await planUndo(undone, find) : { since: [] };
       const steps = restores.map(toPlannedStep);
       // A refusal names its object already, and the user did not ask for the step's mutation.
-      const result = await validateSteps(deps, { clusterId, steps }, operation, (_, message) => message);
+      const result = await validateSteps(deps, { clusterId, steps }, operation, { namesStep: false });
       const unchanged = result.warnings.filter(({ code }) => code === 'NOTHING_CHANGED');
       if (unchanged.length === restores.length)
         throw createNothingToRestore(

@@ -1,15 +1,16 @@
 // The actions that create, update and delete webhooks. Their URLs and secrets never appear in audit records.
 
 import * as z from 'zod';
-import { hints } from '../../../shared/hints.ts';
 import { isWithinScope } from '../../access/grants.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/action-result.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import { Failure, interrupted, nameTaken } from '../../platform/failure.ts';
+import { Failure, interrupted, nameTaken, remedy } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
+import { nextStep } from '../../platform/next-step.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { Seal } from '../../platform/seal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { WebhookSender } from './deliver.ts';
@@ -50,7 +51,7 @@ export const findWebhook = (
   const webhook = webhooks.find(id);
   const isOtherKind = webhook?.channel && !(orSignedChannel && webhook.channel.type === 'JSON');
   if (!webhook || isOtherKind || !isWithinScope(webhook.clusters, scopeOf(requester)))
-    throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
+    throw new Failure('NOT_FOUND', `no webhook ${id}`, remedies.listWebhooks);
   return webhook;
 };
 
@@ -79,9 +80,13 @@ export const checkClusters = (
 ): void => {
   const scope = scopeOf(requester);
   if (clusterIds === null && scope !== null)
-    throw new Failure('FORBIDDEN', 'your key is limited to some clusters', hints.nameOwnClusters.api);
+    throw new Failure(
+      'FORBIDDEN',
+      'your key is limited to some clusters',
+      remedy('name those in input.clusters', nextStep('Name them with --for-cluster CLUSTER')),
+    );
   const missing = clusterIds?.find((id) => !clusters.find(id) || (scope !== null && !scope.includes(id)));
-  if (missing !== undefined) throw new Failure('NOT_FOUND', `no cluster ${missing}`, hints.listClusters.api);
+  if (missing !== undefined) throw new Failure('NOT_FOUND', `no cluster ${missing}`, remedies.listClusters);
 };
 
 /**
@@ -252,7 +257,8 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
     execute: (run, { id, sealed, host, hostBefore, alarms, ...update }) =>
       run.forEachTarget(async () => {
         const url = sealed === null ? null : unseal(deps, sealed, id);
-        if (!deps.webhooks.find(id)) throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
+        if (!deps.webhooks.find(id))
+          throw new Failure('NOT_FOUND', `no webhook ${id}`, remedies.listWebhooks);
         await saveWebhookUpdate(deps, id, { ...update, url, host }, alarms ? { alarms } : {});
         if (host !== null) run.changed(id, [{ path: 'host', old: hostBefore, new: host }]);
       }),
@@ -307,7 +313,7 @@ export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
               },
         );
         if (!after && !deps.webhooks.find(id))
-          throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
+          throw new Failure('NOT_FOUND', `no webhook ${id}`, remedies.listWebhooks);
         return run.resumed ? null : { id, secret };
       }),
   });

@@ -1,9 +1,12 @@
 // The actions that send a delivery on request: testWebhook and redeliver.
 import * as z from 'zod';
+import { sh } from '../../../shared/shell-quote.ts';
 import { isWithinScope } from '../../access/grants.ts';
 import { defineAction } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { findWebhook, resolveWebhookTarget, type WebhookDeps } from './actions.ts';
 import { testMessageType } from './alarms.ts';
 import { createDeliveryId, isDeliveryInScope } from './deliveries.ts';
@@ -22,7 +25,7 @@ export const sendTestMessage = async (
     await deliveries.addUnscheduled(deliveryId, webhookId, { type: testMessageType, clusterId: null, body });
   // If an earlier process sent and recorded the delivery, it is not sent again.
   const attempt = existing?.attempts.at(-1) ?? (await deliver.sendOnce(deliveryId));
-  if (attempt === null) throw new Failure('NOT_FOUND', `no webhook ${webhookId}`, 'list webhooks');
+  if (attempt === null) throw new Failure('NOT_FOUND', `no webhook ${webhookId}`, remedies.listWebhooks);
   const refused = attempt.refusedRecipients?.map(({ address, status }) => `${address} (${status})`) ?? [];
   if (refused.length > 0)
     throw new Failure(
@@ -98,11 +101,26 @@ export const redeliverAction = (deps: WebhookDeps) =>
     },
     validate: async ({ webhook }) => {
       const found = deps.webhooks.find(webhook);
+      const input = { id: webhook, enabled: true };
       if (found?.disabled)
         throw new Failure(
           'WEBHOOK_DISABLED',
           `${found.channel ? 'notification channel' : 'webhook'} ${found.name} is disabled`,
-          found.channel ? 'run updateNotificationChannel(enabled: true)' : 'run updateWebhook(enabled: true)',
+          found.channel
+            ? remedy(
+                'run updateNotificationChannel(enabled: true)',
+                nextStep('Enable it', sh`skep notify update ${found.name} --enable`, {
+                  name: 'updateNotificationChannel',
+                  input,
+                }),
+              )
+            : remedy(
+                'run updateWebhook(enabled: true)',
+                nextStep('Enable it', sh`skep webhook update ${found.name} --enable`, {
+                  name: 'updateWebhook',
+                  input,
+                }),
+              ),
         );
     },
     execute: (run, { delivery, webhook }) =>

@@ -3,10 +3,12 @@
 
 import type { ParsedRequest } from '../../../protocol/messages.ts';
 import type { HostReport } from '../../../protocol/report.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { systemActor } from '../../audit/actor.ts';
 import type { AuditDeps } from '../../audit/deps.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
 import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { Host, Quarantine } from '../host.ts';
 import type { Hosts } from '../registry.ts';
 import type { AgentConnection, AgentConnections } from './agent-connections.ts';
@@ -37,7 +39,14 @@ const hostQuarantined = ({ name }: Host, { message }: Quarantine): Failure =>
   new Failure(
     'HOST_QUARANTINED',
     `host ${name} is in quarantine: ${message}`,
-    'if a machine was copied: stop the copy’s agent, empty its state folder and enrol it again, then run releaseHost. If the key may be stolen: revoke the host and enrol it again',
+    remedy(
+      'if a machine was copied: stop the copy’s agent, empty its state folder and enrol it again, then run releaseHost. If the key may be stolen: revoke the host and enrol it again',
+      nextStep(
+        'If a machine was copied, stop the copy’s agent, empty its state folder and enrol it again. Then release the host',
+        sh`skep host release ${name}`,
+      ),
+      nextStep('If the key may be stolen, revoke the host and enrol it again', sh`skep host revoke ${name}`),
+    ),
   );
 
 /**

@@ -1,11 +1,11 @@
 // The preflight action checks whether hosts are fit for a swarm before they create or join one.
 
 import * as z from 'zod';
-import { hints } from '../../../shared/hints.ts';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { findHost, type GetClusterScope, getReachableHost } from '../actions.ts';
 import type { HostDeps } from '../deps.ts';
 import { getHostClusterId } from '../host.ts';
@@ -244,11 +244,7 @@ export const preflightAction = (deps: Deps) => {
       const isKnown =
         cluster === null || deps.hosts.list().some((host) => getHostClusterId(host) === cluster);
       if (!isKnown || (cluster !== null && scope !== null && !scope.includes(cluster)))
-        throw new Failure(
-          'NOT_FOUND',
-          `Skep knows no host of the cluster ${cluster}`,
-          hints.listClusters.api,
-        );
+        throw new Failure('NOT_FOUND', `Skep knows no host of the cluster ${cluster}`, remedies.listClusters);
       const found = plan.hosts.map(({ host }) => findHost(deps.hosts, host, scope));
       return {
         clusterId: cluster,

@@ -1,9 +1,9 @@
 // Looks up the cluster that an input refers to, within the requester's scope.
 
-import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { type Cluster, isLockedOut } from './cluster.ts';
 import { formatUnlockHint } from './health/locked-managers.ts';
 import type { Clusters } from './registry.ts';
@@ -23,14 +23,14 @@ export const findCluster = (
   const scope = scopeOf(requester);
   const cluster = clusters.find(id);
   if (!cluster || (scope !== null && !scope.includes(id)))
-    throw new Failure('NOT_FOUND', `no cluster ${id}`, hints.listClusters.api);
+    throw new Failure('NOT_FOUND', `no cluster ${id}`, remedies.listClusters);
   return cluster;
 };
 
 /** @throws Failure NOT_FOUND */
 export const requireCluster = (clusters: Clusters, id: string): Cluster => {
   const cluster = clusters.find(id);
-  if (!cluster) throw new Failure('NOT_FOUND', `no cluster ${id}`, hints.listClusters.api);
+  if (!cluster) throw new Failure('NOT_FOUND', `no cluster ${id}`, remedies.listClusters);
   return cluster;
 };
 

@@ -1,8 +1,8 @@
 // Resolves the way a caller names a cluster: by id, by name, or not at all if there is only one.
-import { hints } from '../../../shared/hints.ts';
 import { redactText } from '../../../shared/redact.ts';
 import { suggestName } from '../../../shared/similar-names.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { Cluster } from './cluster.ts';
 
 const maxListed = 10;
@@ -37,7 +37,7 @@ export const clusterNotFoundError = (visible: readonly Cluster[], reference: str
   return new Failure(
     'NOT_FOUND',
     `no cluster ${redactText(reference.slice(0, 255))}`,
-    suggestion === null ? hints.listClusters.api : `did you mean ${suggestion}?`,
+    suggestion === null ? remedies.listClusters : `did you mean ${suggestion}?`,
   );
 };
 

@@ -2,13 +2,13 @@
 // never validate or execute against these cached observations; they read the cluster again.
 
 import type { Cluster as Row } from '../../../prisma/generated/client.ts';
-import { hints } from '../../../shared/hints.ts';
 import { externalActor } from '../../audit/actor.ts';
 import type { AuditDeps } from '../../audit/deps.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Change, Emit } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { type Cluster, type ObservedNode, toClusterScalars } from './cluster.ts';
 
 export type Clusters = Awaited<ReturnType<typeof createClusters>>;
@@ -203,7 +203,7 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<AuditDep
       await events.transact(
         async (tx, emit) => {
           const before = clusters.get(id);
-          if (!before) throw new Failure('NOT_FOUND', `no cluster ${id}`, hints.listClusters.api);
+          if (!before) throw new Failure('NOT_FOUND', `no cluster ${id}`, remedies.listClusters);
           const changed = await change(before, tx, emit);
           if (!changed) return null;
           const after: Cluster = { ...before, ...changed };

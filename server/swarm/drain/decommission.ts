@@ -4,7 +4,7 @@
 
 import * as z from 'zod';
 import { wholeCluster } from '../../../shared/grants.ts';
-import { hints } from '../../../shared/hints.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import {
   defineAction,
   type ResolvedAction,
@@ -17,7 +17,7 @@ import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
-import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { Failure, ignoreFailure, remedy } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
@@ -90,7 +90,11 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
       throw new Failure(
         'NODE_NOT_DOWN',
         `node ${node.hostname} is ${node.status.state}, but has no connected agent that could make its engine leave`,
-        hints.startHostOrForce.api,
+        remedy(
+          'start the host’s agent and engine, wait until the node is Down, or use force',
+          nextStep('Start the host’s agent and engine, or wait until the node is Down'),
+          nextStep('Or remove it by force', sh`skep decommission --force ${node.id}`),
+        ),
       );
   };
 
@@ -275,7 +279,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
           deps,
           requester.actor,
           wholeCluster(resolved.clusterId),
-          'decommissionNodes also',
+          { mutation: 'decommissionNodes', isAdditional: true },
           ...missing,
         );
       const members = resolved.plan.nodeIds.flatMap((id) => hosts.findByMember(id)?.id ?? []);

@@ -3,7 +3,14 @@
 import { type TemporaryChange, toTemporaryLabel } from '../../../shared/temporary-changes.ts';
 import type { Run } from '../../operations/action.ts';
 import { checkGuards } from '../../operations/validation.ts';
-import { catchFailure, Failure, type FailureInfo, toFailureInfo } from '../../platform/failure.ts';
+import {
+  catchFailure,
+  extendFailure,
+  Failure,
+  type FailureInfo,
+  toFailureInfo,
+} from '../../platform/failure.ts';
+import { pickFindingDetails } from '../../platform/finding.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { setAvailability } from '../nodes/availability.ts';
 import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
@@ -186,7 +193,7 @@ export const failAndRestore = async (
   const outcome = await restoreNodeAndServices(deps, run, plan, start).catch(catchFailure);
   const state =
     outcome instanceof Failure ? `${start.node.hostname} could not be restored: ${outcome.message}` : outcome;
-  throw new Failure(failure.code, `${failure.message}; ${state}`, failure.hint);
+  throw extendFailure(toFailureInfo(failure), (text) => `${text}; ${state}`);
 };
 
 /**
@@ -211,7 +218,13 @@ export const startDrain = async (
   }
   const stored = plan.moveFailures?.[node.id];
   if (stored)
-    return failAndRestore(deps, run, plan, start, new Failure(stored.code, stored.message, stored.hint));
+    return failAndRestore(
+      deps,
+      run,
+      plan,
+      start,
+      new Failure(stored.code, stored.message, stored.hint, pickFindingDetails(stored)),
+    );
   if (node.availability !== 'DRAIN' && !run.cancel.aborted) {
     const failure = await moveAndDrain(deps, run, plan, start).catch(catchFailure);
     if (failure) return failAndRestore(deps, run, plan, start, failure);

@@ -1,7 +1,10 @@
 // Keeps a drained node in its swarm unless the tasks that it had run on other nodes.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import { computeDeadline } from '../../operations/wait.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { awaitWorkload } from './await-workload.ts';
 import { type DrainStart, failAndRestore, type GracefulDeps, type GracefulPlan } from './graceful.ts';
 
@@ -38,12 +41,29 @@ export const requireReplacements = async (
     if (run.operation.overrides.includes('WORKLOAD_INCOMPLETE'))
       return run.warn({ code: 'WORKLOAD_INCOMPLETE', message, target: nodeId });
     const override = 'to remove it anyway, use override: [WORKLOAD_INCOMPLETE] with a reason';
+    const overrideStep = nextStep(
+      'To remove it anyway',
+      sh`skep decommission ${nodeId} --override workload-incomplete --reason REASON`,
+    );
     if (plan.graceful && start.earlier !== 'DRAIN')
-      return failAndRestore(deps, run, plan, start, new Failure('WORKLOAD_INCOMPLETE', message, override));
+      return failAndRestore(
+        deps,
+        run,
+        plan,
+        start,
+        new Failure('WORKLOAD_INCOMPLETE', message, remedy(override, overrideStep)),
+      );
     throw new Failure(
       'WORKLOAD_INCOMPLETE',
       `${message}; ${hostname} stays in the swarm, in drain`,
-      `${override}; to use it again, run: skep node update --availability active ${hostname}`,
+      remedy(
+        `${override}; to use it again, run: skep node update --availability active ${hostname}`,
+        nextStep('To use it again', sh`skep node update --availability active ${hostname}`, {
+          name: 'setNodeAvailability',
+          input: { cluster: plan.clusterId, nodes: [nodeId], availability: 'ACTIVE' },
+        }),
+        overrideStep,
+      ),
     );
   });
 };

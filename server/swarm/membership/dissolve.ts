@@ -2,11 +2,12 @@
 // https://docs.docker.com/reference/cli/docker/swarm/leave/
 
 import * as z from 'zod';
+import { sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationWithEffect } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
-import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { Failure, ignoreFailure, remedy } from '../../platform/failure.ts';
 import { maxSubjects, nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { toNodeScalars } from '../clusters/changes/publish.ts';
@@ -107,7 +108,11 @@ export const dissolveClusterAction = (deps: MembershipDeps & NodeEffectDeps) => 
       throw new Failure(
         'CLUSTER_UNREACHABLE',
         `no member of ${cluster.name} has a connected agent`,
-        'start the agents, or run forgetCluster',
+        remedy(
+          'start the agents, or run forgetCluster',
+          nextStep('Start the agents'),
+          nextStep('Or remove the cluster from the list', sh`skep cluster forget ${cluster.name}`),
+        ),
       );
     const behind = findNodesLeftBehind(cluster);
     const alive = behind.filter(({ status }) => status.state !== 'DOWN');

@@ -3,7 +3,8 @@
 
 import { sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import { listManagers } from '../clusters/health/manager-states.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
@@ -51,7 +52,14 @@ const checkHost = ({ clusters }: Deps, host: Host): void => {
   throw new Failure(
     'FORCE_NEEDLESS',
     `the cluster of host ${host.name} works, so force is not needed`,
-    'run leaveSwarm without force; it demotes a manager first',
+    remedy(
+      'run leaveSwarm without force; it demotes a manager first',
+      nextStep(
+        'Leave without force, which demotes a manager first',
+        sh`skep swarm leave --host ${host.name}`,
+        { name: 'leaveSwarm', input: { hosts: [host.id] } },
+      ),
+    ),
   );
 };
 
@@ -82,6 +90,13 @@ export const checkForcedLeave = (
     throw new Failure(
       'LAST_MANAGER',
       `no manager with the state of ${cluster.name} would remain`,
-      'keep one to recover the cluster, or run dissolveCluster',
+      remedy(
+        'keep one to recover the cluster, or run dissolveCluster',
+        nextStep('Keep one manager to recover the cluster', sh`skep cluster advice ${cluster.name}`),
+        nextStep(
+          'Or give the cluster up',
+          sh`skep cluster dissolve ${cluster.name} --confirm ${cluster.name}`,
+        ),
+      ),
     );
 };

@@ -2,7 +2,6 @@
 // with force. A host that can leave does so first. https://docs.docker.com/reference/cli/docker/node/rm/
 
 import * as z from 'zod';
-import { hints } from '../../../shared/hints.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
@@ -11,7 +10,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
@@ -128,7 +127,14 @@ export const removeNodesAction = (
       throw new Failure(
         'NODE_NOT_DOWN',
         `node ${node.hostname} is ${node.status.state}, not DOWN`,
-        hints.leaveOrForce.api,
+        remedy(
+          'let its host leave first (leaveSwarm), or use force',
+          nextStep(
+            'Let its host leave first',
+            sh`skep swarm leave --host ${hosts.findByMember(node.id)?.name ?? 'HOST'}`,
+          ),
+          nextStep('Or remove it by force', sh`skep node rm --force ${node.id}`),
+        ),
       );
   };
 

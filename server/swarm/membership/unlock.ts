@@ -2,7 +2,6 @@
 // a restart. https://docs.docker.com/engine/swarm/swarm_manager_locking/
 
 import * as z from 'zod';
-import { hints } from '../../../shared/hints.ts';
 import { findHostsOfOneCluster, getReachableHost } from '../../hosts/actions.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -10,7 +9,8 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { waitFor } from '../../operations/wait.ts';
-import { Failure, interrupted } from '../../platform/failure.ts';
+import { Failure, interrupted, remedy } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { readUnlockKey } from '../clusters/actions/unlock-key.ts';
 import { checkWritable } from '../clusters/find.ts';
 import { isAutolocked } from '../clusters/settings.ts';
@@ -32,7 +32,17 @@ const workTimeoutMs = 45_000;
 const observeTimeoutMs = 15_000;
 
 const keyNeededFailure = (reason: string): Failure =>
-  new Failure('UNLOCK_KEY_NEEDED', `Skep cannot read the unlock key: ${reason}`, hints.giveUnlockKey.api);
+  new Failure(
+    'UNLOCK_KEY_NEEDED',
+    `Skep cannot read the unlock key: ${reason}`,
+    remedy(
+      'give unlockKey, from where you saved it',
+      nextStep(
+        'Enter the key from where you saved it',
+        'skep swarm unlock --host HOST --unlock-key-file FILE',
+      ),
+    ),
+  );
 
 const isLocked = (host: Host | null): boolean => host?.report?.swarm?.localState === 'LOCKED';
 

@@ -2,6 +2,7 @@
 import type { AttachedService, Network } from '../../../protocol/results/networks.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 
 export type Networks = ResultOf<'ReadNetworks'>;
@@ -50,6 +51,6 @@ export const listAttachedServices = (
  */
 export const findNetwork = (networks: readonly Network[], ref: string): Network => {
   const found = networks.find(({ id }) => id === ref) ?? networks.find(({ name }) => name === ref);
-  if (!found) throw new Failure('NOT_FOUND', `no network ${ref}`, 'list networks');
+  if (!found) throw new Failure('NOT_FOUND', `no network ${ref}`, remedies.listNetworks);
   return found;
 };

@@ -6,6 +6,7 @@ import { defineAction } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
@@ -39,7 +40,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
       getWritableCluster(deps, cluster);
       const { networks, services } = await readNetworks(deps, cluster);
       const network = networks.find(({ id }) => id === networkId);
-      if (!network) throw new Failure('NOT_FOUND', `network ${name} no longer exists`, 'list networks');
+      if (!network) throw new Failure('NOT_FOUND', `network ${name} no longer exists`, remedies.listNetworks);
       if (network.ingress)
         throw new Failure(
           'NETWORK_NEEDED',

@@ -1,11 +1,11 @@
 // Updates one node: writes through a manager, then polls until the change is observed.
 
 import type { Clock } from '../../../shared/clock.ts';
-import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { getWritableCluster, requireCluster } from '../clusters/find.ts';
 import type { LeaderlessGuard } from '../clusters/health/leaderless.ts';
 import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
@@ -193,11 +193,7 @@ export const createNodeUpdater = ({
         );
         run.setUnknown(false);
         if (state === 'gone')
-          throw new Failure(
-            'NODE_NOT_FOUND',
-            `the cluster no longer has node ${nodeId}`,
-            hints.listNodes.api,
-          );
+          throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${nodeId}`, remedies.listNodes);
         const timeoutFailure = state === null && last && hooks.explainTimeout?.(last);
         if (timeoutFailure) throw timeoutFailure;
         if (state === null)

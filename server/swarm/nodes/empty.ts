@@ -1,10 +1,10 @@
 // Waits for a node in drain to become empty, by polling its tasks until all of them have ended.
 
 import type { Clock } from '../../../shared/clock.ts';
-import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import type { ClusterReader } from '../clusters/observe/read.ts';
 import { setAvailability } from './availability.ts';
@@ -75,11 +75,7 @@ export const awaitEmpty = (
         const state = await deps.read.fresh(clusterId);
         const node = state.nodes.find(({ id }) => id === nodeId);
         if (!node)
-          throw new Failure(
-            'NODE_NOT_FOUND',
-            `the cluster no longer has node ${nodeId}`,
-            hints.listNodes.api,
-          );
+          throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${nodeId}`, remedies.listNodes);
         const tasks = await deps.workload.ofNode(clusterId, nodeId);
         // Swarm moves a delayed task only when its delay is over, which can take days. It runs nothing until then.
         const left = tasks.filter((task) => hasNotEnded(task) && !isDelayed(task));

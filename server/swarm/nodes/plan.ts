@@ -1,11 +1,11 @@
 // Shared by the mutations that take several nodes: resolves node references within one cluster, once.
 
 import * as z from 'zod';
-import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
 import type { FindNodes } from './reference.ts';
@@ -44,7 +44,7 @@ export const requireNodes = (state: Pick<FreshRead, 'nodes'>, ids: readonly stri
   ids.map((id) => {
     const node = state.nodes.find((other) => other.id === id);
     if (!node)
-      throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${id}`, hints.listNodes.api);
+      throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${id}`, remedies.listNodes);
     return node;
   });
 

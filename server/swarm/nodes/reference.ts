@@ -1,10 +1,11 @@
 // Resolves a NodeRef, the way a caller names a node. It follows Docker's order (full id, exact hostname,
 // unique id prefix), and also accepts Skep's host name and other forms of the machine's name.
-import { hints } from '../../../shared/hints.ts';
 import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
+import { remedies } from '../../platform/remedies.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { findCluster, listClustersInScope } from '../clusters/find.ts';
@@ -64,7 +65,14 @@ export const createFindNodes = ({
       if (node) return { cluster, node };
     }
     if (searched.length !== 1 && !acrossClusters && ref.length !== idLength)
-      throw new Failure('NOT_FOUND', `no node with the id ${ref}`, hints.nameCluster.api);
+      throw new Failure(
+        'NOT_FOUND',
+        `no node with the id ${ref}`,
+        remedy(
+          'name the cluster, or use the full id',
+          nextStep('Choose one with --cluster NAME, or use the full id'),
+        ),
+      );
     const candidates = searched.flatMap((cluster) =>
       [...cluster.nodes.values()].map((node) => ({ cluster, node })),
     );
@@ -98,7 +106,7 @@ export const createFindNodes = ({
     throw new Failure(
       'NOT_FOUND',
       `no node ${ref}`,
-      suggestion === null ? hints.listNodes.api : `did you mean ${suggestion}?`,
+      suggestion === null ? remedies.listNodes : `did you mean ${suggestion}?`,
     );
   };
   return {

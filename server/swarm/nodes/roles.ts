@@ -1,10 +1,13 @@
 // Promotes and demotes nodes. The raft arithmetic is in clusters/health/quorum.ts.
 // https://docs.docker.com/engine/swarm/manage-nodes/#promote-or-demote-a-node
+
+import { sh } from '../../../shared/shell-quote.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getCurrentQuorum, isReachable } from '../clusters/health/quorum.ts';
 import type { ClusterReader, FreshRead } from '../clusters/observe/read.ts';
@@ -108,7 +111,11 @@ const demotionHooks: ObserveHooks = {
       ? new Failure(
           'DEMOTION_PUT_OFF',
           `Docker delays the demotion of ${hostname}; it is still in the raft group`,
-          'bring the unreachable managers back, and Docker demotes it; to undo the demotion, run promoteNodes',
+          remedy(
+            'bring the unreachable managers back, and Docker demotes it; to undo the demotion, run promoteNodes',
+            nextStep('Bring the unreachable managers back, and Docker demotes it'),
+            nextStep('Or undo the demotion', sh`skep node promote ${hostname}`),
+          ),
         )
       : null,
   describeResult: describeQuorum,

@@ -62,7 +62,7 @@ export const removeConfigMutation = defineMutation(
 );
 
 export const removeSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfigKind) => {
-  const { singular, plural } = secretOrConfigKinds[kind];
+  const { singular, listRemedy } = secretOrConfigKinds[kind];
   const getRef = (input: RemoveInput): string => input[singular] ?? '';
   const mutation: Mutation<z.ZodType<RemoveInput>> =
     kind === 'SECRET' ? removeSecretMutation : removeConfigMutation;
@@ -91,7 +91,7 @@ export const removeSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfi
       getWritableCluster(deps, cluster);
       const { kept, services } = await readSecretsOrConfigs(deps, kind, cluster);
       if (!kept.some((object) => object.id === id))
-        throw new Failure('NOT_FOUND', `${singular} ${name} no longer exists`, `list ${plural}`);
+        throw new Failure('NOT_FOUND', `${singular} ${name} no longer exists`, listRemedy);
       const users = findServicesUsing(services, id);
       if (users.length > 0)
         throw new Failure(

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { SecretOrConfig, UsingService } from '../../../protocol/results/secrets.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import { Failure } from '../../platform/failure.ts';
+import { remedies } from '../../platform/remedies.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 
 /**
@@ -10,8 +11,20 @@ import { type ManagerDeps, queryManager } from '../clusters/managers/query-manag
  * states 500 kB and 1,000 kB). See swarmkit manager/controlapi/secret.go and config.go.
  */
 export const secretOrConfigKinds = {
-  SECRET: { singular: 'secret', plural: 'secrets', maxBytes: 511_999, read: 'ReadSecrets' },
-  CONFIG: { singular: 'config', plural: 'configs', maxBytes: 1_023_999, read: 'ReadConfigs' },
+  SECRET: {
+    singular: 'secret',
+    plural: 'secrets',
+    maxBytes: 511_999,
+    read: 'ReadSecrets',
+    listRemedy: remedies.listSecrets,
+  },
+  CONFIG: {
+    singular: 'config',
+    plural: 'configs',
+    maxBytes: 1_023_999,
+    read: 'ReadConfigs',
+    listRemedy: remedies.listConfigs,
+  },
 } as const;
 export type SecretOrConfigKind = keyof typeof secretOrConfigKinds;
 
@@ -63,7 +76,7 @@ export const findSecretOrConfig = (
     throw new Failure(
       'NOT_FOUND',
       `no ${secretOrConfigKinds[kind].singular} ${ref}`,
-      `list ${secretOrConfigKinds[kind].plural}`,
+      secretOrConfigKinds[kind].listRemedy,
     );
   return found;
 };

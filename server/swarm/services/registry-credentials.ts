@@ -3,6 +3,7 @@
 
 import * as z from 'zod';
 import { wholeCluster } from '../../../shared/grants.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { getDockerConfigKey, getImageRegistry, normalizeRegistryName } from '../../../stack-file/registry.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -11,6 +12,7 @@ import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import { findCluster } from '../clusters/find.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { usesSavedCredentials } from '../registries/credentials.ts';
@@ -102,12 +104,21 @@ const warnAboutOldCredentials = async (
   run: Run,
   plan: RegistryPlan,
   consequence: string,
+  fix?: NextStep,
 ): Promise<void> => {
   const services = (await findServicesUsingRegistry(deps, plan).catch(ignoreFailure)) ?? [];
   if (services.length === 0) return;
   const names = services.map(({ name }) => name).join(', ');
   const message = `these services keep the credentials that they have ${consequence}: ${names}`;
-  run.warn({ code: 'SERVICES_KEEP_CREDENTIALS', message, target: plan.registry });
+  run.warn({
+    code: 'SERVICES_KEEP_CREDENTIALS',
+    message,
+    target: plan.registry,
+    ...(fix && {
+      title: `these services keep their old credentials until you update them: ${names}`,
+      nextSteps: [fix],
+    }),
+  });
 };
 
 export const saveRegistryCredentialsMutation = defineMutation(
@@ -130,7 +141,7 @@ export const saveRegistryCredentialsAction = (deps: RenewalDeps) =>
           deps,
           requester.actor,
           wholeCluster(clusterId),
-          'updateServices',
+          'updating the services',
           'service:write',
         );
       const services = (await findServicesUsingRegistry(deps, saved.plan)).map((service) => ({
@@ -177,6 +188,10 @@ export const saveRegistryCredentialsAction = (deps: RenewalDeps) =>
           run,
           plan,
           'until you update them. To do that now, use updateServices',
+          nextStep(
+            'Update them now',
+            sh`skep registry add --username ${plan.username} --update-services ${plan.registry}`,
+          ),
         );
     },
   });

@@ -100,7 +100,7 @@ export const rotateConfigMutation = defineMutation(
 );
 
 export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, kind: SecretOrConfigKind) => {
-  const { singular, plural } = secretOrConfigKinds[kind];
+  const { singular, listRemedy } = secretOrConfigKinds[kind];
   const mutation: Mutation<z.ZodType<Input>> =
     kind === 'SECRET' ? rotateSecretMutation : rotateConfigMutation;
   const getRef = (input: Input): string => input[singular] ?? '';
@@ -124,7 +124,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
     const cluster = getWritableCluster(deps, clusterId);
     const { kept, services: using } = await readSecretsOrConfigs(deps, kind, clusterId);
     if (!kept.some(({ id }) => id === old.id))
-      throw new Failure('NOT_FOUND', `${singular} ${old.name} no longer exists`, `list ${plural}`);
+      throw new Failure('NOT_FOUND', `${singular} ${old.name} no longer exists`, listRemedy);
     if (kept.some((item) => item.name === plan.name)) throw nameTaken(plan.name, singular);
     const moved = new Set(plan.services.map(({ id }) => id));
     const notUpdated = findServicesUsing(using, old.id).filter(({ id }) => !moved.has(id));
@@ -209,7 +209,13 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
         .map((stack) => ({ cluster: clusterId, stack }))
         .find((place) => !deps.authorize(requester.actor, 'service:write', place));
       if (forbidden)
-        throw refuseAt(deps, requester.actor, forbidden, `${mutation.name} also`, 'service:write');
+        throw refuseAt(
+          deps,
+          requester.actor,
+          forbidden,
+          { mutation: mutation.name, isAdditional: true },
+          'service:write',
+        );
       return {
         clusterId,
         stacks: affected,

@@ -157,7 +157,7 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
       for (const command of ['watch nodes', 'service logs web', 'exec web.1 sh'])
         expect(await skep(command, { env }), command).toMatchObject({
           code: 6,
-          err: expect.stringMatching(/NO_WEBSOCKET.*forward WebSockets/s),
+          err: expect.stringMatching(/forward WebSockets.*NO_WEBSOCKET/s),
         });
     });
 

@@ -153,7 +153,7 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
     await succeed(`service scale api=${fitting}`);
     const failed = await skep(`service scale --deadline 15s api=${fitting + 1}`);
     expect(failed.code).toBe(1);
-    expect(failed.err).toMatch(/NOT_CONVERGED.*the network tiny has no free IP address/);
+    expect(failed.err).toMatch(/the network tiny has no free IP address.*^Code: .*NOT_CONVERGED/ms);
     const problem = await until(
       async () =>
         (await problems.list()).find(({ kind, severity }) => kind === 'SUBNET_FULL' && severity === 'ERROR'),

@@ -135,6 +135,17 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
     const busy = await ended((await perform('promoteNodes', { nodes: [name(third)], waitSeconds: 0 })).id);
     expect(busy).toMatchObject({ state: 'REFUSED', failure: { code: 'BUSY', retryable: true } });
     expect(busy.failure.message).toContain(open.id);
+    const { operation } = await system.graphql(
+      `{ operation(id: "${busy.id}") { failure { title subjects { kind subjectId } nextSteps { command view { kind ref } } } } }`,
+    );
+    expect(operation.failure).toEqual({
+      title: `another operation is still promoting ${name(second)} to manager`,
+      subjects: [{ kind: 'OPERATION', subjectId: open.id }],
+      nextSteps: [
+        { command: `skep op wait ${open.id}`, view: { kind: 'OPERATION', ref: open.id } },
+        { command: `skep op cancel ${open.id}`, view: null },
+      ],
+    });
     expect(await phasesOf(busy.id)).toEqual(['INTENT', 'OUTCOME']);
     const queued = perform('demoteNodes', { nodes: [name(third)], reason: 'in the queue', waitSeconds: 60 });
     const waiting = await until(

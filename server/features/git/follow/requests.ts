@@ -4,6 +4,7 @@ import type { Run, UpdateStep } from '../../../operations/action.ts';
 import type { Operations } from '../../../operations/operations.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, type FailureInfo, ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
+import { pickFindingDetails } from '../../../platform/finding.ts';
 import { createPausedFailure } from './pause.ts';
 import { dropRequest, type GitSource, type SyncIssue, type SyncRequest } from './source.ts';
 import type { GitSources } from './store.ts';
@@ -77,6 +78,7 @@ const waitForSync = async (deps: Deps, run: Run, stack: string, updateStep: Upda
   const failure = source && findFailure(source);
   if (failure)
     throw new Failure(failure.code, failure.message, failure.hint, {
+      ...pickFindingDetails(failure),
       ...(failure.task && { task: failure.task }),
     });
 };

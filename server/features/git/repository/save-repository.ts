@@ -1,7 +1,8 @@
 // The steps that addRepository and updateRepository share: check the access, store the settings, and fetch.
 import { isDeepStrictEqual } from 'node:util';
 import type { Run } from '../../../operations/action.ts';
-import { catchFailure, Failure } from '../../../platform/failure.ts';
+import { catchFailure, Failure, remedy } from '../../../platform/failure.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import { listChanges } from './apply-update.ts';
 import { FetchError } from './fetch-error.ts';
 import type { RepositoryService } from './repositories.ts';
@@ -47,7 +48,13 @@ export const saveRepository = async (
         if (!(error instanceof FetchError)) throw error;
         // The git server learns a new deploy key only after this operation has returned it.
         if (hasNewKey && error.kind === 'ACCESS_DENIED') return;
-        const hint = error.kind === 'NOT_INSTALLED' ? 'install it there' : 'correct it, or use skipCheck';
+        const hint =
+          error.kind === 'NOT_INSTALLED'
+            ? 'install it there'
+            : remedy(
+                'correct it, or use skipCheck',
+                nextStep('Correct it, or save it anyway with --skip-check'),
+              );
         throw new Failure('FETCH_FAILED', `${name} was not saved: ${error.message}`, hint);
       }),
     );

@@ -2,6 +2,7 @@
 import { FailureRef } from '../../../audit/schema/record.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
+import { remedies } from '../../../platform/remedies.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { listQueriedClusters } from '../../../swarm/clusters/query-scope.ts';
 import type { VolumeUser } from '../volume-users.ts';
@@ -88,7 +89,7 @@ const selectNodes = ({ nodes, name }: Cluster, ref: string | null | undefined): 
   if (ref == null) return all;
   const text = ref.trim().toLowerCase();
   const found = all.filter(({ id, hostname }) => id === text || hostname.toLowerCase() === text);
-  if (found.length === 0) throw new Failure('NOT_FOUND', `${name} has no node ${ref}`, 'list nodes');
+  if (found.length === 0) throw new Failure('NOT_FOUND', `${name} has no node ${ref}`, remedies.listNodes);
   return found;
 };
 

@@ -3,12 +3,14 @@
 // indefinitely. https://docs.docker.com/engine/swarm/how-swarm-mode-works/pki/
 
 import * as z from 'zod';
+import { sh } from '../../../../shared/shell-quote.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { computeDeadline, waitFor } from '../../../operations/wait.ts';
-import { Failure, ignoreFailure } from '../../../platform/failure.ts';
+import { Failure, ignoreFailure, remedy } from '../../../platform/failure.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findNodesWithOldCertificate, getRotationCount } from '../changes/ca-rotation.ts';
 import type { CaRotation } from '../cluster.ts';
@@ -177,7 +179,13 @@ export const rotateCaAction = (deps: SpecDeps) =>
           throw new Failure(
             'CLUSTER_CHANGED',
             `the root CA is now ${caDigest}, which is not from this rotation`,
-            'find out who else rotated it; adoptCluster accepts it',
+            remedy(
+              'find out who else rotated it; adoptCluster accepts it',
+              nextStep(
+                'Find out who else rotated it. If that was intended, accept it',
+                sh`skep cluster adopt ${id}`,
+              ),
+            ),
           );
         run.observed(result.began);
         run.changed(id, [{ path: 'caDigest', old: from, new: caDigest }]);

@@ -1,12 +1,14 @@
 // Reveals and rotates the unlock key of a cluster with autolock. The key is returned only by its own audited
 // mutation and is never stored. https://docs.docker.com/engine/swarm/swarm_manager_locking/
 import * as z from 'zod';
+import { sh } from '../../../../shared/shell-quote.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../../operations/action-result.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { nextStep, stepView } from '../../../platform/next-step.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster } from '../find.ts';
 import { isReachable } from '../health/quorum.ts';
@@ -39,6 +41,14 @@ export const saveUnlockKeyWarning = (cluster: string): Warning => ({
   message:
     'managers now need the new unlock key after a restart; run revealUnlockKey and save the key outside the swarm',
   target: cluster,
+  title: 'managers now need the new unlock key after a restart',
+  nextSteps: [
+    nextStep(
+      'Save the key outside the swarm',
+      sh`skep swarm unlock-key --cluster ${cluster}`,
+      stepView('UNLOCK_KEY'),
+    ),
+  ],
 });
 
 const keyActionBase = ({ clusters, scopeOf }: SpecDeps) => ({

@@ -166,7 +166,7 @@ const adviseOnLostQuorum = (managers: readonly ObservedManager[], isLocked: bool
   const next = isLocked
     ? 'Autolock is on, so Docker cannot start over with one manager: restore the missing managers from a backup of their /var/lib/docker/swarm'
     : up.length > 0
-      ? `If the others cannot come back, run recoverCluster on ${up.length > 1 ? 'one of ' : ''}${formatNames(up)}: the cluster starts over with one manager and keeps its services`
+      ? `If the others cannot come back, run skep cluster recover on ${up.length > 1 ? 'one of ' : ''}${formatNames(up)}: the cluster starts over with one manager and keeps its services`
       : allLostRemedy;
   return { cause: `${lost}: ${steps}`, remedy: next };
 };

@@ -41,8 +41,11 @@ export const toAccessRefusal = (
   denials: readonly AccessDenial[],
 ): Failure => {
   const { permissions, hostIds, needs } = mergeMissingAccess(denials);
-  const lines = denials.slice(0, maxLines).map(({ message }) => message);
-  if (denials.length > maxLines) lines.push(`and ${denials.length - maxLines} more`);
+  const joinLines = (lines: readonly string[]): string =>
+    [
+      ...lines.slice(0, maxLines),
+      ...(lines.length > maxLines ? [`and ${lines.length - maxLines} more`] : []),
+    ].join('\n');
   const approveCommands = [
     ...new Set(denials.flatMap(({ missingAccess }) => missingAccess.approveCommand ?? [])),
   ];
@@ -58,9 +61,12 @@ export const toAccessRefusal = (
   ];
   return new Failure(
     denials.some(({ code }) => code === 'FORBIDDEN') ? 'FORBIDDEN' : 'NOT_ALLOWED',
-    lines.join('\n'),
+    joinLines(denials.map(({ message }) => message)),
     hints.filter(Boolean).join('\n') || null,
     {
+      ...(denials.some(({ title }) => title !== undefined) && {
+        title: joinLines(denials.map(({ title, message }) => title ?? message)),
+      }),
       missingAccess: {
         permissions,
         hostIds,

@@ -19,7 +19,12 @@ export type AccessRequest = {
   approveCommand?: string | undefined;
 };
 
-export type AccessDenial = { code: FailureCode; message: string; missingAccess: MissingAccess };
+export type AccessDenial = {
+  code: FailureCode;
+  message: string;
+  title?: string;
+  missingAccess: MissingAccess;
+};
 
 /** `allowances` is what the agent needs for the findings, in addition to the needs of the request. */
 export type AccessResult = { allowances: string[]; denial: AccessDenial | null };

@@ -220,7 +220,10 @@ describe(`logs, on ${enginesLabel}`, () => {
     const { payload } = await perform('createApiKey', { name: 'nosy', role: 'VIEWER' });
     const nosy = createCliRunner(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: payload.key });
     for (const [line, permission] of [
-      ['service logs talk', 'lack the permission for logLines\nHint: it needs log:read'],
+      [
+        'service logs talk',
+        'Cannot run skep service logs: this requires the permission log:read\nHint: it needs log:read',
+      ],
       ['exec talk.1 sh', 'requires the permission task:exec'],
     ] as const)
       expect(await nosy(line)).toMatchObject({ code: 5, out: '', err: expect.stringContaining(permission) });

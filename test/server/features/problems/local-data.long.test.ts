@@ -104,7 +104,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
 
   it('warns of two writers when it gets more replicas than nodes', async () => {
     const { code, err } = await skep('service scale db=3 --dry-run');
-    expect(err).toContain('two tasks of db may write to the volume dbdata');
+    expect(err).toContain('db gets 3 replicas, so two tasks may write to the volume dbdata');
     expect(code).toBe(0);
     expect((await skep('service scale db=2 --dry-run')).err).not.toContain('two tasks');
   });
@@ -112,7 +112,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
   it('is named before its host leaves the swarm', async () => {
     const { hostname } = home.host;
     expect((await skep(`swarm leave --host ${hostname} --dry-run`)).err).toContain(
-      `data stays on ${hostname}: volume dbdata`,
+      `${hostname} keeps its data: volume dbdata`,
     );
   });
 
@@ -120,7 +120,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
     const roll = 'maintenance roll --all --override manager-outage --reason patch --dry-run';
     const listNodes = ({ out }: { out: string }) => out.match(/(?<=^Node: )\S+/gm) ?? [];
     const plain = await skep(roll);
-    expect(plain.err).toContain('(--graceful) keeps a service with its data');
+    expect(plain.err).toContain('(--graceful), which keeps services with their data');
     expect(listNodes(plain).at(-1)).toBe(manager.hostname);
     expect(listNodes(await skep(`${roll} --managers-first`)).at(0)).toBe(manager.hostname);
   });
@@ -149,7 +149,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
       ),
     });
     expect(await paste('Move it back:')).toContain(
-      `db returns to the volume dbdata on ${home.host.hostname}. What it wrote since it moved stays in the volume dbdata on ${other.host.hostname}`,
+      `db returns to the volume dbdata on ${home.host.hostname}; what it wrote since it moved stays in the volume dbdata on ${other.host.hostname}`,
     );
     await runsOn(home);
     await problemEnds();
@@ -222,8 +222,8 @@ describe(`a service with local data (${enginesLabel})`, () => {
     );
     for (const command of ['node rm', 'decommission']) {
       const { code, err } = await skep(`${command} ${hostname} --dry-run`);
-      expect(err).toContain(`data stays on ${hostname}: volume dbdata`);
-      expect(err).toContain('db can run on no other node, and will stay down');
+      expect(err).toContain(`${hostname} keeps its data: volume dbdata`);
+      expect(err).toMatch(/db can run on no other node.*\n {2}db stays down until/);
       expect(code).toBe(0);
     }
     await home.host.start();
@@ -322,7 +322,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
       updateConfig: { Order: 'start-first' },
     });
     const { err } = await skep(`drain ${await until(findRunningHost, 'db runs')} --graceful --dry-run`);
-    expect(err).toContain('stop before they are replaced: its cluster volume');
+    expect(err).toMatch(/stop before they are replaced.*\n {2}db .*: its cluster volume/);
   });
 
   // A real host cannot mount NFS here, and its agent would be cut off too.

@@ -175,7 +175,7 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
     const oldContainers = await listContainers();
     expect(await shell.paste(findCommand('cluster rebuild'))).toMatchObject({
       code: 3,
-      output: expect.stringMatching(/LOCAL_DATA.*new tasks start without the anonymous volume/),
+      output: expect.stringMatching(/new tasks start without the anonymous volume.*LOCAL_DATA/s),
     });
     expect(await listContainers()).toEqual(oldContainers);
 

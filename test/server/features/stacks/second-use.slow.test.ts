@@ -44,7 +44,9 @@ describe.concurrent(`later changes of a stack, on ${enginesLabel}`, () => {
     expect(await lab.listVersions('twice')).toHaveLength(3);
     expect(await skep(`op undo ${id}`)).toMatchObject({
       code: 3,
-      err: expect.stringContaining(`NOT_UNDOABLE: operation ${id} has nothing to restore: twice already has`),
+      err: expect.stringMatching(
+        `Error: operation ${id} has nothing to restore: twice already has[^]*Code: NOT_UNDOABLE`,
+      ),
     });
   });
 
@@ -117,14 +119,18 @@ describe.concurrent(`later changes of a stack, on ${enginesLabel}`, () => {
     expect(warnings).toMatchObject([
       { code: 'SECRETS_NOT_STORED', message: expect.stringContaining('vault_pw') },
     ]);
-    expect((await skep(`op undo ${id}`)).err).toContain('NO_PREVIOUS_SPEC: version 3 of vault needs');
+    expect((await skep(`op undo ${id}`)).err).toMatch(
+      /Error: version 3 of vault needs.*Code: NO_PREVIOUS_SPEC/s,
+    );
   });
 
   it('says why the removal of jobs is not undone', async () => {
     await lab.deploy('jobs', { migrate: job('exit 0') });
     const { id, warnings } = await remove('jobs');
     expect(warnings).toEqual([]);
-    expect((await skep(`op undo ${id}`)).err).toContain('NO_PREVIOUS_SPEC: version 1 of jobs has only jobs');
+    expect((await skep(`op undo ${id}`)).err).toMatch(
+      /Error: version 1 of jobs has only jobs.*Code: NO_PREVIOUS_SPEC/s,
+    );
   });
 
   it('removes a service that a deployment added while the removal waited', async () => {

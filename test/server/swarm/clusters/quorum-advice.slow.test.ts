@@ -100,6 +100,6 @@ it('without an agent, advises checking the machine first', async () => {
 
 it('after a permanent loss of the majority, immediately advises how to recover, and not to remove managers', async () => {
   for (const index of [1, 2]) await createEngineApi(member(index).host).post('/swarm/leave?force=true');
-  const advice = await adviceWith('left the swarm', `recoverCluster on ${member(0).host.hostname}`);
+  const advice = await adviceWith('left the swarm', `skep cluster recover on ${member(0).host.hostname}`);
   expect(advice).not.toContain('decommission');
 });

@@ -67,6 +67,13 @@ describe(`membership (${enginesLabel})`, () => {
       { id: third.hostId, state: 'FAILED', failure: { code: 'INVALID_ARGUMENT' } },
     ]);
     expect(done.targets[1].failure.message).toContain('listen address must be an IP address');
+    const { operation } = await system.graphql(
+      `{ operation(id: "${done.id}") { failure { title subjects { subjectId } } } }`,
+    );
+    expect(operation.failure).toEqual({
+      title: done.targets[1].failure.message,
+      subjects: [{ subjectId: third.hostId }],
+    });
     expect((await swarmOf(third)).LocalNodeState).toBe('inactive');
     expect(Object.keys(await api.nodes()).sort()).toEqual([name(first), name(second)]);
     const [, outcome] = await readAuditRecords(system.graphql, { operation: done.id });

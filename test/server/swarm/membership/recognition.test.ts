@@ -74,7 +74,7 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
       const { quorum } = await readCluster(system.graphql, cluster);
       return (
         quorum.advice.includes(`check ${name(1)}, ${name(2)}`) &&
-        quorum.advice.includes(`recoverCluster on ${name(0)}`)
+        quorum.advice.includes(`skep cluster recover on ${name(0)}`)
       );
     }, 'the advice is to recover');
     await Promise.all([1, 2].map((member) => at(system.members, member).agent.start()));

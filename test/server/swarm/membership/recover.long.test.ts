@@ -132,7 +132,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
     expect(failure.hint).toContain(`(${at(locked, 1).host.hostname})`);
     expect((await createEngineApi(at(locked, 0).host).get('/info')).Swarm.LocalNodeState).toBe('active');
     expect(quorum.advice).toContain('Autolock is on');
-    expect(quorum.advice).not.toContain('recoverCluster');
+    expect(quorum.advice).not.toContain('skep cluster recover');
   });
 
   it('rebuilds the cluster from the chosen manager, keeping the id, the tokens, the CA and the labels', async () => {

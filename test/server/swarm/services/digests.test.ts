@@ -105,7 +105,7 @@ describe('images with a digest, on simulated engines', () => {
       `service create --require-digest --name strict ${tag}`,
       `service create --require-digest --no-resolve-image --name strict ${tag}`,
     ])
-      expect((await skep(command)).err).toContain('REFUSED IMAGE_NOT_RESOLVED');
+      expect((await skep(command)).err).toContain('Code: IMAGE_NOT_RESOLVED (REFUSED)');
     expect((await inspect('strict_app')).Spec).toEqual(before.Spec);
   });
 });

@@ -134,7 +134,7 @@ describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel}
     await waitForOutput('volume ls --no-size', 'shop_db (removed)');
     await waitForOutput('volume ls --no-size', 'app_writer');
     expect(await deployShop(null, '--dry-run')).toContain(
-      `shop_db may start on another node without its data: ${shopData()}.`,
+      `shop_db may start on another node without its data: ${shopData()}\n`,
     );
     expect(await deployShop(worker, '--dry-run')).not.toContain('without its data');
     expect(await run(`host prune ${worker.hostname} --volumes shop_rows --dry-run`)).toContain(
@@ -158,7 +158,7 @@ describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel}
     skep.env.SKEP_CLUSTER = 'second';
     await run(`swarm join --host ${worker.hostname}`);
     expect(await deployShop(manager)).toContain(
-      `shop_db starts on another node without its data: ${shopData()}.`,
+      `shop_db starts on another node without its data: ${shopData()}\n`,
     );
     await waitForOutput('problems', 'shop_db runs without its data');
     await run('service accept-move shop_db');

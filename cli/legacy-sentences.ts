@@ -1,10 +1,11 @@
-// The server's sentences that name a mutation or an input. `skep` translates such names only in these.
-//
-// `*` stands for any text, such as a user's name for something, and is never changed. `ACTION` is the name of a
-// mutation, `OVERRIDE` is `override: […]`, and `ID` is an id or an enum value. Stored operations keep their texts, so
-// add a reworded sentence instead of replacing the old one.
+// The sentences of 0.3.0 and earlier that name a mutation or an input. `skep` translates such names only in these.
+// Do not add to this file: give a new failure or warning a `title` and `nextSteps`.
 
-export const serverSentences: readonly string[] = [
+/**
+ * `*` stands for any text, such as a user's name for something, and is never changed. `ACTION` is the name of a
+ * mutation, `OVERRIDE` is `override: […]`, and `ID` is an id or an enum value.
+ */
+export const legacySentences: readonly string[] = [
   'ACTION requires the permission *',
   'ACTION also requires the permission *',
   'ACTION in this cluster requires the permission *',
@@ -57,3 +58,33 @@ export const serverSentences: readonly string[] = [
   'update it again, or rollbackService',
   'take another name, or updateService',
 ];
+
+/** Hints that are replaced as a whole. */
+export const legacyHints: ReadonlyMap<string, string> = new Map([
+  ['list clusters', 'List clusters: skep cluster ls'],
+  ['list hosts', 'List hosts: skep host ls'],
+  ['list enrolments', 'List install lines: skep enrolment ls --all'],
+  ['list nodes', 'List nodes: skep node ls'],
+  ['list networks', 'List networks: skep network ls'],
+  ['list secrets', 'List secrets: skep secret ls'],
+  ['list configs', 'List configs: skep config ls'],
+  ['list accounts', 'List accounts: skep account ls'],
+  ['list apiKeys', 'List keys: skep key ls'],
+  ['list operations', 'List operations: skep op ls'],
+  ['list webhooks', 'List webhooks: skep webhook ls'],
+  ['name the cluster, or use the full id', 'Choose one with --cluster NAME, or use the full id'],
+  ['name those in input.clusters', 'Name them with --for-cluster CLUSTER'],
+  ['give unlockKey, from where you saved it', 'give it with --unlock-key-file, from where you saved it'],
+  [
+    'let its host leave first (leaveSwarm), or use force',
+    'let its host leave first (skep swarm leave), or use --force',
+  ],
+  [
+    'start the host’s agent and engine, wait until the node is Down, or use force',
+    'start the host’s agent and engine, wait until the node is Down, or use --force',
+  ],
+  [
+    'start the maintenance again for the remaining nodes, with maxUnavailable: 1',
+    'start the maintenance again for the remaining nodes, with --max-unavailable 1',
+  ],
+]);

@@ -1,0 +1,107 @@
+// Describes an operation that did not succeed: the cause and its subjects, then the steps, then its id and codes.
+import { isOpen } from '../../shared/operation-states.ts';
+import { formatAction, formatTargetName } from '../cli-wording.ts';
+import type { OperationFieldsFragment } from '../generated/documents.ts';
+import { translateLegacyFailure } from '../legacy-wording.ts';
+import {
+  type Finding,
+  formatCodes,
+  formatSteps,
+  formatSubjects,
+  getCause,
+  getRefusalCause,
+  hasOwnTitle,
+  isSameSubject,
+  type Subject,
+} from './format-finding.ts';
+import { formatImpactLines, toKebabCase } from './format-operation.ts';
+
+type Operation = OperationFieldsFragment;
+type Failure = Finding & { code: string };
+
+const listBlockingGuards = ({ guards, overrides }: Operation): (Finding & { guard: string })[] =>
+  guards.filter(({ guard }) => !overrides.includes(guard));
+
+/** Returns null if guards caused the failure, because it then only repeats them. */
+const getOwnFailure = (operation: Operation): Failure | null => {
+  const code = operation.failure?.code;
+  const isFromGuards = listBlockingGuards(operation).some(
+    ({ guard }) => guard === code || (guard === 'MANAGER_OUTAGE' && code === 'WOULD_LOSE_QUORUM'),
+  );
+  return isFromGuards ? null : operation.failure;
+};
+
+const describeCause = ({ action, targets }: Operation, failure: Failure): string => {
+  // Without a title, the message of PARTIAL starts with a count.
+  const source =
+    failure.code === 'PARTIAL' && !hasOwnTitle(failure)
+      ? (targets.find((target) => target.state === 'FAILED' && target.failure)?.failure ?? failure)
+      : failure;
+  return hasOwnTitle(source)
+    ? getRefusalCause(source, formatAction(action))
+    : translateLegacyFailure(source.message, action);
+};
+
+const targetOutcomes: Readonly<Record<string, string>> = {
+  SKIPPED: 'was skipped',
+  UNKNOWN: 'has no known result',
+};
+
+/** The failure's own subjects, then the other targets that failed or were skipped. */
+const listSubjects = ({ action, targets }: Operation, failure: Failure | null, cause: string): Subject[] => {
+  const own = failure?.subjects ?? [];
+  const others = (failure && targets.length === 1 ? [] : targets).flatMap((target): Subject[] => {
+    if (!target.failure || own.some((subject) => isSameSubject(subject, target))) return [];
+    const ownCause = getCause(target.failure);
+    const detail = ownCause === cause ? null : `${targetOutcomes[target.state] ?? 'failed'}: ${ownCause}`;
+    return [{ kind: target.kind, name: target.name, detail, nextStep: null }];
+  });
+  return [...own, ...others].map((subject) => ({ ...subject, name: formatTargetName(subject.name, action) }));
+};
+
+/** The lines that say what went wrong. */
+export const formatFailureCauses = (operation: Operation): string[] => {
+  const { action, state } = operation;
+  const failure = getOwnFailure(operation);
+  const guards = listBlockingGuards(operation);
+  const lines: string[] = [];
+  if (failure || !operation.failure) {
+    const cause = failure ? describeCause(operation, failure) : `${formatAction(action)} is ${state}`;
+    const subjects = listSubjects(operation, failure, cause);
+    lines.push(
+      failure ? `Error: ${cause}` : cause,
+      ...formatSubjects({ message: '', ...failure, title: cause, subjects }),
+    );
+  }
+  for (const guard of guards) lines.push(`Error: ${getCause(guard)}`, ...formatSubjects(guard));
+  if (guards.length === 0) return lines;
+  const stated = guards.flatMap(({ subjects = [] }) => subjects.map(({ name }) => name));
+  return [...lines, ...formatImpactLines(operation, stated)];
+};
+
+/** The lines that say what to do, followed by the operation's id and its codes. */
+export const formatFailureAdvice = (operation: Operation): string[] => {
+  const { id, state, failure, guards, targets, dryRun } = operation;
+  const blocking = listBlockingGuards(operation);
+  const failed = targets.flatMap((target) => (target.state === 'FAILED' && target.failure) || []);
+  // The hint of a refusal by guards is the API's override. Its steps are those of the guards, the safe ones first.
+  const findings: Finding[] = getOwnFailure(operation)
+    ? [failure ?? [], blocking, failed].flat()
+    : [failure ? { ...failure, hint: null } : [], blocking].flat();
+  const lines = [...new Set(findings.flatMap(formatSteps))];
+  if (blocking.length > 0) {
+    // The next call needs the earlier overrides too.
+    const names = [...new Set(guards.map(({ guard }) => toKebabCase(guard)))].join(',');
+    lines.push(`To do it anyway: --override ${names} --reason '…'`);
+  }
+  if (!dryRun && isOpen(state))
+    lines.push(`The operation continues. Follow it: skep op wait ${id}; cancel it: skep op cancel ${id}`);
+  if (!dryRun) lines.push(`Operation: ${id}`);
+  const codes = [failure, ...targets.map((target) => target.failure)].flatMap((each) => each?.code ?? []);
+  if (codes.length > 0)
+    lines.push(`${formatCodes([...codes, ...blocking.map(({ guard }) => guard)])} (${state})`);
+  return lines;
+};
+
+export const describeFailure = (operation: Operation): string =>
+  [...formatFailureCauses(operation), ...formatFailureAdvice(operation)].join('\n');
