@@ -51,7 +51,8 @@ const markRestoredTargets = (
   );
   for (const target of targets) {
     if (target.failure && target.state === 'FAILED' && isComplete && !isReplacedTarget(target))
-      target.failure.hint = hint;
+      // Clients prefer the steps, which were for the state before the rollback.
+      target.failure = { ...target.failure, hint, nextSteps: [] };
     if (target.failure?.code === 'UPDATE_PAUSED' && restored.has(toKey(target)))
       target.failure.message = target.failure.message.replace(
         describePausedUpdate(target.name),
