@@ -34,6 +34,7 @@ import { addWatch } from './commands/watch.ts';
 import { addWebhook } from './commands/webhook.ts';
 import { addWhoami } from './commands/whoami.ts';
 import { scrubSecrets } from './output/scrub.ts';
+import { formatCommandPath, suggestCommand } from './suggest-command.ts';
 
 type AddCommand = (runtime: CliRuntime, program: Command) => void;
 
@@ -80,20 +81,21 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
   },
 };
 
-/** Alternatives to suggest for commands that Docker users try and Skep does not have. */
-const dockerAlternatives: Readonly<Record<string, string>> = {
-  container: 'skep node ps NODE or skep service ps SERVICE',
-  events: 'skep audit -f or skep watch nodes',
-  info: 'skep cluster ls or skep host ls',
-  inspect: 'skep service inspect SERVICE or skep node inspect NODE',
-  logs: 'skep service logs SERVICE',
-  ps: 'skep node ps NODE or skep service ps SERVICE',
-  restart: 'skep service update --force SERVICE',
-  'service restart': 'skep service update --force SERVICE',
-  'stack restart': 'skep service update --force SERVICE for each of its services',
-  stats: 'skep service top or skep node top',
-  system: 'skep host df or skep host prune',
-};
+/** The help starts with these. */
+const everydayCommands: readonly (readonly [commandLine: string, purpose: string])[] = [
+  ['problems', 'See what is wrong, and what to do'],
+  ['service ls', 'List services and their replicas'],
+  ['service logs -f SERVICE', 'Follow the logs of a service'],
+  ['stack deploy -c FILE STACK', 'Deploy or update a stack'],
+  ['drain NODE', 'Move all tasks off a node'],
+];
+
+const description = [
+  'Manage Docker Swarm clusters through a Skep server.',
+  '',
+  'Everyday commands:',
+  ...everydayCommands.map(([commandLine, purpose]) => `  skep ${commandLine.padEnd(31)}${purpose}`),
+].join('\n');
 
 /**
  * @param firstArg the first argument. If it names a command, only that command is created, because creating
@@ -106,7 +108,7 @@ export const createProgram = (runtime: CliRuntime, firstArg?: string): Command =
   const onlyCommand = isCommand && firstArg !== 'help' ? firstArg : undefined;
   const program = new Command('skep');
   program
-    .description('Manage Docker Swarm clusters through a Skep server.')
+    .description(description)
     .version(version, '-v, --version', 'print the version of skep')
     .enablePositionalOptions();
   addServerOptions(program);
@@ -119,23 +121,26 @@ export const createProgram = (runtime: CliRuntime, firstArg?: string): Command =
     'after',
     '\nMore help: skep COMMAND --help, skep help exit-codes, skep help environment',
   );
-  configureErrorHandling(program);
+  configureErrorHandling(runtime, program);
   return program;
 };
 
 /** Makes every command throw on invalid usage instead of exiting the process. */
-const configureErrorHandling = (command: Command, commandPath = 'skep'): void => {
+const configureErrorHandling = (runtime: CliRuntime, command: Command): void => {
+  const commandPath = formatCommandPath(command);
   command
     .exitOverride()
     .showSuggestionAfterError()
     .showHelpAfterError(`Hint: See ${commandPath} --help`)
     .configureOutput({
       outputError: (text, write) => {
-        const typed = `${commandPath} ${command.args[0]}`.replace(/^skep /, '');
-        if (Object.hasOwn(dockerAlternatives, typed))
-          command.showHelpAfterError(`Hint: Use ${dockerAlternatives[typed]}`);
-        write(scrubSecrets(text));
+        const words = [...commandPath.split(' ').slice(1), ...command.args];
+        const suggestion =
+          command.commands.length > 0 ? suggestCommand(createProgram(runtime), words) : undefined;
+        if (suggestion) command.showHelpAfterError(`Hint: Use ${suggestion}`);
+        // Commander's second line guesses by spelling, such as `stack` for `status`.
+        write(scrubSecrets(suggestion ? text.replace(/\n\(Did you mean .*/, '') : text));
       },
     });
-  for (const child of command.commands) configureErrorHandling(child, `${commandPath} ${child.name()}`);
+  for (const child of command.commands) configureErrorHandling(runtime, child);
 };

@@ -4,6 +4,7 @@ import { usageError } from '../cli-error.ts';
 import { type CliRuntime, formatExamples } from '../command.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { formatTable } from '../output/print.ts';
+import { findSubcommand, suggestCommand } from '../suggest-command.ts';
 
 const environmentVariables: readonly (readonly [string, string])[] = [
   [
@@ -51,11 +52,14 @@ export const addHelp = (_: CliRuntime, program: Command): void => {
       }
       let current: Command = program;
       for (const word of words) {
-        const next = current.commands.find(
-          (command) => command.name() === word || command.aliases().includes(word),
-        );
-        if (!next)
-          throw usageError(`Unknown command or topic '${words.join(' ')}'.`, 'List commands: skep help');
+        const next = findSubcommand(current, word);
+        if (!next) {
+          const suggestion = current.commands.length > 0 ? suggestCommand(program, words) : undefined;
+          throw usageError(
+            `Unknown command or topic '${words.join(' ')}'.`,
+            suggestion ? `Use ${suggestion}` : 'List commands: skep help',
+          );
+        }
         current = next;
       }
       current.outputHelp();

@@ -1,7 +1,8 @@
 // The help of every command lists all its flags, and its examples are valid command lines.
 import type { Command } from 'commander';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { createProgram } from '../../cli/program.ts';
+import { commandAlternatives, findSubcommand } from '../../cli/suggest-command.ts';
 
 const program = createProgram({
   exit: { status: 'succeeded' },
@@ -71,5 +72,89 @@ describe('help', () => {
       expect(options.map(({ long }) => long)).toEqual(
         expect.arrayContaining(['--reason', '--wait', '--no-wait', '--override', '--idempotency-key']),
       );
+  });
+});
+
+const findCommand = (words: readonly string[]): Command | undefined =>
+  words.reduce<Command | undefined>((parent, word) => parent && findSubcommand(parent, word), program);
+
+/** Checks the command and the flags of each `skep …` in the text. */
+const expectValidCommands = (text: string): void => {
+  for (const [line = ''] of text.matchAll(/(?<=skep ).+?(?=,| or | {2}|$)/gm)) {
+    const words = line.split(' ');
+    const command = findCommand(words.slice(0, 2)) ?? findCommand(words.slice(0, 1));
+    expect(leaves, line).toContain(command);
+    const flags = words
+      .filter((word) => word.startsWith('-'))
+      .flatMap((word) => (word.startsWith('--') ? word : [...word.slice(1)].map((letter) => `-${letter}`)));
+    expect(
+      command?.options.flatMap(({ long, short }) => [long, short]),
+      line,
+    ).toEqual(expect.arrayContaining(flags));
+  }
+};
+
+it('the help starts with five everyday commands', () => {
+  const [, , section = ''] = helpOf(program).split('\n\n');
+  expect(section).toMatch(/^Everyday commands:(\n {2}skep .+){5}$/);
+  expectValidCommands(section);
+});
+
+describe('a command that does not exist', () => {
+  /** Builds the program as main.ts does, with only the group that the first word names. */
+  const printError = (line: string): string => {
+    const words = line.split(' ');
+    const runtime = { exit: { status: 'succeeded' as const }, signal: new AbortController().signal, env: {} };
+    const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    try {
+      expect(() => createProgram(runtime, words[0]).parse(words, { from: 'user' })).toThrow(/^error: /);
+      return write.mock.calls.map(([text]) => text).join('');
+    } finally {
+      write.mockRestore();
+    }
+  };
+
+  it.each([
+    ['status', 'skep problems'],
+    ['node drain web-1', 'skep drain NODE'],
+    ['host decommission web-1', 'skep decommission NODE'],
+    ['service exec web sh', 'skep exec TASK COMMAND'],
+    ['deploy -c stack.yml shop', 'skep stack deploy STACK'],
+    ['rollback shop', 'skep service rollback SERVICE or skep stack rollback STACK'],
+    ['cluster init', 'skep swarm init'],
+    ['node df web-1', 'skep host df HOST'],
+    ['node cordon web-1', 'skep node update --availability pause NODE'],
+    ['node join', 'skep swarm join --host HOST'],
+    ['ps -a', 'skep node ps NODE or skep service ps SERVICE'],
+    ['get pods', 'skep node ps NODE or skep service ps SERVICE'],
+    ['get nodes', 'skep node ls'],
+    ['describe service web', 'skep service inspect SERVICE'],
+    ['logs config', 'skep service logs SERVICE'],
+    ['rollout restart web', 'skep service update --force SERVICE'],
+    ['stacks', 'skep stack ls'],
+    ['key delete ci', 'skep key revoke KEY'],
+    ['audit ls', 'skep audit'],
+    ['backup', 'skep-server backup, on the server'],
+    ['--cluster one status', 'skep problems'],
+  ])('%s names %s, and nothing else', (line, command) =>
+    expect(printError(line).split('\n').slice(1)).toEqual([`Hint: Use ${command}`, '']),
+  );
+
+  it('is corrected by its spelling if nothing else fits', () => {
+    expect(printError('node promot')).toContain('(Did you mean promote?)\nHint: See skep node --help');
+    expect(printError('constructor')).toContain('Hint: See skep --help');
+    expect(printError('audit --nosuch')).toContain('Hint: See skep audit --help');
+  });
+
+  it('gets the same suggestion from skep help', () =>
+    expect(() => program.parse(['help', 'node', 'drain'], { from: 'user' })).toThrow(
+      expect.objectContaining({ exitStatus: 'usage', hint: 'Use skep drain NODE' }),
+    ));
+
+  it('is listed only if it is missing, and with an alternative that exists', () => {
+    for (const [alternative, names] of Object.entries(commandAlternatives)) {
+      expectValidCommands(alternative);
+      for (const name of names) expect(findCommand(name.split(' '))?.name(), name).toBeUndefined();
+    }
   });
 });
