@@ -94,7 +94,7 @@ const addActionOptions = (command: Command): void => {
         parseDuration,
       ),
     )
-    .option('--no-wait', 'do not wait for the result (exit code 4)')
+    .option('--no-wait', 'do not wait (exit code 4); with --quiet, print the id of the operation')
     .addOption(
       new Option('--override <guard,…>', 'safety checks to skip; needs --reason').argParser(parseGuards),
     )

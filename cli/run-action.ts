@@ -19,7 +19,10 @@ import type { Session } from './session.ts';
 export type ActionOptions = {
   reason?: string;
   dryRun?: boolean;
-  /** How long to wait, in seconds. False does not wait; undefined waits until the operation finishes. */
+  /**
+   * How long to wait, in seconds; undefined waits until the operation finishes. False is --no-wait, which with
+   * --quiet prints the id of an operation that is still open.
+   */
   wait?: number | false;
   override?: Guard[];
   idempotencyKey?: string;
@@ -164,6 +167,8 @@ export const performAction = async <Input extends CommonInput, Payload extends M
       throw await createInterruptedError(latest ?? (await fetchOperation().catch(() => null)));
     }
     latest = getOperation(payload);
+    if (options.wait === false && session.quiet && session.format !== 'json' && !isFinal(latest.state))
+      session.out(latest.id);
     const remainingMs = limitMs - (Date.now() - startedAt);
     if (!isFinal(latest.state) && remainingMs > 0) {
       const deadline = new AbortController();

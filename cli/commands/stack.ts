@@ -185,7 +185,7 @@ const addRemove = (runtime: CliRuntime, stack: Command): void => {
         .addOption(parsedOption('--deadline <duration>', 'time limit; default 10m', parseDuration)),
     async (session, names, options) => {
       const { id: cluster } = await resolveCluster(session);
-      const waitOptions = options.detach ? { ...options, wait: false as const } : options;
+      const waitOptions = options.detach ? { ...options, wait: 0 } : options;
       return runForEach(session, names, waitOptions, async (name, actionOptions) => {
         const result = await performAction(
           session,

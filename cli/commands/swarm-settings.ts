@@ -93,7 +93,7 @@ export const addSwarmSettingsCommands = (runtime: CliRuntime, swarm: Command): v
         session.out((await fetchRootCa(session, cluster)).trimEnd());
         return 'succeeded';
       }
-      const rotateOptions = detach ? { ...options, wait: false as const } : options;
+      const rotateOptions = detach ? { ...options, wait: 0 } : options;
       const rotate = () =>
         runAction(
           session,

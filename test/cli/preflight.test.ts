@@ -108,6 +108,12 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
     expect(await skep(`op wait ${id}`)).toMatchObject({ code: 0 });
   });
 
+  it('4: with --quiet, prints the id of the operation that was not waited for', async () => {
+    const { code, out } = await skep(`preflight ${first} ${second} --no-wait --quiet`);
+    expect({ code, out }).toEqual({ code: 4, out: expect.stringMatching(/^[\da-f-]{36}\n$/) });
+    expect(await skep(`op wait ${out.trim()}`)).toMatchObject({ code: 0 });
+  });
+
   it('7: prints blocking findings with their remedies', async () => {
     const { code, out } = await skep(`preflight ${first} ${second} --advertise-addr ${first}=203.0.113.5`);
     expect(code).toBe(7);
