@@ -1,23 +1,37 @@
-// Fetches complete lists from paginated queries.
-type Page<Node> = {
+// Fetches lists from paginated queries.
+export type Page<Node> = {
   edges: readonly { node: Node }[];
   pageInfo: { hasNextPage: boolean; endCursor: string | null };
+};
+
+/** The largest page of operations, audit records and deliveries that the server returns. */
+const maxPageSize = 100;
+
+/**
+ * Returns the first `count` nodes of a connection that `includes` accepts.
+ * @param fetchPage returns null if the list does not exist
+ */
+export const fetchFirstNodes = async <Node>(
+  count: number,
+  fetchPage: (page: { first: number; after: string | null }) => Promise<Page<Node> | null | undefined>,
+  includes: (node: Node) => boolean = () => true,
+): Promise<Node[]> => {
+  const nodes: Node[] = [];
+  let after: string | null = null;
+  do {
+    const first: number = after === null ? Math.min(count, maxPageSize) : maxPageSize;
+    const page: Page<Node> | null | undefined = await fetchPage({ first, after });
+    if (!page) break;
+    nodes.push(...page.edges.map(({ node }) => node).filter(includes));
+    after = page.pageInfo.hasNextPage ? page.pageInfo.endCursor : null;
+  } while (after !== null && nodes.length < count);
+  return nodes.slice(0, count);
 };
 
 /**
  * Returns every node of a connection.
  * @param fetchPage returns the page after a cursor, or null if the list does not exist
  */
-export const fetchAllPages = async <Node>(
+export const fetchAllPages = <Node>(
   fetchPage: (after: string | null) => Promise<Page<Node> | null>,
-): Promise<Node[]> => {
-  const nodes: Node[] = [];
-  let after: string | null = null;
-  do {
-    const page: Page<Node> | null = await fetchPage(after);
-    if (page === null) break;
-    nodes.push(...page.edges.map(({ node }) => node));
-    after = page.pageInfo.hasNextPage ? page.pageInfo.endCursor : null;
-  } while (after !== null);
-  return nodes;
-};
+): Promise<Node[]> => fetchFirstNodes(Number.POSITIVE_INFINITY, ({ after }) => fetchPage(after));

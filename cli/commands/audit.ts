@@ -17,7 +17,7 @@ import { type Column, formatValue, printList } from '../output/print.ts';
 import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
-import { parseCount, parseTime } from '../values.ts';
+import { parsePositiveCount, parseTime } from '../values.ts';
 
 const columns: Column<AuditRecordFieldsFragment>[] = [
   ['SEQ', ({ seq }) => String(seq)],
@@ -98,9 +98,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         .option('--outcome <state>', 'records with this outcome, such as REFUSED')
         .addOption(parsedOption('--since <time>', 'start time: 2h (ago), or 2026-11-30T08:00:00Z', parseTime))
         .addOption(parsedOption('--until <time>', 'end time', parseTime))
-        .addOption(
-          parsedOption('-n, --last <count>', 'number of records, at most 100; default 50', parseCount),
-        )
+        .addOption(parsedOption('-n, --last <count>', 'number of records; default 50', parsePositiveCount))
         .option('--summary', 'one sentence for each change, with old and new values')
         .option('-f, --follow', 'keep showing new records until Ctrl-C'),
     async (session, _, options) => {

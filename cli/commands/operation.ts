@@ -19,9 +19,10 @@ import { formatSteps, formatSubjects, getCause } from '../output/format-finding.
 import { formatJson } from '../output/format-json.ts';
 import { type Column, formatTimeAgo, printList } from '../output/print.ts';
 import { createProgressReporter } from '../output/progress.ts';
+import { fetchFirstNodes } from '../pagination.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
-import { parseCount, parseDuration, parseEnum } from '../values.ts';
+import { parseDuration, parseEnum, parsePositiveCount } from '../values.ts';
 
 const columns: Column<OperationFieldsFragment>[] = [
   ['ID', ({ id }) => id],
@@ -102,17 +103,16 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
           ),
         )
         .addOption(
-          parsedOption('-n, --last <count>', 'number of operations, at most 100; default 20', parseCount),
+          parsedOption('-n, --last <count>', 'number of operations; default 20', parsePositiveCount),
         ),
     async (session, _, { open, stack, action, state, last = 20 }) => {
       const cluster = await getSelectedClusterId(session);
       const filter = { open, stack, action, state: state && [state], cluster };
-      const { operations } = await session.request(OperationsDocument, { filter, first: last });
-      printList(
-        session,
-        operations.edges.map(({ node }) => node),
-        columns,
+      const operations = await fetchFirstNodes(
+        last,
+        async (page) => (await session.request(OperationsDocument, { filter, ...page })).operations,
       );
+      printList(session, operations, columns);
       return 'succeeded';
     },
   );

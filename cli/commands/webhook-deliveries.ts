@@ -15,6 +15,7 @@ import {
   type WebhookDeliveryState,
 } from '../generated/documents.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
+import { fetchFirstNodes, type Page } from '../pagination.ts';
 import { resolveWebhook } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
@@ -53,15 +54,13 @@ const addDeliveryOptions = (command: Command): Command =>
         parseEnum('PENDING', 'FAILED', 'SUCCEEDED'),
       ),
     )
-    .addOption(
-      parsedOption('-n, --last <count>', 'number of deliveries, at most 100; default 20', parsePositiveCount),
-    );
+    .addOption(parsedOption('-n, --last <count>', 'number of deliveries; default 20', parsePositiveCount));
 
 type FetchDeliveries = (
   session: Session,
   ref: string,
-  filter: { first: number; state: WebhookDeliveryState[] | undefined },
-) => Promise<{ deliveries: { edges: { node: DeliveryFieldsFragment }[] } } | null>;
+  filter: { first: number; after: string | null; state: WebhookDeliveryState[] | undefined },
+) => Promise<{ deliveries: Page<DeliveryFieldsFragment> } | null>;
 
 /** Adds the subcommand `deliveries` to `skep webhook` or `skep notify`. */
 export const addListDeliveries = (
@@ -78,8 +77,11 @@ export const addListDeliveries = (
     info,
     addDeliveryOptions,
     async (session, [ref = ''], { state, last = 20 }) => {
-      const found = await fetchDeliveries(session, ref, { first: last, state });
-      printList(session, found?.deliveries.edges.map(({ node }) => node) ?? [], deliveryColumns);
+      const deliveries = await fetchFirstNodes(
+        last,
+        async (page) => (await fetchDeliveries(session, ref, { ...page, state }))?.deliveries,
+      );
+      printList(session, deliveries, deliveryColumns);
       return 'succeeded';
     },
   );

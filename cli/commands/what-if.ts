@@ -14,6 +14,8 @@ import { parseLabel, parsePositiveCount } from '../values.ts';
 type Options = { lose?: string[]; label?: string[]; limit?: number };
 
 const defaultLimit = 20;
+/** The ranking has no pages. */
+const maxLimit = 1_000;
 const maxListed = 10;
 
 const noClusterError = (id: string) =>
@@ -54,7 +56,7 @@ const printRanking = async (session: Session, cluster: string, first: number): P
     ]);
     session.out(formatTable(['IF THIS FAILS', 'QUORUM', 'SERVICES'], rows));
     for (const line of formatUnchecked(failures.flatMap(({ unchecked }) => unchecked))) session.out(line);
-    if (failures.length < totalCount)
+    if (failures.length < Math.min(totalCount, maxLimit))
       session.hint(`These are the worst ${failures.length} of ${totalCount} nodes. Show more with --limit.`);
     session.hint('For details: skep cluster what-if --lose NODE');
   }
@@ -76,14 +78,14 @@ export const addWhatIf = (runtime: CliRuntime, cluster: Command): void => {
         .addOption(
           parsedOption(
             '--limit <count>',
-            `how many nodes to rank (default: ${defaultLimit})`,
+            `how many nodes to rank (default: ${defaultLimit}, at most ${maxLimit})`,
             parsePositiveCount,
           ),
         ),
     async (session, [ref], { lose = [], label = [], limit = defaultLimit }) => {
       const { id } = await resolveCluster(session, ref);
       if (lose.length + label.length === 0) {
-        await printRanking(session, id, limit);
+        await printRanking(session, id, Math.min(limit, maxLimit));
         return 'succeeded';
       }
       const { whatIf } = await session.request(WhatIfDocument, {

@@ -3,9 +3,9 @@ import { describeRecord, formatRecordActor, isChange } from '../../shared/activi
 import {
   type AuditFilter,
   AuditLogDocument,
-  type AuditLogQuery,
   type AuditRecordFieldsFragment,
 } from '../generated/documents.ts';
+import { fetchFirstNodes } from '../pagination.ts';
 import type { Session } from '../session.ts';
 
 /** An action that the user asked for is listed even if it changes nothing. */
@@ -22,15 +22,12 @@ export const readLastRecords = async (
   count: number,
   includes: (record: AuditRecordFieldsFragment) => boolean,
 ): Promise<AuditRecordFieldsFragment[]> => {
-  const records: AuditRecordFieldsFragment[] = [];
-  let after: string | null | undefined;
-  do {
-    const first = after ? 100 : count;
-    const { auditLog }: AuditLogQuery = await session.request(AuditLogDocument, { filter, first, after });
-    records.push(...auditLog.edges.map(({ node }) => node).filter(includes));
-    after = auditLog.pageInfo.hasNextPage ? auditLog.pageInfo.endCursor : null;
-  } while (after && records.length < count);
-  return records.slice(0, count).reverse();
+  const records = await fetchFirstNodes(
+    count,
+    async (page) => (await session.request(AuditLogDocument, { filter, ...page })).auditLog,
+    includes,
+  );
+  return records.reverse();
 };
 
 export const formatSummary = (record: AuditRecordFieldsFragment): string => {

@@ -208,6 +208,23 @@ describe('names, on SIMULATED engines', () => {
     expect((await readNode(host, ids[2] ?? '')).Spec.Labels).toEqual({ zone: 'b' });
   });
 
+  it('lists more records and operations than a page holds', async () => {
+    for (let index = 0; index < 105; index += 1)
+      await system.graphql(
+        'mutation($id: ID!) { renameHost(input: { id: $id, name: "br5", waitSeconds: 60 }) { id } }',
+        { id: member(1).hostId },
+      );
+    for (const line of ['audit', 'op ls']) {
+      const { code, out } = await skep(`${line} -n 103 --quiet`);
+      expect({ line, code, count: new Set(out.trim().split('\n')).size }).toEqual({
+        line,
+        code: 0,
+        count: 103,
+      });
+    }
+    expect(await skep('cluster what-if --limit 5000')).toMatchObject({ code: 0 });
+  });
+
   it('lists the address of the node, not that of a bridge', async () => {
     const { out } = await skep('host ls');
     for (const { host } of system.members) expect(out).toContain(`   ${host.address}   `);
