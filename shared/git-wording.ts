@@ -2,6 +2,8 @@
 
 export const shortenCommitId = (id: string): string => id.slice(0, 7);
 
+export const isShortCommitId = (text: string): boolean => /^[\da-f]{7,39}$/i.test(text);
+
 /** Returns a text such as `1a2b3c4: Add the stacks (ci)`. */
 export const formatCommit = ({
   id,

@@ -1,4 +1,5 @@
 // Shows what a branch would change in the stacks that follow a repository. The branch is untrusted.
+import { isShortCommitId } from '../../../../shared/git-wording.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { type ObjectName, orderStacks } from '../../stacks/order.ts';
@@ -88,6 +89,17 @@ const planCandidate = async (
   };
 };
 
+/** The history of a stack shows commits that the caches may have discarded. */
+const listDeployedCommitIds = async (
+  { versions }: Deps,
+  sources: readonly GitSource[],
+): Promise<string[]> => {
+  const histories = await Promise.all(
+    sources.map(({ clusterId, stack }) => versions.list({ clusterId, kind: 'STACK', name: stack })),
+  );
+  return histories.flat().flatMap(({ commit }) => commit?.id ?? []);
+};
+
 /**
  * Compares the stacks whose inputs differ from the followed branch with the cluster, with the rights of their syncs.
  * For the followed branch itself, it compares all of them.
@@ -102,7 +114,10 @@ export const planRepository = async (
   // A fetch of the followed branch would start its syncs.
   const openFollowed = (): Promise<CommitReader> =>
     deps.repositories.openRef(repository.id, repository.branch ?? 'HEAD');
-  const branch = await (ref === null ? openFollowed() : deps.repositories.openRef(repository.id, ref));
+  const knownIds = ref !== null && isShortCommitId(ref) ? await listDeployedCommitIds(deps, sources) : [];
+  const branch = await (ref === null
+    ? openFollowed()
+    : deps.repositories.openRef(repository.id, ref, knownIds));
   const head = ref === null ? branch : await openFollowed();
   const limit = createConcurrencyLimit(maxConcurrentPlans);
   const candidates = await Promise.all(

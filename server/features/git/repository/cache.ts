@@ -121,6 +121,9 @@ export const createCache = ({
       if (isDamaged || !exists()) return null;
       return latest?.commit.id === commitId ? latest : openCommit(commitId, signal).catch(() => null);
     },
+    /** Returns the full hash of a cached commit, or null if the prefix is unknown or ambiguous. */
+    expandCommitId: async (prefix: string, signal: AbortSignal): Promise<string | null> =>
+      exists() ? ((await readCommit(gitDir, prefix, signal).catch(() => null))?.commit.id ?? null) : null,
     /** Waits for running fetches, which the caller must have aborted. */
     close: (): Promise<void> => serialize(async () => blobs.reset()),
     remove: (): Promise<void> => serialize(discard),

@@ -1,7 +1,9 @@
 // Creates the service that stores repositories, polls them and opens their commits.
+
 import { setMaxListeners } from 'node:events';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isShortCommitId } from '../../../../shared/git-wording.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { Platform } from '../../../platform/platform.ts';
@@ -104,9 +106,15 @@ export const openRepositories = async ({
       const { head } = stored.status;
       return (head && (await headCache.open(head.id, stopping.signal))) ?? poller.fetch();
     },
-    openRef: async (id, ref) => {
-      const { stored, refCache } = requireMirror(id);
-      for (const candidate of listRefCandidates(ref))
+    openRef: async (id, ref, knownCommitIds = []) => {
+      const { stored, headCache, refCache } = requireMirror(id);
+      // A git server accepts only full hashes. As in git, a branch or tag of the same name comes first.
+      const commitId = isShortCommitId(ref)
+        ? (knownCommitIds.find((known) => known.startsWith(ref.toLowerCase())) ??
+          (await headCache.expandCommitId(ref, stopping.signal)) ??
+          (await refCache.expandCommitId(ref, stopping.signal)))
+        : null;
+      for (const candidate of [...listRefCandidates(ref), ...(commitId ? [commitId] : [])])
         try {
           return await refCache.fetch(toConnection(stored), candidate, stopping.signal);
         } catch (error) {
@@ -117,7 +125,7 @@ export const openRepositories = async ({
       throw new Failure(
         'NOT_FOUND',
         `${stored.name} has no branch, tag or commit ${ref}`,
-        'push it first; a commit needs its full hash',
+        'push it first; a commit that Skep has not fetched needs its full hash',
       );
     },
     getVariables: (id) => {

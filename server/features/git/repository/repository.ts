@@ -41,11 +41,12 @@ export type Repositories = {
    */
   openHead(id: string): Promise<CommitReader>;
   /**
-   * Fetches and opens a branch, a tag, a full ref such as `refs/pull/7/head`, or a full commit hash. The head
+   * Fetches and opens a branch, a tag, a full ref such as `refs/pull/7/head`, or a commit hash. The head
    * stays as it is.
+   * @param knownCommitIds the full hashes that a short one may stand for, in addition to the cached commits.
    * @throws Failure BAD_USER_INPUT, NOT_FOUND for a missing ref, or FETCH_FAILED
    */
-  openRef(id: string, ref: string): Promise<CommitReader>;
+  openRef(id: string, ref: string, knownCommitIds?: readonly string[]): Promise<CommitReader>;
   /** Returns the decrypted variables. */
   getVariables(id: string): Readonly<Record<string, string>>;
   /**

@@ -130,6 +130,18 @@ describe('the key of a pipeline', () => {
     expect(plan.stack.shop.hint).toMatch(/skep stack follow shop.* --approve/);
   });
 
+  it('plans a commit by the short hash that Skep prints', async () => {
+    const deployed = await fixture.planRepository('infra', null, pipelineKey);
+    const planned = await planBranch({ 'README.md': 'short' });
+    for (const { commit } of [deployed, planned])
+      expect(await fixture.planRepository('infra', commit.id.slice(0, 7), pipelineKey)).toMatchObject({
+        commit,
+      });
+    expect(await fixture.planRepository('infra', '0000000', pipelineKey)).toMatchObject({
+      code: 'NOT_FOUND',
+    });
+  });
+
   it('gets nothing for a repository that its stacks do not follow, and an error for an unknown branch', async () => {
     await fixture.addRepository('other', { 'a.yml': '' });
     expect(await fixture.planRepository('other', 'main', pipelineKey)).toBeNull();
