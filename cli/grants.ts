@@ -9,6 +9,7 @@ import {
 } from '../shared/grants.ts';
 import { CliError, usageError } from './cli-error.ts';
 import { repeatableParsedOption } from './command.ts';
+import type { ExitStatus } from './exit-codes.ts';
 import {
   ClusterNamesDocument,
   type GrantInput,
@@ -85,14 +86,20 @@ export const resolveGrants = async (session: Session, options: GrantOptions): Pr
 
 /**
  * The server reports a stack outside the caller's grants as missing, although it may still run.
+ * @param exitStatus that of the command for a missing stack, unless that is not an error
  * @throws CliError FORBIDDEN
  */
-export const assertStackGranted = async (session: Session, cluster: string, stack: string): Promise<void> => {
+export const assertStackGranted = async (
+  session: Session,
+  cluster: string,
+  stack: string,
+  exitStatus: ExitStatus = 'denied',
+): Promise<void> => {
   const { viewer } = await session.request(ViewerDocument, {});
   if (viewer.grants === undefined || viewer.grants.some((grant) => coversPlace(grant, { cluster, stack })))
     return;
   throw new CliError(
-    'denied',
+    exitStatus,
     'FORBIDDEN',
     `Your grants do not include the stack ${stack}.`,
     'See them: skep whoami',

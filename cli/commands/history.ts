@@ -7,11 +7,13 @@ import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import {
   ServiceVersionsDocument,
+  StacksDocument,
   StackVersionsDocument,
   VersionContentDocument,
   VersionDiffDocument,
   type VersionRowFragment,
 } from '../generated/documents.ts';
+import { assertStackGranted } from '../grants.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
@@ -59,6 +61,14 @@ export const fetchVersions = async (
   return (await session.request(document, { cluster, name })).versions ?? [];
 };
 
+/** @throws CliError FORBIDDEN, NOT_FOUND */
+const assertStackExists = async (session: Session, cluster: string, name: string): Promise<void> => {
+  await assertStackGranted(session, cluster, name, 'failed');
+  const { stacks } = await session.request(StacksDocument, { cluster }).catch(() => ({ stacks: null }));
+  if (stacks?.every((stack) => stack.name !== name))
+    throw notFoundError(`There is no stack ${name}.`, 'List stacks: skep stack ls');
+};
+
 export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): void => {
   const example = `${noun} history ${noun === 'stack' ? 'shop' : 'web'}`;
   addSubcommand<{ diff?: number }>(
@@ -82,6 +92,7 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
       const { id: cluster } = await resolveCluster(session);
       const versions = await fetchVersions(session, noun, cluster, name);
       const [newest] = versions;
+      if (!newest && noun === 'stack') await assertStackExists(session, cluster, name);
       if (!newest)
         throw notFoundError(
           `Skep has no versions of the ${noun} ${name}. It stores one with each change that it makes.`,

@@ -143,6 +143,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
       };
       if (options.dryRun) {
         const { planStack: plan } = await session.request(PlanStackDocument, { input });
+        if (!plan) await assertStackGranted(session, cluster, name, 'failed');
         if (!plan) throw notFoundError(`There is no cluster ${cluster}.`, 'List clusters: skep cluster ls');
         const { isDeployable, formatStackPlan, formatStackWarnings } = await import(
           '../output/format-stack-plan.ts'

@@ -1,6 +1,6 @@
 // The refusal for missing permissions.
 
-import type { Place } from '../../shared/grants.ts';
+import { isInStackScope, type Place } from '../../shared/grants.ts';
 import type { Actor } from '../audit/actor.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Authorize } from './action.ts';
@@ -46,6 +46,20 @@ export const notFoundOrHidden = (): Failure =>
     'the object does not exist, or you may not see it',
     'check its name, and your grants: skep whoami',
   );
+
+/**
+ * The NOT_FOUND for a requester that is limited to stacks. It depends only on the grants and the input, so it reveals
+ * nothing about the cluster.
+ */
+export const notFoundForStackGrants = (
+  grants: readonly { stacks: readonly string[] | null }[],
+  named: readonly { kind: string; name: string }[],
+): Failure =>
+  named.some(
+    ({ kind, name }) => kind === 'STACK' && !grants.some(({ stacks }) => isInStackScope(stacks, name)),
+  )
+    ? new Failure('NOT_FOUND', 'your grants do not include this stack', 'see them: skep whoami')
+    : notFoundOrHidden();
 
 /** The refusal for an actor that lacks the permission at this place. It names only what the actor may see. */
 export const refuseAt = (

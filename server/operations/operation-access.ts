@@ -11,6 +11,7 @@ export type OperationPrincipals = PermissionHintDeps['principals'] & {
   authorize: Authorize;
   getClusterScope(actor: Actor, permission: string, includesStackGrants?: boolean): readonly string[] | null;
   getStackScope(actor: Actor, permission: string, clusterId: string | null): StackScope;
+  getGrants(actor: Actor): readonly { stacks: StackScope }[];
   isLimitedToStacks(actor: Actor): boolean;
   hasLegacyStackLimits(actor: Actor): boolean;
 };

@@ -16,7 +16,7 @@ import type { AnyAction, ResolvedAction } from './action.ts';
 import { failIfDatabaseStalls } from './database-stall.ts';
 import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
 import { markUnresolved } from './mark-unresolved.ts';
-import { needsPermission, notFoundOrHidden, refuseAt } from './needs-permission.ts';
+import { needsPermission, notFoundForStackGrants, refuseAt } from './needs-permission.ts';
 import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
 import type { Operation } from './operation.ts';
 import { findClusterRefusal, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
@@ -215,16 +215,13 @@ export const createOperations = ({
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       if (error.code === 'BAD_USER_INPUT') throw error;
-      operation.targets = await toRefusedTargets(
-        findTargetName,
-        actor,
-        action.namedTargets?.(actionInput) ?? [],
-      );
+      const named = action.namedTargets?.(actionInput) ?? [];
+      operation.targets = await toRefusedTargets(findTargetName, actor, named);
       Object.assign(
         operation,
         toRefusedFields(
           checkLimits && principals.isLimitedToStacks(actor) && error.code === 'NOT_FOUND'
-            ? notFoundOrHidden()
+            ? notFoundForStackGrants(principals.getGrants(actor), named)
             : error,
         ),
       );

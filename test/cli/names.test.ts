@@ -103,6 +103,31 @@ describe('names, on SIMULATED engines', () => {
       },
     );
 
+    it.each([
+      ['rollback shp', 3],
+      ['rollback shp --to 2', 3],
+      ['rollback shp --dry-run', 3],
+      ['history shp', 1],
+      ['pause shp', 1],
+    ])('stack %s says that the stack does not exist', async (line, code) => {
+      expect(await skep(`stack ${line}`)).toMatchObject({
+        code,
+        err: expect.stringMatching(/there is no stack shp.*skep stack ls/is),
+      });
+    });
+
+    it.each(['deploy -c -', 'deploy --dry-run -c -', 'rollback', 'history'])(
+      'stack %s tells a team that its grants lack the stack, whether or not it exists',
+      async (line) => {
+        const options = { ...asTeam, input: 'services: { web: { image: "bb:1" } }' };
+        for (const stack of ['blog', 'nosuch'])
+          expect(await skep(`stack ${line} ${stack}`, options)).toMatchObject({
+            code: 1,
+            err: expect.stringMatching(/your grants do not include th\w+ stack.*skep whoami/is),
+          });
+      },
+    );
+
     it('prints an unknown name as it was typed', async () => {
       expect((await skep('service rm mail-redeliver')).err).toMatch(
         /no service mail-redeliver\n.*skep service ls/,

@@ -58,7 +58,11 @@ const defineSourceAction = (
       const { id: clusterId } = findCluster(deps.clusters, cluster, deps.scopeOf, requester);
       const source = deps.gitSources.find(clusterId, stack);
       if (!source)
-        throw new Failure('NOT_FOUND', `${stack} does not follow a repository`, 'see: skep stack ls');
+        throw new Failure(
+          'NOT_FOUND',
+          `there is no stack ${stack} that follows a repository`,
+          'see: skep stack ls',
+        );
       return {
         clusterId,
         stacks: [stack],

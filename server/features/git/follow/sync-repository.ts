@@ -41,7 +41,8 @@ const selectSources = (
   if (named === null) return followers;
   return [...new Set(named)].map((stack) => {
     const source = followers.find((follower) => follower.stack === stack);
-    if (!source) throw new Failure('NOT_FOUND', `${stack} does not follow ${name}`, 'see: skep stack ls');
+    if (!source)
+      throw new Failure('NOT_FOUND', `there is no stack ${stack} that follows ${name}`, 'see: skep stack ls');
     if (source.pause) throw createPausedFailure(stack);
     return source;
   });

@@ -113,6 +113,10 @@ export const chooseTarget = async (
   history: StackHistory,
   live: LiveState | null,
 ): Promise<TargetChoice> => {
+  const { stack } = plan;
+  // Programs rely on this code, although NOT_FOUND would fit better.
+  if (history.versions.length === 0 && !state.objects.services.some((service) => service.stack === stack))
+    throw new Failure('NO_PREVIOUS_SPEC', `there is no stack ${stack}`, 'see: skep stack ls');
   const findDefault = (): Promise<Version | null> => findDefaultTarget(history, live);
   const version = plan.to == null ? await findDefault() : findNumberedTarget(history, plan.to);
   plan.version = version?.number ?? null;
