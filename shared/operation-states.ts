@@ -12,3 +12,9 @@ export const isOpen = (state: string): state is OpenState => openStates.some((op
 
 /** Whether an operation in this state can no longer change. */
 export const isFinal = (state: string): state is FinalState => finalStates.some((final) => final === state);
+
+/** Tasks can start and crash later, so a full count would contradict the failure of its operation. */
+export const isProgressMisleading = (
+  state: string,
+  { done, total }: { done: number; total: number },
+): boolean => state === 'FAILED' && done >= total;

@@ -1,6 +1,6 @@
 // `skep op`: lists, shows, waits for, cancels and undoes operations.
 import type { Command } from 'commander';
-import { isFinal } from '../../shared/operation-states.ts';
+import { isFinal, isProgressMisleading } from '../../shared/operation-states.ts';
 import { CliError, notFoundError } from '../cli-error.ts';
 import { formatTargetName, formatTargets } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
@@ -45,7 +45,7 @@ const formatOperation = (operation: OperationFieldsFragment): string =>
     `Started:\t${operation.startedAt}`,
     ...(operation.observedAt ? [`Observed:\t${operation.observedAt}`] : []),
     ...(operation.endedAt ? [`Ended:\t\t${operation.endedAt}`] : []),
-    ...(operation.progress
+    ...(operation.progress && !isProgressMisleading(operation.state, operation.progress)
       ? [`Progress:\t${operation.progress.done} of ${operation.progress.total} ${operation.progress.unit}`]
       : []),
     ...(operation.overrides.length > 0 ? [`Overridden:\t${operation.overrides.join(', ')}`] : []),

@@ -3,7 +3,7 @@
 import { Link } from 'wouter';
 import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { describeAction } from '../../../shared/activity/verbs.ts';
-import { isFinal } from '../../../shared/operation-states.ts';
+import { isFinal, isProgressMisleading } from '../../../shared/operation-states.ts';
 import {
   OperationPageDocument,
   type OperationPageQuery,
@@ -203,8 +203,10 @@ export const OperationPage = ({ id }: { id: string }) => {
       text={
         <>
           <State is={toStateName(state)}>{capitalize(formatEnum(state))}</State>
-          {progress && `, ${progress.done} of ${progress.total} ${progress.unit}`}. By {formatActor(actor)},{' '}
-          <Timestamp at={startedAt} />
+          {progress &&
+            !isProgressMisleading(state, progress) &&
+            `, ${progress.done} of ${progress.total} ${progress.unit}`}
+          . By {formatActor(actor)}, <Timestamp at={startedAt} />
           {durationMs !== null && `, took ${formatDuration(durationMs)}`}
           {reason && `: “${reason}”`}
         </>

@@ -58,11 +58,15 @@ export const awaitTasks = async (
   const serviceId = target.id ?? '';
   if (deadline === null) return run.skip('converge', serviceId, 'the caller does not wait for tasks');
   const expected = { clusterId: plan.clusterId, serviceId, deadline, ...options };
+  // As in the plan, the tasks of an unchanged service do not count, unless the deployment has to wait for them.
+  let isCounted = !options.unchanged;
+  const reportProgress = (done: number, total: number): void => {
+    isCounted ||= done < total;
+    if (isCounted) onProgress(serviceId, done, total);
+  };
   try {
     const read = await run.step('converge', serviceId, (report) =>
-      converge(deps.services, run, target, expected, report, (done, total) =>
-        onProgress(serviceId, done, total),
-      ),
+      converge(deps.services, run, target, expected, report, reportProgress),
     );
     if (read && restoreAttempt === undefined) assertHostPortsPublished(read);
   } catch (error) {
@@ -247,10 +251,12 @@ export const executeSteps = async (
         recordChange(context, step, step.id ?? '');
       }),
   );
+  // The progress of a failed deployment must not be replaced by that of its rollback.
+  const isAutomaticRollback = options.restoreAttempt !== undefined && run.operation.action === 'deployStack';
   const shared = {
     versions: new Map(current.services.map(({ id, version }) => [id, version])),
     group: new Map(),
-    onProgress: createTaskProgress(run),
+    onProgress: isAutomaticRollback ? () => undefined : createTaskProgress(run),
   };
   const deployed = services.filter(({ desired }) => desired !== null);
   await startInSlices(deployed, (step) =>

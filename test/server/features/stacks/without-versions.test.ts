@@ -1,5 +1,6 @@
 // Without stored versions, a rollback is built from Docker's previous specs.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { PerformResult } from '../../../support/perform.ts';
 import {
   crashingService,
   type StackSystem,
@@ -13,6 +14,28 @@ describe.concurrent('a stack on a server that stores no versions', () => {
     lab = await startStackSystem({ env: { SKEP_MAX_VERSIONS: '0' } });
   });
   afterAll(() => lab?.system.stop());
+
+  it('counts the tasks of changed services in its progress, and not those of the rollback', async () => {
+    const readProgress = async ({ id }: PerformResult) =>
+      (await lab.system.graphql('query($id: ID!) { operation(id: $id) { progress { done total } } }', { id }))
+        .operation.progress;
+    const same = service('1');
+    await lab.deploy('counted', { same, web: service('1') });
+    expect(await readProgress(await lab.deploy('counted', { same, web: service('2') }))).toEqual({
+      done: 1,
+      total: 1,
+    });
+    const unplaceable = service('3', {
+      deploy: { replicas: 3, placement: { constraints: ['node.labels.no==such'] } },
+    });
+    const failed = await lab.tryDeploy(
+      'counted',
+      { same, web: unplaceable },
+      { rollbackOnFailure: true, deadlineSeconds: 30 },
+    );
+    expect(failed.state).toBe('FAILED');
+    expect(await readProgress(failed)).toEqual({ done: 0, total: 3 });
+  });
 
   it('rolls back only what the last deployment changed, once', async () => {
     await lab.deploy('once', { web: service('1'), api: service('1') });
