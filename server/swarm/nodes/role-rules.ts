@@ -8,6 +8,7 @@ import { Failure } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import {
+  describeEvenManagers,
   getCurrentQuorum,
   getQuorumAfterDemotion,
   getQuorumAfterPromotion,
@@ -34,7 +35,7 @@ export const warnAboutManagerCount = ({ managers }: Quorum): Warning[] => [
     ? [
         {
           code: 'EVEN_MANAGERS',
-          message: `${managers} managers tolerate no more failures than ${managers - 1}`,
+          message: describeEvenManagers(managers),
           target: null,
           nextSteps: [nextStep('Use an odd number of managers')],
         },

@@ -53,7 +53,7 @@ const listRecoverySteps = (managers: readonly ObservedManager[]): string[] => {
   return [
     ...step('ENGINE_DOWN', (nameList) => `start the engine of ${nameList}`),
     ...step('LOCKED', (nameList) => `unlock ${nameList}; ${formatUnlockHint(lockedNames, false)}`),
-    ...step('AGENT_AWAY', (nameList) => `check ${nameList}: no connected agent`),
+    ...step('AGENT_AWAY', (nameList) => `check ${nameList} (no connected agent)`),
     ...managers.filter(hasSwarmError).map(({ name }) => `the swarm of ${name} reports an error`),
     ...step('GONE', (nameList) => `${nameList} left the swarm and cannot come back`),
     ...step('NOT_MANAGER', (nameList) => `${nameList} does not work as a manager`),
@@ -136,7 +136,9 @@ const adviseOnMissingManagers = (managers: readonly ObservedManager[]): Advice |
 
 const formatUpCount = (managers: readonly ObservedManager[]): string => {
   const up = filterByState(managers, 'UP');
-  return `${up.length} of ${managers.length} managers are up (${up.length > 0 ? formatNames(up) : 'none'})`;
+  return up.length === 0
+    ? 'no manager responds'
+    : `${up.length} of ${managers.length} managers are up (${formatNames(up)})`;
 };
 
 const adviseOnLostQuorum = (managers: readonly ObservedManager[], isLocked: boolean): Advice => {
@@ -182,7 +184,11 @@ const hasNoMajority = (managers: readonly ObservedManager[]): boolean =>
 const describeUnreachable = (managers: readonly ObservedManager[]): string => {
   if (managers.length === 0) return 'Skep knows no manager of this cluster; start an agent on one';
   const steps = listRecoverySteps(managers).join('; ');
-  return `the cluster cannot be read: ${formatUpCount(managers)}${steps === '' ? '; their engines do not answer in time' : `; ${steps}`}`;
+  const cause =
+    filterByState(managers, 'UP').length === 0
+      ? formatUpCount(managers)
+      : `the cluster cannot be read, although ${formatUpCount(managers)}`;
+  return `${cause}; ${steps || 'their engines do not answer in time'}`;
 };
 
 /** Returns the next step for a node that was a manager before a recovery. */

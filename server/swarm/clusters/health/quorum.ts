@@ -49,6 +49,12 @@ export const getQuorumAfterPromotion = (nodes: readonly QuorumMember[], ids: Rea
   return computeQuorum(current.managers + added, current.reachable + added);
 };
 
+export const describeEvenManagers = (managers: number): string => {
+  const { tolerates } = computeQuorum(managers, managers);
+  const loss = tolerates === 0 ? 'cannot lose any' : `can lose only ${tolerates}`;
+  return `a cluster with ${managers} managers ${loss}, just like one with ${managers - 1}`;
+};
+
 /** Returns a warning for the operator, or null if the quorum is healthy. */
 export const getQuorumAdvice = ({ managers, reachable, needed, tolerates }: Quorum): string | null => {
   if (managers === 0) return null;
@@ -56,8 +62,7 @@ export const getQuorumAdvice = ({ managers, reachable, needed, tolerates }: Quor
     return `quorum is lost: ${reachable} of ${managers} managers are reachable, but ${needed} are needed`;
   if (reachable < managers) return `${managers - reachable} of ${managers} managers are unreachable`;
   if (managers === 1) return 'there is only one manager; if you lose it, you lose the cluster. Use three';
-  if (managers % 2 === 0)
-    return `${managers} managers tolerate no more failures than ${managers - 1}; use an odd number`;
+  if (managers % 2 === 0) return `${describeEvenManagers(managers)}; use an odd number`;
   if (managers > 7) return `${managers} managers make writes slower; Docker recommends at most seven`;
   return null;
 };

@@ -89,7 +89,7 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
   it('shows the last known state and the logs, also after a restart of the server', async () => {
     await destroyManager();
     const { cause } = await waitForProblem(system, 'CLUSTER_UNREACHABLE');
-    expect(cause).toContain('0 of 1 managers are up');
+    expect(cause).toContain('no manager responds');
     for (const isRestarted of [false, true]) {
       if (isRestarted) {
         await system.server.stop();

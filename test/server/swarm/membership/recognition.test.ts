@@ -93,8 +93,8 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
     // The last of their connections may end a moment later.
     const advice = await until(async () => {
       const { quorum } = await readCluster(system.graphql, cluster);
-      return quorum.advice.includes('0 of 3 managers are up (none)') ? (quorum.advice as string) : null;
+      return quorum.advice.includes('no manager responds') ? (quorum.advice as string) : null;
     }, 'no manager is up');
-    expect(advice).toContain('no connected agent');
+    expect(advice).toMatch(/^no manager responds; check .+ \(no connected agent\)$/);
   });
 });
