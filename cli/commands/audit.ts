@@ -24,7 +24,7 @@ const columns: Column<AuditRecordFieldsFragment>[] = [
   ['AT', ({ at }) => at],
   ['WHO', ({ actor }) => actor.name],
   ['ACTION', ({ action }) => action],
-  ['TARGETS', ({ targets, action }) => formatTargets(targets, action)],
+  ['OBJECTS', ({ targets, action }) => formatTargets(targets, action)],
   ['PHASE', ({ phase }) => phase],
   ['OUTCOME', ({ outcome, failure }) => [outcome, failure?.code].filter(Boolean).join(' ')],
   [

@@ -12,7 +12,7 @@ import { runAction } from '../run-action.ts';
 type AddressOptions = { advertiseAddr?: string; listenAddr?: string; dataPathAddr?: string };
 
 const describeDissolved = (name: string): string =>
-  `Cluster ${name} was dissolved: it has no nodes and runs no tasks. To restore it in a new swarm, or to continue with that, run skep swarm init if necessary, and then: ${sh`skep cluster rebuild ${name} --into NEW --confirm ${name}`}`;
+  `Cluster ${name} was shut down: it has no nodes and runs no tasks. To restore it in a new swarm, or to continue with that, run skep swarm init if necessary, and then: ${sh`skep cluster rebuild ${name} --into NEW --confirm ${name}`}`;
 
 /** @param cluster the `skep cluster` command group */
 export const addClusterRecovery = (runtime: CliRuntime, cluster: Command): void => {

@@ -27,7 +27,7 @@ import { parseDuration, parseEnum, parsePositiveCount } from '../values.ts';
 const columns: Column<OperationFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['ACTION', ({ action }) => action],
-  ['TARGETS', ({ targets, action }) => formatTargets(targets, action)],
+  ['OBJECTS', ({ targets, action }) => formatTargets(targets, action)],
   ['STATE', ({ state, failure }) => (failure ? `${state} ${failure.code}` : state)],
   ['BY', ({ actor }) => actor.name],
   ['STARTED', ({ startedAt }) => formatTimeAgo(startedAt)],
@@ -49,7 +49,7 @@ const formatOperation = (operation: OperationFieldsFragment): string =>
       ? [`Progress:\t${operation.progress.done} of ${operation.progress.total} ${operation.progress.unit}`]
       : []),
     ...(operation.overrides.length > 0 ? [`Overridden:\t${operation.overrides.join(', ')}`] : []),
-    'Targets:',
+    'Objects:',
     ...operation.targets.map(({ kind, name, state, failure }) => {
       // If the whole operation failed, the failure printed below already includes this message.
       const detail = failure && !operation.failure ? ` (${getCause(failure)})` : '';

@@ -242,7 +242,7 @@ const addRollback = (runtime: CliRuntime, stack: Command): void => {
         const { formatStackPlan } = await import('../output/format-stack-plan.ts');
         const target =
           report.restoredVersion === null ? 'Docker’s previous specs' : `version ${report.restoredVersion}`;
-        session.out(`${formatStackPlan(report)}\n\nTarget: ${target}`);
+        session.out(`${formatStackPlan(report)}\n\nRolls back to: ${target}`);
         if (result.operation.state !== 'SUCCEEDED') return reportResult(session, result);
         printWarnings(session, result.operation.warnings);
         return 'succeeded';

@@ -100,7 +100,7 @@ export const failureCodes = {
   MEMBERS_LEFT_BEHIND: 'Some members have no connected agent and would not leave.',
   MAJORITY_RECOVERABLE: 'Enough managers can come back. Start or unlock their engines instead.',
   // Results
-  PARTIAL: 'Some targets failed.',
+  PARTIAL: 'The change failed for some of its objects.',
   CANCELLED: 'The operation was cancelled before it began.',
   OUT_OF_SEQUENCE: 'Others kept changing the object.',
   JOIN_TOKEN_INVALID: 'The cluster rejected the join token.',
@@ -135,7 +135,7 @@ export const failureCodes = {
   FETCH_FAILED: 'The git repository could not be fetched. See the message.',
   FILE_UNSUPPORTED: 'A needed file is in a submodule, in Git LFS or outside the repository, or is too large.',
   NOT_BACK: 'The host did not come back in time. The node stays in drain.',
-  NOT_BEGUN: 'An earlier target failed or time ran out, so this one did not begin.',
+  NOT_BEGUN: 'The change of an earlier object failed or time ran out, so this one did not begin.',
   OUTCOME_UNKNOWN: 'The change may have happened. Check before you repeat it.',
   ENGINE_UNREACHABLE: 'The host’s engine does not answer.',
   ENGINE_TIMEOUT: 'The engine did not answer in time.',

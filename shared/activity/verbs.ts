@@ -33,7 +33,7 @@ const mutationVerbs: Readonly<Record<MutationName, Verb>> = {
   deleteWebhook: ['delete', 'deleting', 'deleted', 'the webhook {}'],
   demoteNodes: ['demote', 'demoting', 'demoted', '{} to worker'],
   deployStack: ['deploy', 'deploying', 'deployed'],
-  dissolveCluster: ['dissolve', 'dissolving', 'dissolved'],
+  dissolveCluster: ['shut down', 'shutting down', 'shut down', 'the swarm of {}'],
   drainNodes: ['drain', 'draining', 'drained'],
   followStack: ['make', 'making', 'made', '{} follow git'],
   forgetCluster: ['forget', 'forgetting', 'forgot'],

@@ -57,7 +57,7 @@ describe.skipIf(browserSkipReason)(`approvals in the console${browserSkipReason 
 
   it('offers approvals at adoption, and approves root access only for named users', async () => {
     await owner.page.getByRole('button', { name: 'Adopt it' }).click();
-    await dialog.getByLabel('Then choose what to approve').check();
+    await dialog.getByLabel('Review the resources that the stacks use afterwards').check();
     await confirmAction(dialog, 'Adopt', 'ours');
     const socket = dialog.getByRole('checkbox', { name: /docker\.sock.*Amounts to root/ });
     expect(await socket.isChecked()).toBe(false);

@@ -12,9 +12,9 @@ describe.skipIf(browserSkipReason)(`grants in the console${browserSkipReason ?? 
   let fixture: ConsoleFixture;
   let dialog: Locator;
 
-  const findGrant = (number: number): Locator => dialog.getByRole('group', { name: `Grant ${number}` });
+  const findGrant = (number: number): Locator => dialog.getByRole('group', { name: `Role ${number}` });
   const addStackGrant = async (stacks: string): Promise<void> => {
-    await dialog.getByRole('button', { name: 'Add a grant' }).click();
+    await dialog.getByRole('button', { name: 'Add another role' }).click();
     await findGrant(2).getByRole('combobox', { name: /^Role/ }).selectOption('Operator');
     await findGrant(2).getByLabel('Applies to').selectOption('Some stacks');
     await findGrant(2)
@@ -36,7 +36,7 @@ describe.skipIf(browserSkipReason)(`grants in the console${browserSkipReason ?? 
     await dialog.getByRole('textbox', { name: /^Name/ }).fill('team');
     await addStackGrant('shop-*,  blog');
     await findGrant(2).getByLabel('All clusters').uncheck();
-    await dialog.getByText('Select a cluster for grant 2.').waitFor();
+    await dialog.getByText('Select a cluster for role 2.').waitFor();
     expect(await dialog.getByRole('button', { name: 'Create the key' }).isDisabled()).toBe(true);
     await findGrant(2).getByLabel('production').check();
     await findGrant(2).getByText('More permissions').click();
@@ -61,7 +61,7 @@ describe.skipIf(browserSkipReason)(`grants in the console${browserSkipReason ?? 
       .waitFor();
 
     await page.getByRole('button', { name: 'Edit team' }).click();
-    await dialog.getByRole('button', { name: 'Remove grant 1' }).click();
+    await dialog.getByRole('button', { name: 'Remove role 1' }).click();
     await confirmAction(dialog, 'Change the grants', 'only its stacks');
     expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
     expect(await readGrants()).toEqual([stackGrant]);

@@ -81,7 +81,7 @@ export const planServiceUndo = async (
   const isJob = stored?.isJob || service?.mode.endsWith('_JOB');
   if (isJob || (kind === 'once' && hasTasksAfterwards))
     return cannotUndo(
-      `${name} ${isJob ? 'is a job' : 'runs once'}, and restoring it would run it again${restoreCommand ? `; to do that: ${restoreCommand}` : ''}`,
+      `${name} ${isJob ? 'is a job' : 'is a one-time service'}, and restoring it would run it again${restoreCommand ? `; to do that: ${restoreCommand}` : ''}`,
     );
   const restoreVersion = (to: number, text: string): UndoSteps => {
     const input = { cluster: clusterId, service: service?.id ?? name, to };

@@ -52,7 +52,8 @@ export const checkConfirmed = ({ name }: Cluster, confirm: string): void => {
  * @throws Failure NOT_ADOPTED, CLUSTER_SPLIT, CLUSTER_CHANGED, NOT_FOUND
  */
 export const checkWritable = (cluster: Cluster): void => {
-  if (cluster.dissolvedAt) throw new Failure('NOT_FOUND', `cluster ${cluster.name} was dissolved`);
+  if (cluster.dissolvedAt)
+    throw new Failure('NOT_FOUND', `cluster ${cluster.name} was shut down, and has no nodes`);
   if (!cluster.adoptedAt)
     throw new Failure(
       'NOT_ADOPTED',

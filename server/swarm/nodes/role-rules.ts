@@ -129,7 +129,11 @@ export const checkDemotionRules = (
   const leaving = nodes.filter(isLeavingRaft);
   const demotedIds = new Set([...managers, ...leaving].map(({ id }) => id));
   if (!nodes.some((node) => isRaftMember(node) && !demotedIds.has(node.id)))
-    throw new Failure('LAST_MANAGER', 'no manager would remain', 'keep one, or dissolve the cluster');
+    throw new Failure(
+      'LAST_MANAGER',
+      'no manager would remain',
+      'keep one, or shut the cluster down with skep cluster dissolve',
+    );
   checkQuorum(nodes, managers, leaving);
   const after = getQuorumAfterDemotion(nodes, demotedIds);
   const guards: Guard[] = [];

@@ -68,7 +68,7 @@ export const authorizeTemporary = async (
   if (kind !== 'server')
     throw new Failure(
       'INVALID_ARGUMENT',
-      `${read.service.name} ${kind === 'once' ? 'runs once' : 'is periodic'}, and moving it would start another run`,
+      `${read.service.name} ${kind === 'once' ? 'is a one-time service' : 'is periodic'}, and moving it would start another run`,
     );
   authorizeChange(deps, actor, getServicePlace(clusterId, read.service), toAccessRequest(read));
 };

@@ -61,7 +61,7 @@ it('prints the plan of a rollback, and what a deployment and a rollback did to e
   for (const line of [
     /^service print_same unchanged\nservice print_web updated \(bb:1\)\nservice print_old removed$/m,
     /^update +service +print_web +Env.V: changed; 1 task to restart$/m,
-    /^Target: version 1$/m,
+    /^Rolls back to: version 1$/m,
     /^service print_old created \(bb:1\)$/m,
     /^Rolled print back to version 1.$/m,
   ])

@@ -179,7 +179,7 @@ export default () => {
         <DateFilter />
         {activeFilters.length > 0 && (
           <Button icon="close" onClick={() => setSearch({})}>
-            Only one {activeFilters[0]}
+            Only one {activeFilters[0] === 'target' ? 'object' : activeFilters[0]}
           </Button>
         )}
       </search>

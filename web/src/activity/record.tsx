@@ -67,7 +67,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
             Who: `${actor.name}, ${formatEnum(actor.kind)}`,
             Kind: formatEnum(phase),
             Result: outcome && formatEnum(outcome),
-            Targets: targets.map(({ kind, name }) => `${formatEnum(kind)} ${name}`).join(', ') || null,
+            Objects: targets.map(({ kind, name }) => `${formatEnum(kind)} ${name}`).join(', ') || null,
             Cluster: record.cluster?.name,
             Operation: operationId && <Link href={`/activity/${operationId}`}>{operationId}</Link>,
             Address: record.sourceAddress,

@@ -26,7 +26,7 @@ export const useApprovalOffer = (
   return {
     field: count > 0 && (
       <Checkbox
-        label="Then choose what to approve"
+        label="Review the resources that the stacks use afterwards"
         text={`The stacks use ${plural(count, 'outside resource')}, such as host paths or shared networks. With approvals, teams and pipelines can deploy them without wider permissions.`}
         isOn={isAccepted}
         onChange={setAccepted}

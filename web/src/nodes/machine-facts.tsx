@@ -97,7 +97,7 @@ export const AgentSection = ({ host }: { host: HostDetails }) => {
           'Audit log': auditWitness?.contradiction ? (
             <span className="bad">differs from the agent’s copy</span>
           ) : (
-            auditWitness?.newest && `the agent holds a signature of records 1 to ${auditWitness.newest.seq}`
+            auditWitness?.newest && `the agent can detect tampering up to record ${auditWitness.newest.seq}`
           ),
           'Host ID': <code>{host.id}</code>,
         }}

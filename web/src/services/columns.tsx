@@ -86,7 +86,8 @@ export const serviceColumns: readonly Column<ListedService>[] = [
     cell: (service) => {
       const completed = formatJobProgress(service);
       if (completed !== null) return completed;
-      if (isBetweenRuns(service)) return service.runStatus?.nextRunAt ? 'periodic' : 'once';
+      if (service.runStatus?.state === 'IDLE') return 'on demand';
+      if (isBetweenRuns(service)) return service.runStatus?.nextRunAt ? 'periodic' : 'one-time';
       return (
         <>
           {service.mode === 'GLOBAL' && <span className="quiet small w">global </span>}

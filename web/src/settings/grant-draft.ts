@@ -38,8 +38,8 @@ export const toGrantInputs = (drafts: readonly GrantDraft[]): GrantInput[] =>
 /** Returns what is missing from the grants, or undefined. */
 export const findGrantsError = (drafts: readonly GrantDraft[]): string | undefined => {
   for (const [index, { clusters, stacks }] of toGrantInputs(drafts).entries()) {
-    if (clusters?.length === 0) return `Select a cluster for grant ${index + 1}.`;
-    if (stacks?.length === 0) return `Enter a stack for grant ${index + 1}.`;
+    if (clusters?.length === 0) return `Select a cluster for role ${index + 1}.`;
+    if (stacks?.length === 0) return `Enter a stack for role ${index + 1}.`;
   }
   return undefined;
 };

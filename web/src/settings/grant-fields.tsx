@@ -174,12 +174,12 @@ export const GrantFields = ({
         };
         return (
           <fieldset key={grant.id} className="grant">
-            <legend>Grant {index + 1}</legend>
+            <legend>{grants.length === 1 ? 'Access' : `Role ${index + 1}`}</legend>
             {grants.length > 1 && (
               <Button
                 variant="bare"
                 icon="close"
-                label={`Remove grant ${index + 1}`}
+                label={`Remove role ${index + 1}`}
                 onClick={() => onChange(grants.toSpliced(index, 1))}
               />
             )}
@@ -195,7 +195,7 @@ export const GrantFields = ({
       })}
       <div>
         <Button icon="plus" onClick={addGrant}>
-          Add a grant
+          Add another role
         </Button>
       </div>
     </>

@@ -46,7 +46,7 @@ const sum = (values: readonly (number | null | undefined)[]): number | null =>
 const getStackState = (services: readonly ListedService[]): readonly [StateName, string] => {
   const states = services.map(getServiceState);
   const isResting = ([is, text]: readonly [StateName, string]): boolean =>
-    is === 'ok' ? text !== 'Running' : text === 'Not started';
+    is === 'ok' ? text !== 'Running' : text === 'Idle';
   return states.find((state) => !isResting(state)) ?? states[0] ?? ['off', 'No services'];
 };
 

@@ -24,7 +24,7 @@ export default ({
   const action: Action = {
     title: 'Roll back',
     subject: target === null ? name : `${name} to version ${target}`,
-    meaning: 'Deploys the earlier version again. Jobs and other services that run once are not started.',
+    meaning: 'Deploys the earlier version again. Jobs and other one-time services are not started.',
     permission: 'service:write',
     key: JSON.stringify([cluster, name, to]),
     run: async (args) => {

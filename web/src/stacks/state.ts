@@ -13,20 +13,21 @@ const runStates: Record<NonNullable<Service['runStatus']>['state'], [StateName, 
   WAITING: ['ok', 'Waiting for its next run'],
   COMPLETED: ['ok', 'Completed'],
   FAILED: ['bad', 'Its last run failed'],
-  IDLE: ['off', 'Not started'],
+  IDLE: ['off', 'Idle'],
 };
 
 /** Whether a periodic or one-time service is between runs, so that no task of it is missing. */
 export const isBetweenRuns = ({ runStatus }: Pick<Service, 'runStatus'>): boolean =>
   runStatus !== null && runStatus.state !== 'RUNNING';
 
-/** Returns a text such as `Runs once, completed`, or null unless the service is between runs. */
+/** Returns a text such as `One-time service, completed`, or null unless the service is between runs. */
 export const describeRuns = ({ runStatus }: Pick<Service, 'runStatus'>): string | null => {
   if (runStatus === null || runStatus.state === 'RUNNING') return null;
   const { state, nextRunAt } = runStatus;
+  if (state === 'IDLE') return 'Idle until a scheduler or a user starts it';
   return nextRunAt
     ? `Periodic, next run ${formatDateTime(nextRunAt)}`
-    : `Runs once, ${runStates[state][1].toLowerCase()}`;
+    : `One-time service, ${runStates[state][1].toLowerCase()}`;
 };
 
 /** Attaches to each service its most severe problem. */

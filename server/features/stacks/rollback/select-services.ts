@@ -53,7 +53,7 @@ export const selectServices = (
     if (kind === 'once')
       leaveAlone(
         name,
-        `${name} runs once and is left alone, because restoring it would run it again; if it is a server, deploy it with the label ${kindLabel}=server`,
+        `${name} is a one-time service and is left alone, because restoring it would run it again; if it is a server, deploy it with the label ${kindLabel}=server`,
       );
     else if (kind !== 'scheduled') selection.restored.push(service);
     else if (isRunning || !differs(name))

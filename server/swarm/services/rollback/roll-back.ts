@@ -58,7 +58,7 @@ const warnOfRun = (name: string, current: ServiceRead | null, target: ServiceSpe
     !isJob(current.service) &&
     isDeepStrictEqual(pickTaskFields(current.stored.spec), pickTaskFields(target));
   if (kind === 'server' || keepsTasks || target.Mode?.Replicated?.Replicas === 0) return [];
-  const message = `${name} ${kind === 'once' ? 'is meant to run once' : 'is periodic'}, and restoring it runs it now`;
+  const message = `${name} ${kind === 'once' ? 'is a one-time service' : 'is periodic'}, and restoring it runs it now`;
   return [{ code: 'RUNS_AGAIN', message, target: current?.service.id ?? null }];
 };
 

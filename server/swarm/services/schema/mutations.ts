@@ -92,7 +92,7 @@ operationMutation(scaleServiceMutation, {
   }),
 });
 operationMutation(rollbackServiceMutation, {
-  description: `Rolls a service back to its previous spec and waits until that is complete. Cancels a running update first. Warning ROLLBACK_CHANGES lists what will change, and RUNS_AGAIN says that it starts a periodic service or one that runs once. Skep’s own writes of credentials and temporary constraints do not count as a change. NO_PREVIOUS_SPEC: there is none, as after an automatic rollback; the previous spec is the current one; or a network, secret or config that it needs is gone. UPDATE_PAUSED: Docker paused the rollback. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
+  description: `Rolls a service back to its previous spec and waits until that is complete. Cancels a running update first. Warning ROLLBACK_CHANGES lists what will change, and RUNS_AGAIN says that it starts a periodic or one-time service. Skep’s own writes of credentials and temporary constraints do not count as a change. NO_PREVIOUS_SPEC: there is none, as after an automatic rollback; the previous spec is the current one; or a network, secret or config that it needs is gone. UPDATE_PAUSED: Docker paused the rollback. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     ...serviceTargetFields(t),
     to: t.int({

@@ -181,6 +181,6 @@ describe('all managers are lost, on simulated engines', () => {
   it('does not call the quorum of a dissolved cluster fine', async () => {
     await pasteOrFail(shell, 'skep cluster dissolve test --confirm test');
     const { output } = await readAdvice(shell, 'skep cluster advice test');
-    expect(output).toContain('Cluster test was dissolved');
+    expect(output).toContain('Cluster test was shut down');
   });
 });

@@ -71,7 +71,10 @@ it('drains their node without changing them or waiting for them', async () => {
   });
   expect(drain).toMatchObject({ state: 'SUCCEEDED' });
   expect(drain.warnings).toContainEqual(
-    expect.objectContaining({ code: 'NOT_GRACEFUL', message: expect.stringContaining('import runs once') }),
+    expect.objectContaining({
+      code: 'NOT_GRACEFUL',
+      message: expect.stringContaining('import is a one-time service'),
+    }),
   );
   for (const name of ['import', 'cleanup', 'migrate'])
     expect((await lab.inspect(name)).PreviousSpec).toBeUndefined();
