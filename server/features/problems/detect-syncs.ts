@@ -1,9 +1,9 @@
 // Detects stacks whose sync failed or waits. What a bad commit does to its services is listed under that problem.
 import { shortenCommitId } from '../../../shared/git-wording.ts';
-import { sh } from '../../../shared/shell-quote.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
+import { formatSyncCommand } from '../git/follow/blockers.ts';
 import type { GitSource, SyncAttempt, SyncIssue } from '../git/follow/source.ts';
 import { getIssue, getSyncState } from '../git/follow/sync-state.ts';
 import type { Repositories } from '../git/repository/repository.ts';
@@ -38,7 +38,7 @@ const suggestFix = (
     return nextStep(capitalize(failure.hint));
   return nextStep(
     kind === 'RETRYING' ? 'Wait for the next try, or sync now' : 'Push a fix, or try the same commit again',
-    sh`skep repo sync ${repositories.get(repositoryId)?.name ?? repositoryId} ${stack}`,
+    formatSyncCommand({ repositories }, source),
     {
       name: 'syncRepository',
       input: { repository: repositoryId, cluster: source.clusterId, stacks: [stack] },

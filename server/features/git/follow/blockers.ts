@@ -35,6 +35,11 @@ export const formatFollowCommand = (
     ...flags,
   ].join(' ');
 
+export const formatSyncCommand = (
+  { repositories }: { repositories: Pick<RightsDeps['repositories'], 'get'> },
+  { stack, repositoryId }: GitSource,
+): string => sh`skep repo sync ${repositories.get(repositoryId)?.name ?? repositoryId} ${stack}`;
+
 export const hashApprovals = (deps: RightsDeps, source: GitSource): string =>
   hash(
     'sha256',
@@ -99,7 +104,7 @@ export const findBlocker = async (
     return waitForUser(
       refusal.message,
       'push a commit that protects the data, or deploy this one anyway',
-      formatFollowCommand(deps, source),
+      formatSyncCommand(deps, source),
     );
   if (refusal.code !== 'FORBIDDEN' && refusal.code !== 'INVALID_ARGUMENT') return null;
   const { clusterId, stack: name } = source;

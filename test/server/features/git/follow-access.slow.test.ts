@@ -100,11 +100,17 @@ describe('the rights of a followed stack', () => {
       await until(async () => (await fixture.listProblems('rows'))[0], 'the wait is listed'),
     ).toMatchObject({
       cause: expect.stringContaining('rows_old'),
-      nextStep: { command: 'skep stack follow rows --repo rows -c rows.yml' },
+      nextStep: { command: 'skep repo sync rows rows' },
     });
     expect(await fixture.listTaskIds('rows_db')).toEqual(tasks);
     await repo.follow({ rows: {} });
     await fixture.waitForCommit('rows', id);
+
+    const { key } = await fixture.createKey('rows', { role: 'OPERATOR', stacks: ['rows'] });
+    const nextId = await repo.push({ 'rows.yml': toFile('newer') });
+    await fixture.waitForSource('rows', needsApproval(nextId));
+    expect(await repo.sync({}, key)).toMatchObject({ state: 'SUCCEEDED' });
+    await fixture.waitForCommit('rows', nextId);
   });
 
   it('warn a team before and after its sync leaves data behind', async () => {
