@@ -30,7 +30,9 @@ const suggestFix = (
   const { stack, repositoryId, status } = source;
   if (command)
     return nextStep(
-      capitalize(failure.hint?.replace(`: ${command}`, '') ?? 'Follow it again'),
+      // An issue that 0.3.0 stored has no steps.
+      failure.nextSteps?.[0]?.text ??
+        capitalize(failure.hint?.replace(`: ${command}`, '') ?? 'Follow it again'),
       command,
       stepView('STACK'),
     );

@@ -1,8 +1,10 @@
 // Finds what a refused sync waits for: a permission, an approval, or an object outside its stack.
 import { hash } from 'node:crypto';
 import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
-import { Failure, type FailureInfo, toFailureInfo } from '../../../platform/failure.ts';
+import { capitalize } from '../../../platform/capitalize.ts';
+import { Failure, type FailureCode, type FailureInfo, toFailureInfo } from '../../../platform/failure.ts';
 import { formatNames } from '../../../platform/format-names.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import { isHostKind } from '../../../swarm/approvals/approval.ts';
 import { listRequirements, type Requirement } from '../../stacks/approvals/requirements.ts';
 import type { ObjectName } from '../../stacks/order.ts';
@@ -50,9 +52,20 @@ export const hashApprovals = (deps: RightsDeps, source: GitSource): string =>
       .join('\n'),
   );
 
+/** With the command as a step, the API can tell each reader whether to run it or whom to ask. */
+export const toFailureWithCommand = (
+  code: FailureCode,
+  message: string,
+  hint: string,
+  command: string,
+): FailureInfo =>
+  toFailureInfo(
+    new Failure(code, message, `${hint}: ${command}`, { nextSteps: [nextStep(capitalize(hint), command)] }),
+  );
+
 export const waitForUser = (message: string, hint: string, command: string): AttemptIssue => ({
   kind: 'NEEDS_APPROVAL',
-  failure: toFailureInfo(new Failure('FORBIDDEN', message, `${hint}: ${command}`)),
+  failure: toFailureWithCommand('FORBIDDEN', message, hint, command),
   command,
 });
 
@@ -68,7 +81,7 @@ export const findMissingPermission = (
   if (!object) return null;
   return waitForUser(
     `the ${object.kind.toLowerCase()} ${object.name} requires the permission ${writePermissions[object.kind]}, which ${source.followedBy} did not have when following ${source.stack}`,
-    'ask someone who has it to follow the stack again',
+    'follow the stack again with that permission',
     formatFollowCommand(deps, source),
   );
 };

@@ -1,9 +1,10 @@
 // Turns the collected inputs of a source into its status.
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
+import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { DeployedCommit } from '../../../swarm/versions/version.ts';
 import type { BlockedInputs } from '../inputs/inputs.ts';
-import { formatFollowCommand } from './blockers.ts';
+import { formatFollowCommand, toFailureWithCommand } from './blockers.ts';
 import type { RightsDeps } from './rights.ts';
 import { dropRequest, type GitSource, type SourceInputs, type SyncIssue, type SyncStatus } from './source.ts';
 import { isDeployed } from './sync-state.ts';
@@ -17,9 +18,33 @@ export const waitsForVariables = ({ status }: BlockedInputs): boolean =>
 
 const toIssue = (kind: SyncIssue['kind'], message: string, hint: string, command?: string): InputIssue => ({
   kind,
-  failure: toFailureInfo(new Failure('INVALID_ARGUMENT', message, command ? `${hint}: ${command}` : hint)),
+  failure: command
+    ? toFailureWithCommand('INVALID_ARGUMENT', message, hint, command)
+    : toFailureInfo(new Failure('INVALID_ARGUMENT', message, hint)),
   ...(command && { command }),
 });
+
+/** Separates what anyone who can push may do from what needs the permission to follow. */
+const listObstacleSteps = (deps: Deps, source: GitSource, { status }: BlockedInputs): NextStep[] => {
+  const follow = (text: string, flags: string): NextStep =>
+    nextStep(text, formatFollowCommand(deps, source, flags));
+  switch (status) {
+    case 'MISSING_VARIABLES':
+      return [
+        nextStep(`Commit a default such as \${NAME:-}, or write $$ for a dollar sign`),
+        follow('Or store the values', '--variables-file FILE'),
+      ];
+    case 'ENCRYPTED_FILE':
+      return [follow('Give Skep the output of sops --decrypt once', '--local-file PATH=FILE')];
+    case 'RELATIVE_MOUNT':
+      return [
+        follow('Deliver committed files as configs', '--mounts-as-configs'),
+        follow('Or mount a folder of the nodes', '--host-folder FOLDER'),
+      ];
+    default:
+      return [];
+  }
+};
 
 const findInputIssue = (deps: Deps, source: GitSource, inputs: SourceInputs | null): InputIssue | null => {
   if (!inputs)
@@ -44,7 +69,11 @@ const findInputIssue = (deps: Deps, source: GitSource, inputs: SourceInputs | nu
       'review the commit, then confirm',
       formatFollowCommand(deps, source),
     );
-  return toIssue(waitsForVariables(inputs) ? 'NEEDS_INPUT' : 'FAILED', inputs.message, inputs.hint);
+  const nextSteps = listObstacleSteps(deps, source, inputs);
+  return {
+    kind: waitsForVariables(inputs) ? 'NEEDS_INPUT' : 'FAILED',
+    failure: toFailureInfo(new Failure('INVALID_ARGUMENT', inputs.message, inputs.hint, { nextSteps })),
+  };
 };
 
 /** @param head has no inputs if the options cannot be decrypted. */

@@ -1,6 +1,7 @@
 // Anyone who can push has the rights of a source. These never exceed what its creator had and approved by name.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createRequester } from '../../../../lab/client.ts';
 import { type FollowFixture, startFollowFixture, toStackFile } from '../../../support/git/follow-fixture.ts';
 import { writingCommand } from '../../../support/services.ts';
 import { service } from '../../../support/stack-system.ts';
@@ -18,6 +19,14 @@ const needsApproval = (id: string) => ({
 describe('the rights of a followed stack', () => {
   let fixture: FollowFixture;
   let admin: string;
+
+  const readSteps = async (stack: string, key = fixture.system.server.adminKey): Promise<unknown> => {
+    const { gitSources } = await createRequester(() => fixture.system.server.url, key)(
+      'query($stack: String!) { gitSources(stack: $stack) { issue { failure { nextSteps { command ask } } } } }',
+      { stack },
+    );
+    return gitSources[0].issue.failure.nextSteps;
+  };
   let gitOperator: string;
 
   beforeAll(async () => {
@@ -70,6 +79,10 @@ describe('the rights of a followed stack', () => {
       severity: 'WARNING',
       nextStep: { command: 'skep stack follow held --repo held -c held.yml --approve' },
     });
+    const { key: teamKey } = await fixture.createKey('held', { role: 'OPERATOR', stacks: ['held'] });
+    const { command } = problem.nextStep;
+    expect(await readSteps('held')).toEqual([{ command, ask: null }]);
+    expect(await readSteps('held', teamKey)).toEqual([{ command, ask: expect.stringMatching(/^an /) }]);
     expect((await repo.sync()).failure.code).toBe('FORBIDDEN');
     expect(await fixture.listReleases('held_web')).toEqual(['1']);
 
@@ -109,6 +122,7 @@ describe('the rights of a followed stack', () => {
     const { key } = await fixture.createKey('rows', { role: 'OPERATOR', stacks: ['rows'] });
     const nextId = await repo.push({ 'rows.yml': toFile('newer') });
     await fixture.waitForSource('rows', needsApproval(nextId));
+    expect(await readSteps('rows', key)).toEqual([{ command: 'skep repo sync rows rows', ask: null }]);
     expect(await repo.sync({}, key)).toMatchObject({ state: 'SUCCEEDED' });
     await fixture.waitForCommit('rows', nextId);
   });
