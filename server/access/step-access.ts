@@ -61,17 +61,21 @@ const commandRequirements: readonly (readonly [RegExp, Requirement])[] = [
 const viewRequirements: Partial<Record<StepView['kind'], Requirement>> = {
   SERVICE_EDITOR: inStack('service:write'),
   SERVICE_LOGS: inStack('log:read'),
+  NODE: inCluster('cluster:read'),
   NODES: inCluster('cluster:read'),
 };
 
+const listCommandRequirements = (command: string): Requirement[] =>
+  [...command.matchAll(/(?:^|&& |; |\$\()skep (?:--cluster \S+ )?([^&;]*)/g)].map(
+    ([, words = '']) =>
+      commandRequirements.find(([pattern]) => pattern.test(words))?.[1] ?? inCluster('cluster:read'),
+  );
+
 /** Returns nothing for a step that is only text, or a command for a shell on a host. */
-const listRequirements = ({ command, view }: NextStep): Requirement[] =>
-  command === null
-    ? [(view && viewRequirements[view.kind]) ?? []].flat()
-    : [...command.matchAll(/(?:^|&& |; |\$\()skep (?:--cluster \S+ )?([^&;]*)/g)].map(
-        ([, words = '']) =>
-          commandRequirements.find(([pattern]) => pattern.test(words))?.[1] ?? inCluster('cluster:read'),
-      );
+const listRequirements = ({ command, view }: NextStep): Requirement[] => {
+  const viewRequirement = view && viewRequirements[view.kind];
+  return [...listCommandRequirements(command ?? ''), ...(viewRequirement ? [viewRequirement] : [])];
+};
 
 const nameRole = (requirements: readonly Requirement[]): string => {
   const isCoveredBy = (role: readonly Permission[]): boolean =>

@@ -1,27 +1,28 @@
 // Shows a problem to a caller whose grant is limited to stacks: without other stacks, and with steps that it can take.
 
+import { findWhomTeamsAsk } from '../../access/step-access.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { Explanation, Problem } from './problem.ts';
 
 /** Matches a `skep` command about nodes, hosts or anything else outside a stack. */
-const clusterCommandPattern =
-  /(?:^|&& |; )skep (?!service |stack (?!follow )|network ls|repo sync |op wait )/;
+const clusterCommandPattern = /(?:^|&& |; )skep (?!service |stack |repo )/;
 
 /** Matches the updates that a grant for stacks allows only through a stack file. */
 const stackFileFlagPattern = /^skep service update --(mount|label-add) (.+) \S+$/;
 
-/** The command is left out, because only the problem of the whole cluster names its risks for other stacks. */
+/** A command for the cluster is left out, because only the problem of the whole cluster names its risks for other stacks. */
 const toStackStep = (step: NextStep): NextStep => {
   const [, flag, value] = stackFileFlagPattern.exec(step.command ?? '') ?? [];
   if (flag)
     return nextStep(
       `${step.text} in the stack file${flag === 'mount' ? '' : `, with ${value} under deploy.labels`}, and deploy it`,
     );
-  if (!clusterCommandPattern.test(step.command ?? '')) return step;
-  if (step.text.startsWith('Wait ')) return nextStep(step.text);
-  const [request = ''] = step.text.split('. ', 1);
-  return nextStep(`Ask an operator of the cluster: ${request.charAt(0).toLowerCase()}${request.slice(1)}`);
+  const ask = findWhomTeamsAsk(step);
+  if (ask === null || !clusterCommandPattern.test(step.command ?? '')) return step;
+  // The step only shows a maintenance, for which the team can wait without asking.
+  if (step.view?.kind === 'MAINTENANCE') return nextStep(step.text);
+  return { ...nextStep(step.text), ask };
 };
 
 /** @param downHostnames the lost nodes that explain the problem, whose own problems the caller does not see. */

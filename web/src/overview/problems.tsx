@@ -32,6 +32,9 @@ const toSentence = (text: string): string => `${localizeTimes(text)}${/[.!?”"]
 
 const toProblemPlace = ({ clusterId, stack }: ProblemSummary): PlaceFilter => ({ cluster: clusterId, stack });
 
+const describeStep = ({ text, ask }: ProblemSummary['nextStep']): string =>
+  ask === null ? toSentence(text) : `${toSentence(text)} Ask ${ask}.`;
+
 const NextStep = ({
   problem,
   isFirst,
@@ -165,9 +168,9 @@ export const ProblemList = ({
                 Cause: {toSentence(cause)}
                 {problem.silencedUntil && ` Silenced until ${formatTimeWithDay(problem.silencedUntil)}.`}
               </p>
-              {!isSelfExplanatory(nextStep) && <p>{toSentence(nextStep.text)}</p>}
+              {!isSelfExplanatory(nextStep) && <p>{describeStep(nextStep)}</p>}
               {alternativeStep && !isSelfExplanatory(alternativeStep) && (
-                <p>Alternative: {toSentence(alternativeStep.text)}</p>
+                <p>Alternative: {describeStep(alternativeStep)}</p>
               )}
               <Symptoms problem={problem} />
               {crash && <CrashLog key={`${crash.id} ${crash.cause}`} problem={crash} />}

@@ -154,6 +154,14 @@ it('tells a team to correct a mount in its stack file', () => {
   );
 });
 
+it('tells a team whom to ask for a change of a node, without its command', () => {
+  const next = nextStep('Add the label', 'skep node update --label-add disk=ssd b');
+  expect(toStackExplanation({ cause: 'no node fits', next }, []).next).toEqual({
+    ...nextStep('Add the label'),
+    ask: 'an operator of the cluster',
+  });
+});
+
 it('names the next step: a command that works verbatim', () => {
   const stepOf = (spec: object, nodes: NodeObservation[], tasks: PlacedTask[] = [], ports: string[] = []) => {
     const needs = { ...getTaskRequirements(spec as never, []), hostPorts: ports };
