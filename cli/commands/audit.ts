@@ -13,6 +13,7 @@ import {
 } from '../generated/documents.ts';
 import { formatSummary, isSummarized, readLastRecords, toSummaryFilter } from '../output/audit-summary.ts';
 import { formatError } from '../output/format-finding.ts';
+import { formatJson } from '../output/format-json.ts';
 import { type Column, formatValue, printList } from '../output/print.ts';
 import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
@@ -138,7 +139,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       }
       const printRecord = (record: AuditRecordFieldsFragment): void =>
         session.out(
-          session.format === 'json' ? JSON.stringify(toRow(record)) : formatRecordLine(toRow(record)),
+          session.format === 'json' ? formatJson(toRow(record), 0) : formatRecordLine(toRow(record)),
         );
       for (const record of records) printRecord(record);
       if (eventCursor === undefined) return 'succeeded';

@@ -29,11 +29,12 @@ const toStepExtension = (step: NextStep) => ({
 const toFindingExtensions = ({ title, subjects, nextSteps }: FindingDetails) => ({
   ...(title !== undefined && { title }),
   ...(subjects && {
-    subjects: subjects.map(({ kind, id, name, detail, nextStep }) => ({
+    subjects: subjects.map(({ kind, id, name, detail, code, nextStep }) => ({
       kind,
       subjectId: id,
       name,
       detail: detail ?? null,
+      code: code ?? null,
       nextStep: nextStep ? toStepExtension(nextStep) : null,
     })),
   }),

@@ -29,6 +29,11 @@ const SubjectRef = builder.objectRef<SubjectSource>('Subject').implement({
       description: 'One line on what happens to this object, without its name and without advice.',
       resolve: ({ detail }, _, context) => detail && filterEngineMessage(context, detail),
     }),
+    code: t.string({
+      nullable: true,
+      description: 'The code with which the change of this object failed, such as ROLLED_BACK. Null: none.',
+      resolve: ({ code }) => code,
+    }),
     nextStep: t.field({
       type: NextStepRef,
       nullable: true,

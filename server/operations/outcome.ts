@@ -18,6 +18,7 @@ const describePartialFailure = (failed: readonly Target[], first: FailureInfo | 
         kind,
         id,
         name,
+        ...(failure && { code: failure.code }),
         ...(cause !== undefined && cause !== title && { detail: `failed: ${cause}` }),
       };
     }),

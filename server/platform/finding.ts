@@ -8,6 +8,8 @@ export type Subject = {
   name: string;
   /** What happens to this object, without advice. It continues a sentence that starts with the name. */
   detail?: string;
+  /** In a failure: the code with which the change of this object failed. */
+  code?: string;
   /** The remedy for this object alone. */
   nextStep?: NextStep;
 };
@@ -109,9 +111,9 @@ export const maskFindingDetails = (
   return {
     ...(title !== undefined && { title: mask(title) }),
     ...(subjects && {
-      subjects: subjects.map(({ kind, id, name, detail, nextStep }) =>
+      subjects: subjects.map(({ detail, nextStep, ...object }) =>
         toSubject(
-          isUnchanged(name) ? { kind, id, name } : { kind, id: null, name: mask(name) },
+          isUnchanged(object.name) ? object : { ...object, id: null, name: mask(object.name) },
           detail && mask(detail),
           nextStep && maskStep(nextStep),
         ),

@@ -7,7 +7,7 @@ export type CompletedAction = {
   outcome: string | null;
   targets: readonly Target[];
   changes: readonly Change[];
-  failure?: { message: string } | null;
+  failure?: { message: string; subjects?: readonly { name: string; code: string | null }[] } | null;
 };
 export type FieldChange = { target: Target | undefined; field: string; old: unknown; new: unknown };
 
@@ -48,9 +48,17 @@ const isCreation = ({ path, old }: Change): boolean => path === 'name' && old ==
 const isRemoval = ({ path, new: next }: Change): boolean =>
   (path === 'listed' && next === false) || (path === 'name' && next === null);
 
-/** With `failure_action: rollback`, Docker reverts a service itself. A record has that only in its message. */
-const isRolledBackByDocker = ({ failure }: CompletedAction, target: Target | undefined): boolean =>
-  failure?.message.split(': ').includes(`${target?.name} was rolled back`) ?? false;
+/** A fallback for the records of 0.3.0 and earlier, whose failures have no subjects. */
+const parseStoredRollback = (message: string, serviceName: string): boolean =>
+  message.split(': ').includes(`${serviceName} was rolled back`);
+
+/** With `failure_action: rollback`, Docker reverts a service itself, so the record has no change for that. */
+const isRolledBackByDocker = ({ failure }: CompletedAction, target: Target | undefined): boolean => {
+  if (!failure || !target) return false;
+  return failure.subjects?.length
+    ? failure.subjects.some(({ name, code }) => name === target.name && code === 'ROLLED_BACK')
+    : parseStoredRollback(failure.message, target.name);
+};
 
 export const groupChangesByTarget = (completed: CompletedAction): TargetChanges[] => {
   const byTarget = new Map<Target | undefined, Change[]>();

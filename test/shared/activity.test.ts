@@ -126,6 +126,16 @@ describe('the sentence of a record', () => {
     expect(describeFailed(image, variable, revert(image))).not.toContain('rolled back');
   });
 
+  it('knows from the subjects of a failure what Docker rolled back, and from the message only without them', () => {
+    const describeFailure = (message: string, ...codes: string[]): string => {
+      const subjects = codes.map((code) => ({ name: 'shop_web', code }));
+      return describeRecord(toRecord([image], { outcome: 'FAILED', failure: { message, subjects } }));
+    };
+    expect(describeFailure('in any words', 'ROLLED_BACK')).toContain('rolled back');
+    expect(describeFailure('shop_web was rolled back', 'UPDATE_PAUSED')).not.toContain('rolled back');
+    expect(describeFailure('stack.yml:3: shop_web was rolled back: exit 1')).toContain('rolled back');
+  });
+
   it('adds the values that its verb does not state', () => {
     const drain = toRecord([change('n.availability', 'PAUSE', 'DRAIN')], {
       action: 'drainNodes',

@@ -1,5 +1,7 @@
 // The failures of an operation that waits for a service's tasks.
+
 import { Failure, type FailureCode } from '../../../platform/failure.ts';
+import { type FindingDetails, serviceSubject } from '../../../platform/finding.ts';
 import type { Task } from '../../nodes/tasks.ts';
 import { getServiceKind, kindLabel } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
@@ -37,6 +39,10 @@ const listReasons = ({ read, tasks, isOverdue, describeFullSubnet }: RolloutEvid
     : reasons;
 };
 
+const nameService = ({ read: { service } }: RolloutEvidence, code: FailureCode): FindingDetails => ({
+  subjects: [{ ...serviceSubject({ serviceId: service.id, name: service.name }), code }],
+});
+
 const createFailure = (
   evidence: RolloutEvidence,
   code: FailureCode,
@@ -46,6 +52,7 @@ const createFailure = (
   const reasons = listReasons(evidence);
   const task = findFailedTask(evidence.read.service, evidence.tasks);
   return new Failure(code, reasons.length > 0 ? `${message}: ${reasons.join('; ')}` : message, hint, {
+    ...nameService(evidence, code),
     ...(task && { task }),
   });
 };
@@ -80,6 +87,7 @@ export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): 
         code,
         `${summary}: a task ended with exit code 0, which Swarm counts as a failure during an update`,
         `make it a job, or let its updates continue: skep service update --update-failure-action continue ${name}`,
+        nameService(evidence, code),
       )
     : createFailure(evidence, code, hasCause ? summary : `${summary}: ${reason}`, hint);
 };

@@ -56,10 +56,14 @@ describe(`a service without a Placement, on ${enginesLabel}`, () => {
     });
     await change('updateService', 'broken', { command: gracefulCommand });
     const perform = createPerform(system.server.url, system.server.adminKey);
-    expect(await perform('rollbackService', { cluster, service: 'broken' })).toMatchObject({
-      state: 'FAILED',
-      failure: { code: 'ROLLED_BACK' },
-    });
+    const operation = await perform('rollbackService', { cluster, service: 'broken' });
+    expect(operation).toMatchObject({ state: 'FAILED', failure: { code: 'ROLLED_BACK' } });
+    const stored = await system.as(system.server.adminKey)(
+      `{ operation(id: "${operation.id}") { auditRecords { failure { subjects { name code } } } } }`,
+    );
+    expect(stored.operation.auditRecords.at(-1).failure.subjects).toEqual([
+      { name: 'broken', code: 'ROLLED_BACK' },
+    ]);
   });
 
   it('is rolled back by an update that adds one', async () => {
