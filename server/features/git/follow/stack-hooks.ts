@@ -4,6 +4,7 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import type { AnyAction, ValidationWithEffect } from '../../../operations/action.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import { changesSettings, type UpdateRequest } from '../../../swarm/services/update.ts';
 import { createPausedFailure, pauseSource } from './pause.ts';
 import type { GitSource } from './source.ts';
@@ -33,6 +34,9 @@ const warnAboutPause = (sources: readonly GitSource[]): Warning[] =>
       code: 'SYNC_PAUSED',
       message: `${stack} follows git, and this pauses its syncs; to resume them: ${sh`skep stack resume ${stack}`}`,
       target: stack,
+      title: `${stack} follows git, and this pauses its syncs`,
+      subjects: [{ kind: 'STACK', id: null, name: stack }],
+      nextSteps: [nextStep('Resume them afterwards', sh`skep stack resume ${stack}`)],
     }));
 
 /**
@@ -58,6 +62,9 @@ const warnAboutRevert = (sources: readonly GitSource[], noun: string): Warning[]
       code: 'STACK_FILE_OUTDATED',
       message: `${stack} follows git, so its next commit reverts this ${noun}; to prevent that: ${sh`skep stack pause ${stack}`}`,
       target: stack,
+      title: `${stack} follows git, so its next commit reverts this ${noun}`,
+      subjects: [{ kind: 'STACK', id: null, name: stack }],
+      nextSteps: [nextStep('To prevent that, pause its syncs', sh`skep stack pause ${stack}`)],
     }));
 
 /** Warns that a change to a service of a followed stack does not last. */

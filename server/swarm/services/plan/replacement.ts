@@ -3,6 +3,8 @@
 
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { serviceSubject } from '../../../platform/finding.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { matchesAllConstraints } from '../../nodes/constraints.ts';
 import type { ServiceOptionsInput } from '../options.ts';
@@ -65,11 +67,16 @@ export const warnIfAllAtOnce = (
   if (service[policy]?.parallelism !== 0) return [];
   const [label, flag] =
     policy === 'updateConfig' ? ['an update', 'update'] : (['a rollback', 'rollback'] as const);
+  const title = `${label} of ${name} replaces all tasks at once`;
+  const command = `skep service update --${flag}-parallelism 1 ${name}`;
   return [
     {
       code: 'ALL_AT_ONCE',
-      message: `${label} of ${name} replaces all tasks at once; to replace them one by one, run: skep service update --${flag}-parallelism 1 ${name}`,
+      message: `${title}; to replace them one by one, run: ${command}`,
       target: id,
+      title,
+      subjects: [serviceSubject({ serviceId: id, name })],
+      nextSteps: [nextStep('Replace them one by one', command)],
     },
   ];
 };
