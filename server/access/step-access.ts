@@ -91,14 +91,18 @@ const nameRole = (requirements: readonly Requirement[]): string => {
 export const findWhomToAsk = (grants: Grants, step: NextStep, place?: Place): string | null => {
   const requirements = listRequirements(step);
   if (requirements.length === 0) return step.ask ?? null;
-  const isGranted = (requirement: Requirement): boolean =>
-    grants.some(
+  const isGranted = (requirement: Requirement): boolean => {
+    // Lists show what the caller may see, so they also work after a refusal that has no cluster or stack.
+    const isRead = requirement.permission === 'cluster:read';
+    const coversStack = (stacks: readonly string[]): boolean =>
+      requirement.inStack && (!place || isRead || isInStackScope(stacks, place.stack));
+    return grants.some(
       (grant) =>
         includesPermission(grant, requirement.permission) &&
-        (!place || coversCluster(grant, place.cluster)) &&
-        (grant.stacks === null ||
-          (requirement.inStack && (!place || isInStackScope(grant.stacks, place.stack)))),
+        (!place || (isRead && place.cluster === null) || coversCluster(grant, place.cluster)) &&
+        (grant.stacks === null || coversStack(grant.stacks)),
     );
+  };
   return requirements.every(isGranted) ? null : nameRole(requirements);
 };
 

@@ -1,9 +1,9 @@
 // Detects problems of the server itself and of the agents that it rejected.
+
 import type { RejectedAgent } from '../../hosts/agents/rejected-agents.ts';
+import { capitalize } from '../../platform/capitalize.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { Finding } from './problem.ts';
-
-const capitalize = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());
 
 /** The cause is the same for all affected agents, so it is reported once. */
 const detectOtherServer = (rejected: readonly RejectedAgent[]): Finding[] =>

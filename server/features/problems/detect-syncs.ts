@@ -1,6 +1,8 @@
 // Detects stacks whose sync failed or waits. What a bad commit does to its services is listed under that problem.
+
 import { shortenCommitId } from '../../../shared/git-wording.ts';
 import type { Operation } from '../../operations/operation.ts';
+import { capitalize } from '../../platform/capitalize.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
 import { formatSyncCommand } from '../git/follow/blockers.ts';
@@ -16,8 +18,6 @@ type Details = Pick<Finding, 'severity' | 'what' | 'since' | 'cause' | 'next' | 
 
 /** Tasks may fail at first and then run. */
 const stallGraceMs = 30_000;
-
-const capitalize = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 
 const describeCommit = ({ commit }: Pick<SyncIssue, 'commit'>): string =>
   `commit ${shortenCommitId(commit.id)}`;

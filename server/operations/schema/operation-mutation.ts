@@ -5,6 +5,7 @@ import type { z } from 'zod';
 import { addMutationAction } from '../../audit/schema/actions.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
+import { capitalize } from '../../platform/capitalize.ts';
 import type { Mutation } from '../mutation.ts';
 import type { Operation } from '../operation.ts';
 import { GuardEnum } from './enums.ts';
@@ -51,8 +52,6 @@ type MutationOptions<Schema extends z.ZodType, Fields> = {
 
 /** Annotate the parameter of `payload` with this type. `Secret` is what the action returns. */
 export type PayloadFields<Secret> = PothosSchemaTypes.ObjectFieldBuilder<Types, MutationResult<Secret>>;
-
-const capitalize = (name: string): string => `${name.charAt(0).toUpperCase()}${name.slice(1)}`;
 
 const addMutation = <Response>(
   { name, permission }: Mutation,

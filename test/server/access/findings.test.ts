@@ -140,6 +140,13 @@ describe('whom to ask', () => {
     expect(asked).toEqual([null, forOperator, forTeam]);
   });
 
+  it('is nobody for a list of the caller’s own objects, also after a refusal without a place', () => {
+    const grants = [{ ...grant('operator', ['shop']), clusters: ['c'] }];
+    const nowhere = { cluster: null, stack: null };
+    expect(findWhomToAsk(grants, nextStep('See them', 'skep stack ls'), nowhere)).toBeNull();
+    expect(findWhomToAsk(grants, nextStep('See them', 'skep node ls'), nowhere)).toBe(cluster);
+  });
+
   it('depends on the stack and the cluster of the step', () => {
     const step = nextStep('Roll back', 'skep service rollback web');
     const lead = [grant('viewer'), ...team];

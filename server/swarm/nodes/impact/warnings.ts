@@ -40,7 +40,7 @@ export type DataAdvice = { text: string; steps: readonly NextStep[]; giveUp?: Ne
 
 type MissedData = Pick<ServiceImpact, 'name' | 'isCertain' | 'localData'> & { serviceId: string | null };
 
-export const moveDataFirst: DataAdvice = { text: 'Move the data first', steps: [copyDataStep] };
+const moveDataFirst: DataAdvice = { text: 'Move the data first', steps: [copyDataStep] };
 
 /** The guard and the warning LOCAL_DATA describe a service alike, so that clients show it once. */
 export const describeMissedData = (
