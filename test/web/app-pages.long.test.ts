@@ -142,6 +142,7 @@ describe.skipIf(browserSkipReason)(
       });
       await page.reload();
       await page.getByText('CPU is at 100% on').waitFor();
+      expect(await page.getByRole('heading', { level: 1 }).innerText()).not.toBe('No problems');
       await page.unrouteAll({ behavior: 'wait' });
     });
 

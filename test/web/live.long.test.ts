@@ -199,6 +199,9 @@ describe.skipIf(browserSkipReason)(
         .first()
         .click();
       await page.getByRole('row').getByText('Agent not connected').first().waitFor();
+      await page.getByRole('row').filter({ hasText: 'Not responding' }).getByRole('link').click();
+      await page.getByText('Unknown until the cluster can be read.').waitFor();
+      expect(await page.locator('main').innerText()).not.toContain('leader');
     });
   },
 );

@@ -41,9 +41,9 @@ export const useStaleSince = (subject: Subject): string | null => useContext(Sta
 /** A fault keeps its colour, because its problem stays listed until Skep has seen it end. */
 const useAsOfText = (is: StateName, subject: Subject): string | null => {
   const staleSince = useStaleSince(subject);
-  return staleSince !== null && (is === 'ok' || is === 'busy')
-    ? `as of ${formatTimeOrDate(staleSince)}`
-    : null;
+  // A node that was drained or paused stays so, but a scheduler may have started a service.
+  const mayHaveChanged = is === 'ok' || is === 'busy' || (is === 'off' && subject === 'services');
+  return staleSince !== null && mayHaveChanged ? `as of ${formatTimeOrDate(staleSince)}` : null;
 };
 
 /** The state of a node, stack, service or task. Use `State` for records, such as the outcome of an operation. */

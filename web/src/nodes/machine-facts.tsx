@@ -69,7 +69,9 @@ export const MachineSection = ({ node, host }: { node: NodeDetails | null; host:
           'Kernel lacks': host?.kernel?.lacks.length ? <MissingKernelFeatures kernel={host.kernel} /> : null,
           Size: size && `${plural(size.cpus, 'core')}, ${formatBytes(size.memoryBytes)}`,
           Storage: engine?.storageDriver,
-          'Manager status': manager && (manager.leader ? 'leader' : formatEnum(manager.reachability)),
+          'Manager status':
+            manager &&
+            (node.stale ? 'unknown' : manager.leader ? 'leader' : formatEnum(manager.reachability)),
           Joined: node && <Timestamp at={node.joinedAt} />,
           Message: node?.status.message || null,
           'Swarm error': host?.swarm?.error || null,

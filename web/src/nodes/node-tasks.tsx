@@ -1,7 +1,7 @@
 // Lists the tasks on a node, with the errors of those that are not running.
 import { Link } from 'wouter';
 import { NodeTasksDocument, type NodeTasksQuery } from '../../generated/documents.ts';
-import { ObservedState } from '../frame/staleness.tsx';
+import { ObservedState, useStaleSince } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { ServiceName, taskUsageColumns } from '../services/columns.tsx';
 import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
@@ -87,6 +87,7 @@ export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string
     { topics: ['service'], pollSeconds: 10 },
   );
   const tasks = (data?.node?.tasks ?? []).filter((task) => isCurrentTask(task) || task.state === 'RUNNING');
+  const isStale = useStaleSince('nodes') !== null;
   const getService = useServiceNames(
     cluster,
     tasks.map(({ serviceId }) => serviceId),
@@ -101,8 +102,10 @@ export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string
       title={isDown ? 'What ran here' : 'Tasks'}
       text={isDown ? 'Swarm starts it on other nodes that fit' : data?.node?.tasks ? rows.length : null}
     >
-      <ErrorList errors={errors} onRetry={reload} />
-      {loading ? (
+      {!isStale && <ErrorList errors={errors} onRetry={reload} />}
+      {isStale && rows.length === 0 ? (
+        <p className="quiet">Unknown until the cluster can be read.</p>
+      ) : loading ? (
         <Loading what="tasks" />
       ) : rows.length > 0 ? (
         <Table label="Tasks" items={rows} columns={columns} isDense={false} hasKeyboardNavigation={!isDown} />

@@ -63,7 +63,7 @@ export const describeRest = (
   if (isHigh(load)) return `${load.resource} is at ${load.percent}% on ${load.hostname}`;
   const failed = listFailedStacks(stacks);
   if (failed.length > 0) return `The last deployment of ${formatNames(failed, 'stack')} failed`;
-  return hasProblems ? `No other problems in ${cluster}` : `All nodes of ${cluster} are up`;
+  return hasProblems ? `Nothing else needs attention in ${cluster}` : `All nodes of ${cluster} are up`;
 };
 
 /** Returns text such as `Saturday 03:12`. */

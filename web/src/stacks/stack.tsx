@@ -149,7 +149,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       )}
       {source && <GitSourceSection source={source} />}
       {problems.length > 0 && (
-        <Section title="Problems">
+        <Section title={problems.every(({ isPlanned }) => isPlanned) ? 'Maintenance' : 'Problems'}>
           <ProblemList problems={problems} />
         </Section>
       )}

@@ -52,7 +52,7 @@ export const StackSummary = ({
     // The task of a periodic service is created long before it runs.
     return services.map((service) => ({
       ...service,
-      runningSince: service.runStatus ? undefined : times.get(service.id),
+      runningSince: service.runStatus || service.stale ? undefined : times.get(service.id),
     }));
   }, [services, facts]);
   return (
