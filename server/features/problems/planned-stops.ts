@@ -8,7 +8,7 @@ import type { MaintenancePlan } from '../maintenance/plan.ts';
 import type { Finding } from './problem.ts';
 
 /** A node, and the operation that works on it. */
-export type AwaitedNode = { id: string; hostname: string; operation: Operation };
+type AwaitedNode = { id: string; hostname: string; operation: Operation };
 
 /** The usual advice for a waiting task is to activate its node, which would interrupt the work on it. */
 export const suggestWaiting = ({ hostname, operation: { id, action } }: AwaitedNode): NextStep =>
