@@ -119,6 +119,15 @@ describe.skipIf(browserSkipReason)(`problems (SIMULATED engines)${browserSkipRea
     await page.getByRole('dialog').getByRole('button', { name: 'Apply' }).waitFor();
   });
 
+  it('offers the command of a step that also has a page', async () => {
+    const { page, goto } = fixture;
+    await goto('/');
+    const advice = page.locator('[data-problem=SINGLE_MANAGER]');
+    await advice.getByRole('link').waitFor();
+    await advice.getByRole('button', { name: /^Show command/ }).click();
+    expect(await page.getByRole('dialog').getByRole('textbox').inputValue()).toMatch(/^skep /);
+  });
+
   it('disables an action until its dry run allows it', async () => {
     const { page, goto, system } = fixture;
     const { volumes } = at(system.machines.world?.engines() ?? [], 0).disk;

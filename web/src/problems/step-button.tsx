@@ -113,7 +113,8 @@ export const StepButton = ({ problem, step, variant }: Props) => {
           {link.label}
         </LinkButton>
       )}
-      {link.needsInput && <CommandButton step={step} />}
+      {/* The text of the step may refer to its command, or to values that only the command has. */}
+      {!isSelfExplanatory(step) && <CommandButton step={step} />}
     </>
   );
 };

@@ -8,8 +8,7 @@ export type ProblemStep = ProblemSummary['nextStep'];
 type StepView = NonNullable<ProblemStep['view']>;
 type ProblemPlace = Pick<ProblemSummary, 'subject' | 'clusterId'>;
 
-/** `needsInput` marks a form, whose suggested values are only in the step's command. */
-export type StepLink = { label: string; href: string; permission?: Permission; needsInput?: boolean };
+export type StepLink = { label: string; href: string; permission?: Permission };
 
 /** Returns the URL of the object that has the problem. */
 export const getSubjectHref = ({ subject: { kind, id, name }, clusterId }: ProblemPlace): string | null => {
@@ -36,9 +35,8 @@ export const getStepLink = (
       label: 'Edit service',
       href: `${service}?do=edit`,
       permission: 'service:write',
-      needsInput: true,
     },
-    STACK: { label: 'Open stack', href: `/stacks/${clusterId}/${name}`, needsInput: true },
+    STACK: { label: 'Open stack', href: `/stacks/${clusterId}/${name}` },
     NODE: { label: 'Open node', href: `/nodes/${id}` },
     NODE_DISK: { label: 'Free disk space', href: getDiskUsageHref(id) },
     NODE_ACTIVATION: {
@@ -59,7 +57,7 @@ export const getStepLink = (
     PREFLIGHT: { label: 'Check the ports', href: `/nodes/readiness${inCluster}` },
     CLUSTER_RECOVERY: null,
     UNLOCK_KEY: null,
-    NETWORKS: { label: 'Open networks', href: `/networks${inCluster}`, needsInput: true },
+    NETWORKS: { label: 'Open networks', href: `/networks${inCluster}` },
     FLEET: { label: 'Show differences', href: `/fleet${inCluster}` },
     OPERATION: { label: 'Show progress', href: `/activity/${id}` },
     AUDIT_LOG: { label: 'Open audit log', href: '/activity' },
