@@ -191,6 +191,7 @@ export const performAction = async <Input extends CommonInput, Payload extends M
       }
       if (session.signal.aborted && !isFinal(latest.state)) throw await createInterruptedError(latest);
     }
+    progress.showLastSteps(latest);
     return { operation: withOriginalWarnings(latest, getOperation(payload)), payload, printedWarnings };
   } finally {
     clearTimeout(progressTimer);

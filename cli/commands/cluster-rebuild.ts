@@ -2,11 +2,13 @@
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, repeatableOption, repeatableParsedOption } from '../command.ts';
-import { RebuildClusterDocument } from '../generated/documents.ts';
+import { RebuildClusterDocument, StepsAfterRebuildDocument } from '../generated/documents.ts';
+import { formatSteps } from '../output/format-recovery.ts';
 import { toSingleLine } from '../output/printable.ts';
 import { printWarnings } from '../output/warnings.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
+import type { Session } from '../session.ts';
 import { parseLabel } from '../values.ts';
 import { readValue } from './secrets-and-configs.ts';
 
@@ -24,6 +26,15 @@ const createPairOption = (flag: string, form: string, description: string) =>
 
 const splitNames = (values: readonly string[] = []): string[] =>
   values.flatMap((value) => value.split(',')).filter((name) => name.trim() !== '');
+
+/** The rebuild has succeeded, so a failure of this request must not change the exit code. */
+const printRemainingSteps = async (session: Session, id: string): Promise<void> => {
+  const response = await session.request(StepsAfterRebuildDocument, { id }).catch(() => null);
+  // A server of 0.3.0 has no such steps.
+  const steps = response?.cluster?.stepsAfterRebuild ?? [];
+  for (const line of formatSteps('Left to do (skep problems lists each step until it is done):', steps))
+    session.out(line);
+};
 
 /** @param cluster the `skep cluster` command group */
 export const addClusterRebuild = (runtime: CliRuntime, cluster: Command): void => {
@@ -73,6 +84,12 @@ export const addClusterRebuild = (runtime: CliRuntime, cluster: Command): void =
       const { state, dryRun, targets, warnings } = result.operation;
       if (state !== 'SUCCEEDED' || session.format === 'json') return reportResult(session, result);
       printWarnings(session, warnings, result.printedWarnings);
+      // Unless it is quiet, the progress has named the steps.
+      if (!dryRun && !session.quiet) {
+        session.out('Rebuilt.');
+        await printRemainingSteps(session, input.into);
+        return 'succeeded';
+      }
       session.out(
         dryRun ? 'Dry run: nothing was changed. The rebuild would:' : 'Rebuilt. These steps are done:',
       );

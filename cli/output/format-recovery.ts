@@ -5,7 +5,7 @@ import { toSingleLine } from './printable.ts';
 
 type RecoveryPlan = NonNullable<NonNullable<ClusterAdviceQuery['cluster']>['recoveryPlan']>;
 
-const formatSteps = (heading: string, steps: RecoveryPlan['restoreSteps']): string[] =>
+export const formatSteps = (heading: string, steps: RecoveryPlan['restoreSteps']): string[] =>
   steps.length === 0
     ? []
     : [

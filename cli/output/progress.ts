@@ -7,11 +7,21 @@ import { translateLegacyText } from '../legacy-wording.ts';
 import { parseOlderServerWaitReason } from '../older-server.ts';
 import type { Session } from '../session.ts';
 import { explainQueued } from './explain-queued.ts';
+import { toSingleLine } from './printable.ts';
 import { listWarningsToPrint, type PrintedWarnings, printWarnings } from './warnings.ts';
 
 type OperationProgress = NonNullable<OperationFieldsFragment['progress']>;
 
-export type ProgressReporter = { show(operation: OperationFieldsFragment): void; end(): void };
+export type ProgressReporter = {
+  show(operation: OperationFieldsFragment): void;
+  /** Names the steps that no earlier update has shown. */
+  showLastSteps(operation: OperationFieldsFragment): void;
+  end(): void;
+};
+
+/** The targets of these actions are named steps, which say more than their count. */
+const hasNamedSteps = ({ action, dryRun, state }: OperationFieldsFragment): boolean =>
+  action === 'rebuildCluster' && !dryRun && state !== 'REFUSED';
 
 /**
  * Describes what the operation is waiting for, such as tasks that are not running or a host under
@@ -69,7 +79,20 @@ export const createProgressReporter = (
     bar = null;
     session.err(text);
   };
+  const printedSteps = new Set<number>();
+  const printStartedSteps = ({ targets }: OperationFieldsFragment): void => {
+    for (const [index, { name, state }] of targets.entries()) {
+      if (state === 'PENDING' || state === 'SKIPPED' || printedSteps.has(index)) continue;
+      printedSteps.add(index);
+      printAboveBar(`[${index + 1}/${targets.length}] ${toSingleLine(name)}`);
+    }
+  };
   return {
+    showLastSteps: (operation) => {
+      if (session.quiet || !hasNamedSteps(operation)) return;
+      printWarnings({ ...session, err: printAboveBar }, listWarningsToPrint(operation), printedWarnings);
+      printStartedSteps(operation);
+    },
     show: (operation) => {
       const { progress, state } = operation;
       const action = formatAction(operation.action);
@@ -83,13 +106,17 @@ export const createProgressReporter = (
           const reason = await explainQueued(session, operation);
           if (!hasEnded) session.err(`${action}: waits: ${reason}`);
         }, queuedNoticeDelayMs);
+      if (hasNamedSteps(operation)) printStartedSteps(operation);
       if (!progress) return;
       if (session.isTerminal) {
         void draw(operation, progress);
         return;
       }
-      const text = `${action}: ${progress.done} of ${progress.total} ${progress.unit}, ${state}${formatWaitReason(operation)}`;
-      if (text !== lastLine) session.err(text);
+      const reason = formatWaitReason(operation);
+      const text = hasNamedSteps(operation)
+        ? reason && `${action}: waits${reason}`
+        : `${action}: ${progress.done} of ${progress.total} ${progress.unit}, ${state}${reason}`;
+      if (text !== '' && text !== lastLine) session.err(text);
       lastLine = text;
     },
     end: () => {

@@ -184,7 +184,7 @@ const teamTypes: ReadonlySet<string> = new Set([
 
 const teamFields: Readonly<Record<string, readonly string[]>> = {
   Query: ['sessions', 'problems', 'silences', 'auditLog', 'gitSources', 'planRepository', 'stackUsageChart'],
-  Cluster: ['staleSince', 'servicesStaleSince'],
+  Cluster: ['staleSince', 'servicesStaleSince', 'successorId'],
   Subscription: [
     'problemChanged',
     'auditRecorded',

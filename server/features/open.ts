@@ -34,6 +34,7 @@ import type { GetServerCertificate } from './problems/detect-certificates.ts';
 import { createStandbyDetector } from './problems/detect-standby.ts';
 import { createSilences } from './problems/silences.ts';
 import { createProblems } from './problems/watch.ts';
+import { openRebuildRecords } from './recovery/rebuild-records.ts';
 import { watchReleases } from './stacks/releases/watch-releases.ts';
 import { diagnoseDisk } from './usage/diagnose-disk.ts';
 import { createUsageHistory } from './usage/history/history.ts';
@@ -181,6 +182,7 @@ export const openFeatures = async ({
   const standbyGraceMs = config.webhookGraceSeconds * 4_000;
   const standby = await createStandbyDetector({ db, settings: config, graceMs: standbyGraceMs, clock, log });
   const silences = await createSilences({ db, clock, hosts });
+  const rebuilds = await openRebuildRecords(db);
   const problems = await createProblems({
     db,
     events,
@@ -193,6 +195,7 @@ export const openFeatures = async ({
     declarations,
     apiKeys,
     backups,
+    rebuilds,
     keyRotatedAt: await readKeyRotatedAt(db),
     standby,
     webhooks: webhooks.webhooks,
@@ -233,6 +236,7 @@ export const openFeatures = async ({
     repositories,
     ...following.services,
     silences,
+    rebuilds,
     backupHistory,
     consoleUrl,
     whatIf: createWhatIf(swarm),

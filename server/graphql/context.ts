@@ -71,6 +71,7 @@ export type Deps = Access &
     | 'webhooks'
     | 'deliveries'
     | 'silences'
+    | 'rebuilds'
     | 'usage'
     | 'usageHistory'
     | 'problems'

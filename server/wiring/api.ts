@@ -135,6 +135,7 @@ export const wireApi = ({
     gitSources: features.gitSources,
     unsentFiles: features.unsentFiles,
     silences: features.silences,
+    rebuilds: features.rebuilds,
     webhooks: features.webhooks,
     deliveries: features.deliveries,
   };

@@ -132,6 +132,7 @@ export const wireOperations = ({
     engineOutages: features.engineOutages,
     problems: features.problems,
     silences: features.silences,
+    rebuilds: features.rebuilds,
     consoleUrl: features.consoleUrl,
     webhooks: features.webhooks,
     deliveries: features.deliveries,

@@ -8,7 +8,7 @@ import type { ManualShell } from './manual-shell.ts';
 import { readSnippets } from './snippets.ts';
 
 /** Without a terminal, `skep` prints a line for each step of its progress bar. Their number depends on timing. */
-const progressLine = /^skep [a-z -]+: .*\b(?:QUEUED|RUNNING)\b.*\n/gm;
+const progressLine = /^skep [a-z -]+: .*\b(?:QUEUED|RUNNING|waits)\b.*\n/gm;
 
 export type ConsoleOptions = {
   /** Runs before each command that starts with the key, to prepare or await the state that the page describes. */

@@ -30,6 +30,7 @@ export const createService = async (
     mode,
     endpoint,
     updateConfig,
+    labels,
   }: {
     name: string;
     command?: readonly string[];
@@ -39,6 +40,7 @@ export const createService = async (
     mode?: object;
     endpoint?: object;
     updateConfig?: object;
+    labels?: Record<string, string>;
   },
 ): Promise<string> => {
   const { ID } = await callDocker<{ ID: string }>(manager, 'POST', '/services/create', {
@@ -49,6 +51,7 @@ export const createService = async (
       ...template,
     },
     Mode: mode ?? { Replicated: { Replicas: replicas } },
+    ...(labels ? { Labels: labels } : {}),
     ...(endpoint ? { EndpointSpec: endpoint } : {}),
     ...(updateConfig ? { UpdateConfig: updateConfig } : {}),
   });

@@ -1,9 +1,9 @@
-// The console brings back locked managers, a worker with an expired certificate, and a lost quorum.
+// The console brings back locked managers, a worker with an expired certificate, and a lost quorum, and follows a rebuild.
 import type { Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
-import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { until } from '../support/until.ts';
@@ -68,5 +68,36 @@ describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browse
     await dialog.getByRole('checkbox').check();
     await confirmAction(dialog, 'Recover', 'its disk died');
     expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+  });
+
+  it('follows a rebuild to the new cluster, and forgets the old one', async () => {
+    const { perform, cluster, system, page, goto } = fixture;
+    await goto(`/services?cluster=${cluster}`);
+    await page.getByRole('heading', { name: 'Services', level: 1 }).waitFor();
+    await at(system.members, 0).agent.stop();
+    await getHost(0).powerOff();
+    const { hostId, host } = await system.enrol(await system.machines.addHost());
+    await perform('initCluster', { host: hostId, name: 'next', advertiseAddr: host.address });
+    const { id } = (await system.graphql('{ cluster(id: "next") { id } }')).cluster;
+    const poweredOff = [0, 1].map((index) => getHost(index).hostname);
+    await until(async () => {
+      const operation = await perform('rebuildCluster', { cluster, into: id, confirm: 'test', poweredOff });
+      return expect(operation).toMatchObject({ failure: null, state: 'SUCCEEDED' }) ?? true;
+    }, 'it is rebuilt');
+    await page.waitForURL(`**/services?cluster=${id}`);
+    await goto(`/deploy/${cluster}`);
+    await page.waitForURL(`**/deploy/${id}`);
+
+    await goto('/');
+    await page.getByText('Rebuilt as test', { exact: true }).waitFor();
+    await page.getByText('1 of 1 up').waitFor();
+    expect(await page.getByRole('heading', { level: 1 }).innerText()).not.toBe('State unknown');
+    expect(await findViolations(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Actions for test-lost' }).click();
+    expect(await page.getByRole('menuitem').allInnerTexts()).toEqual(['Forget']);
+    await page.keyboard.press('Escape');
+    const dialog = await chooseAction(page, 'Actions for test-lost', 'Forget');
+    await confirmAction(dialog, 'Forget', '');
+    await page.getByText('Rebuilt as test', { exact: true }).waitFor({ state: 'detached' });
   });
 });

@@ -1,6 +1,7 @@
 // Maps URLs to pages. Each page is loaded lazily.
 import { Suspense } from 'react';
 import { Redirect, Route, Switch, useLocation, useSearch } from 'wouter';
+import { useSuccessorUrl } from './frame/cluster.ts';
 import { ErrorBoundary } from './frame/error-boundary.tsx';
 import { lazyComponent } from './frame/lazy-component.tsx';
 import { PageGuard } from './frame/page-guard.tsx';
@@ -115,6 +116,8 @@ const Pages = () => (
 
 export const Routes = () => {
   const [path] = useLocation();
+  const successorUrl = useSuccessorUrl();
+  if (successorUrl !== null) return <Redirect to={successorUrl} replace />;
   return (
     <ErrorBoundary resetKey={path}>
       <PageGuard>

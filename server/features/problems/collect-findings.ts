@@ -15,6 +15,7 @@ import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { GitSources } from '../git/follow/store.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
+import type { RebuildRecords } from '../recovery/rebuild-records.ts';
 import type { Usage } from '../usage/usage.ts';
 import { addCutOffWriters } from './cut-off-writers.ts';
 import { detectAnonymousData } from './detect-anonymous-data.ts';
@@ -36,6 +37,7 @@ import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
 import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
+import { detectUnfinishedRebuilds } from './detect-rebuilds.ts';
 import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
@@ -50,12 +52,13 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
   explainTask: TaskExplainer;
   usage: Usage;
-  versions: Pick<VersionStore, 'list'>;
+  versions: Pick<VersionStore, 'list' | 'readContent'>;
   declarations: Declarations;
   repositories: Pick<RepositoryService, 'get' | 'listStored' | 'onChange'>;
-  gitSources: Pick<GitSources, 'get' | 'list' | 'onChange'>;
+  gitSources: Pick<GitSources, 'find' | 'get' | 'list' | 'onChange'>;
   apiKeys: Pick<ApiKeys, 'list'>;
   backups: BackupSource;
+  rebuilds: RebuildRecords;
   standby: StandbyDetector;
   webhooks: { list(): readonly DeliveryTarget[]; onChange(listener: () => void): void };
   rejectedAgents: RejectedAgents;
@@ -108,6 +111,7 @@ export const createFindingCollector = (
   sources.repositories.onChange(wake);
   sources.gitSources.onChange(wake);
   sources.webhooks.onChange(wake);
+  sources.rebuilds.onChange(wake);
   const unsubscribe = state.onChange(wake);
 
   const collect = async (now: Date, operations: readonly Operation[]): Promise<Finding[]> => {
@@ -118,6 +122,7 @@ export const createFindingCollector = (
       ...detectExpiringKeys(sources.apiKeys.list(), now),
       ...detectFailingDeliveries(sources.webhooks.list()),
       ...sources.standby.detect(),
+      ...(await detectUnfinishedRebuilds(sources, operations)),
     );
     findings.push(...detectOutdatedAgents(hosts.list(), clusters, sources.serverVersion));
     for (const cluster of clusters.list()) {
@@ -195,6 +200,7 @@ export const createFindingCollector = (
     if (network.isUnknown({ kind, clusterId }, isSettling)) return true;
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
+    if (kind === 'REBUILD_UNFINISHED') return false;
     if (kind === 'SYNC_FAILED') return isSyncUndecided(sources.gitSources.get(subject.id));
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;

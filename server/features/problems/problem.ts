@@ -68,6 +68,7 @@ export const problemKinds = {
   FLEET_DRIFT: 'A cluster differs from its fleet document.',
   FETCH_OVERDUE: 'A git repository cannot be fetched, so its new commits are not deployed.',
   SYNC_FAILED: 'A commit of a stack that follows git failed to deploy, or waits for something.',
+  REBUILD_UNFINISHED: 'A rebuild has stopped halfway, or has left something to do.',
   ...reminderCodes,
 } as const;
 export type ProblemKind = keyof typeof problemKinds;

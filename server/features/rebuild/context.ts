@@ -5,7 +5,8 @@ import { getWritableCluster, requireCluster } from '../../swarm/clusters/find.ts
 import { queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import type { SwarmObservation } from '../../swarm/clusters/observe/observation.ts';
 import { readSecretsOrConfigs, type SecretOrConfig } from '../../swarm/secrets/secret-or-config.ts';
-import { type LostState, readLostState } from '../recovery/lost-state.ts';
+import { type LostService, type LostState, readLostState } from '../recovery/lost-state.ts';
+import { getReferencedIds } from '../stacks/references.ts';
 import { type DeployedService, parseDeployedService } from '../stacks/stack-state.ts';
 import type { RebuildDeps } from './deps.ts';
 import type { FileValues, RebuildOptions } from './input.ts';
@@ -42,6 +43,22 @@ const pairIds = (old: readonly Named[], current: readonly Named[]): [string, str
 /** Replaces only strings that are an id as a whole. */
 export const replaceIds = <Value>(json: string, newIds: RebuildContext['newIds']): Value =>
   JSON.parse(json, (_, value) => (typeof value === 'string' ? (newIds.get(value) ?? value) : value));
+
+/** No running task has the secrets of a scheduled service, so a missing value must not hold up the other services. */
+const withFileObstacle = (
+  service: LostService,
+  { lost, values, newIds }: Pick<RebuildContext, 'lost' | 'values' | 'newIds'>,
+): LostService => {
+  if (!service.isScheduled || service.obstacle !== null) return service;
+  const usedIds = getReferencedIds(service.spec);
+  const missing = lost.files.find(
+    ({ id, kind, name, data }) =>
+      usedIds.includes(id) && data === null && !newIds.has(id) && !values[kind].has(name),
+  );
+  return missing
+    ? { ...service, obstacle: `Skep has no value for the ${missing.kind.toLowerCase()} ${missing.name}` }
+    : service;
+};
 
 /** @throws Failure if the new cluster cannot be read or changed. */
 export const readContext = async (
@@ -81,7 +98,10 @@ export const readContext = async (
     values,
     from,
     into,
-    lost,
+    lost: {
+      ...lost,
+      services: lost.services.map((service) => withFileObstacle(service, { lost, values, newIds })),
+    },
     current: { swarm, services, networks, files },
     machines,
     nodes,

@@ -67,7 +67,8 @@ export const listDataPlaces = (
   const mounts = classifyMounts(spec.TaskTemplate?.ContainerSpec?.Mounts ?? [], spec.Labels).filter(
     ({ holdsData }) => holdsData,
   );
-  if (mounts.length === 0) return [];
+  // Docker places each run of a scheduled service anew, so it has no node to return to.
+  if (mounts.length === 0 || service.isScheduled) return [];
   // Records follow their host into the new cluster.
   const homes = [context.from, context.into].flatMap(
     (cluster) => dataTracker.listHomes(cluster.id).get(id) ?? [],

@@ -4,7 +4,6 @@ import type { ApiKeys } from '../../access/api-keys.ts';
 import type { Principals } from '../../access/principals.ts';
 import type { Users } from '../../access/users.ts';
 import type { Operations } from '../../operations/operations.ts';
-import type { Database } from '../../platform/database/database.ts';
 import type { ApprovalStore } from '../../swarm/approvals/store.ts';
 import type { MembershipDeps } from '../../swarm/membership/join.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
@@ -12,6 +11,7 @@ import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { GitSources } from '../git/follow/store.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
+import type { RebuildRecords } from '../recovery/rebuild-records.ts';
 import type { LastKnownDeps } from '../stacks/export/last-known.ts';
 import type { Webhooks } from '../webhooks/registry.ts';
 
@@ -19,7 +19,7 @@ export type RebuildDeps = MembershipDeps &
   LastKnownDeps & {
     /** A getter, because the operations are created from their actions, including this one. */
     operations: () => Operations;
-    db: Database;
+    rebuilds: RebuildRecords;
     principals: Principals;
     apiKeys: ApiKeys;
     accounts: Accounts;

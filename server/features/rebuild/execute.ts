@@ -15,7 +15,6 @@ import type { RebuildDeps } from './deps.ts';
 import { parseFileValues, type RebuildOptions } from './input.ts';
 import { checkOldTasksEnded, waitForOldNetworksRemoved } from './leftovers.ts';
 import { joinRefusals, planRebuild, type RebuildPlan } from './plan.ts';
-import { readRebuildRecord, saveRebuildRecord } from './record.ts';
 import { listServicesToCreate } from './service-steps.ts';
 import { type RebuildStep, type Stage, stages } from './step.ts';
 import { takeOver } from './take-over.ts';
@@ -72,12 +71,20 @@ const executeStep = async (
 
 /** Services need their registry credentials, and the record lets a second run accept them. */
 const begin = async (
-  { db, clusters, registries }: RebuildDeps,
-  { cluster, into }: RebuildOptions,
+  { rebuilds, clusters, registries, declarations, clock }: RebuildDeps,
+  { cluster, into, poweredOff, skip, startEmpty, placements }: RebuildOptions,
 ): Promise<void> => {
-  const name = clusters.find(cluster)?.name ?? '';
-  if ((await readRebuildRecord(db, cluster))?.into !== into)
-    await saveRebuildRecord(db, cluster, { into, name, isTakenOver: false });
+  await rebuilds.update(cluster, (before) => ({
+    from: cluster,
+    into,
+    name: clusters.find(cluster)?.name ?? '',
+    isTakenOver: false,
+    startedAt: clock.now().toISOString(),
+    // Dissolving the cluster deletes its fleet document.
+    followUps: declarations.find(cluster) ? [{ kind: 'FLEET' }] : [],
+    ...(before?.into === into && before),
+    options: { poweredOff, skip, startEmpty, placements },
+  }));
   const existing = new Set(registries.list(into).map(({ registry }) => registry));
   for (const { registry } of registries.list(cluster))
     if (!existing.has(registry)) await registries.copy(cluster, into, registry);

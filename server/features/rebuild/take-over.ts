@@ -6,12 +6,9 @@ import type { Run } from '../../operations/action.ts';
 import { markDissolved } from '../../swarm/membership/dissolve.ts';
 import { pauseSource } from '../git/follow/pause.ts';
 import type { GitSource } from '../git/follow/source.ts';
-import type { DeployedService } from '../stacks/stack-state.ts';
 import { type RebuildContext, replaceIds } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
-import { readRebuildRecord, saveRebuildRecord } from './record.ts';
-
-const getConstraints = ({ spec }: DeployedService) => spec.TaskTemplate?.Placement?.Constraints ?? [];
+import { getConstraints, listFollowUps, pauseReason } from './follow-ups.ts';
 
 /**
  * Returns the followed stacks that will differ from their files.
@@ -94,8 +91,7 @@ const moveApprovals = async (
 const moveRepositories = async (deps: RebuildDeps, run: Run, context: RebuildContext): Promise<void> => {
   const { repositories, gitSources } = deps;
   const { from, into } = context;
-  for (const { id } of listSourcesToPause(deps, context))
-    await pauseSource(gitSources, id, run, 'the cluster was rebuilt');
+  for (const { id } of listSourcesToPause(deps, context)) await pauseSource(gitSources, id, run, pauseReason);
   for (const repository of repositories.listStored(from.id)) {
     await repositories.save({ ...repository, clusterId: into.id });
     repositories.fetchInBackground(repository.id);
@@ -105,11 +101,11 @@ const moveRepositories = async (deps: RebuildDeps, run: Run, context: RebuildCon
 };
 
 const takeName = async (
-  { clusters, db }: RebuildDeps,
+  { clusters, rebuilds }: RebuildDeps,
   run: Run,
   { from, into }: RebuildContext,
 ): Promise<void> => {
-  const record = await readRebuildRecord(db, from.id);
+  const record = rebuilds.find(from.id);
   if (!record || record.isTakenOver) return;
   const { name } = record;
   const isTaken = (candidate: string): boolean =>
@@ -119,7 +115,6 @@ const takeName = async (
   if (from.name === name) await clusters.change(from.id, () => ({ name: formerName }), run.operation.id);
   if (!isTaken(name)) await clusters.change(into.id, () => ({ name }), run.operation.id);
   run.changed(into.id, [{ path: 'name', old: into.name, new: name }]);
-  await saveRebuildRecord(db, from.id, { ...record, isTakenOver: true });
 };
 
 export const takeOver = async (deps: RebuildDeps, run: Run, context: RebuildContext): Promise<void> => {
@@ -131,4 +126,8 @@ export const takeOver = async (deps: RebuildDeps, run: Run, context: RebuildCont
   await moveGrants(deps, run, context);
   await moveRepositories(deps, run, context);
   await takeName(deps, run, context);
+  await deps.rebuilds.update(
+    from.id,
+    (record) => record && { ...record, isTakenOver: true, followUps: listFollowUps(deps, context, record) },
+  );
 };

@@ -15,7 +15,6 @@ import { listAnonymousRecords } from '../recovery/losses.ts';
 import type { RebuildContext } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
 import { joinRefusals, type RebuildPlan } from './plan.ts';
-import { readRebuildRecord } from './record.ts';
 import { notRestored, type RebuildStep } from './step.ts';
 import { listSourcesToPause } from './take-over.ts';
 
@@ -32,8 +31,8 @@ export const checkLost = ({ hosts }: RebuildDeps, cluster: Cluster): void => {
 };
 
 /** @throws Failure CLUSTER_NOT_EMPTY, also if the services may already run in a third cluster. */
-const checkEmpty = async (deps: RebuildDeps, { from, into, current }: RebuildContext): Promise<void> => {
-  const record = await readRebuildRecord(deps.db, from.id);
+const checkEmpty = (deps: RebuildDeps, { from, into, current }: RebuildContext): void => {
+  const record = deps.rebuilds.find(from.id);
   if (record?.into === into.id) return;
   const earlier = deps.clusters.find(record?.into ?? '');
   if (earlier && !earlier.dissolvedAt)
@@ -108,7 +107,7 @@ export const validateRebuild = async (
       `Skep has not stored the services and nodes of ${context.from.name}`,
       'deploy your stack files instead',
     );
-  await checkEmpty(deps, context);
+  checkEmpty(deps, context);
   const limit = createConcurrencyLimit(maxConcurrentDryRuns);
   // The other steps need the hosts to have left.
   const results = await Promise.all(

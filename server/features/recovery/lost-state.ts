@@ -12,12 +12,16 @@ import type { CachedService } from '../../swarm/services/state.ts';
 import { emptyContent } from '../../swarm/versions/version.ts';
 import type { LastKnownDeps } from '../stacks/export/last-known.ts';
 import { readStackHistory } from '../stacks/history.ts';
+import { hasNoReplicas, isScheduledSpec, withoutReplicas } from '../stacks/releases/release.ts';
 import { type DeployedService, getStackLabel, parseDeployedService } from '../stacks/stack-state.ts';
 
 /** `obstacle` is null if a rebuild creates the service. Otherwise it is a clause for users. */
 export type LostService = DeployedService & {
   tasks: readonly Task[];
   obstacle: string | null;
+  isOneShot: boolean;
+  /** A one-shot that a scheduler starts. Its spec has 0 replicas, so creating it runs nothing. */
+  isScheduled: boolean;
   needsHostAccess: boolean;
 };
 /** `data` is in base64, and null unless a version has it. */
@@ -92,10 +96,22 @@ export const readLostState = async (deps: LastKnownDeps, clusterId: string): Pro
         known?.tasks(clusterId, deployed.id),
       ];
       if (!service) return [];
-      const obstacle = hasValues
-        ? describeOneShot(service, tasks)
-        : 'this server stored no environment values (SKEP_MAX_VERSIONS=0)';
-      return [{ ...deployed, tasks, obstacle, needsHostAccess: (raw.Privileged?.length ?? 0) > 0 }];
+      const oneShot = describeOneShot(service, tasks);
+      const isOneShot = oneShot !== null;
+      // The count that a scheduler has set stays after the run.
+      const isScheduled = isOneShot && (hasNoReplicas(deployed.spec) || isScheduledSpec(deployed.spec));
+      const obstacle = isScheduled ? null : oneShot;
+      return [
+        {
+          ...deployed,
+          ...(isScheduled && { spec: withoutReplicas(deployed.spec), runningTasks: 0 }),
+          tasks,
+          obstacle: hasValues ? obstacle : 'this server stored no environment values (SKEP_MAX_VERSIONS=0)',
+          isOneShot,
+          isScheduled,
+          needsHostAccess: (raw.Privileged?.length ?? 0) > 0,
+        },
+      ];
     },
   );
   return {

@@ -34,24 +34,21 @@ const listReplacementSteps = ({ name, host, node }: ObservedManager, { services 
   ];
 };
 
-const listDataSteps = ({ services }: LostState, lostNodeIds: readonly string[]): NextStep[] => {
-  const names = services
-    .filter(({ spec, tasks, obstacle }) => {
+const listServicesWithLostData = ({ services }: LostState, lostNodeIds: readonly string[]): string[] =>
+  services
+    .filter(({ spec, tasks, obstacle, isScheduled }) => {
       const mounts = classifyMounts(spec.TaskTemplate?.ContainerSpec?.Mounts ?? [], spec.Labels);
       const ranOnLostNode = tasks.some(
         ({ nodeId, desiredState }) => desiredState !== 'SHUTDOWN' && lostNodeIds.includes(nodeId ?? ''),
       );
-      return obstacle === null && ranOnLostNode && hasLocalData({ mounts });
+      return obstacle === null && !isScheduled && ranOnLostNode && hasLocalData({ mounts });
     })
     .map(({ name }) => name);
-  if (names.length === 0) return [];
-  const flags = names.map((name) => sh`--start-empty ${name}`).join(' ');
-  return [
-    nextStep(
-      `The data of ${formatNames(names, 50)} was on a lost machine. Restore it on a host, and add --place SERVICE=HOST to the next command. To start without it, add ${flags}`,
-    ),
-  ];
-};
+
+const toDataStep = (names: readonly string[]): NextStep =>
+  nextStep(
+    `The data of ${formatNames(names, 50)} was on a lost machine, so the next command starts without it. If you have a copy, restore it on a host, and replace --start-empty SERVICE with --place SERVICE=HOST`,
+  );
 
 /** Leaving deletes the state, which may be the last copy of the secrets. */
 const listDamagedStateSteps = (managers: readonly ObservedManager[]): NextStep[] =>
@@ -107,12 +104,17 @@ export const listRebuildSteps = (
           sh`skep cluster dissolve ${name} --confirm ${name} --override MEMBERS_LEFT_BEHIND --reason 'moving to a new swarm'`,
         );
   const init = [sh`skep swarm init --host ${first.name} --name ${newName}`, ...formatInitFlags(cluster)];
+  const withLostData = listServicesWithLostData(
+    lost,
+    silent.map(({ node }) => node.id),
+  );
   const rebuild = [
     sh`skep cluster rebuild ${name} --into ${newName} --confirm ${name}`,
     ...silent.map(({ node }) => sh`--powered-off ${node.hostname}`),
     ...listNeededFiles(lost).map(
       (file) => sh`--${file.kind.toLowerCase()} ${`${file.name}=${toRescuePath(file)}`}`,
     ),
+    ...withLostData.map((service) => sh`--start-empty ${service}`),
   ];
   const silentNames = formatNames(silent.map((manager) => manager.name));
   return [
@@ -127,10 +129,7 @@ export const listRebuildSteps = (
     ...(remaining || exists ? [] : listReplacementSteps(first, lost)),
     ...(leaveStep ? [leaveStep] : []),
     ...(exists ? [] : [nextStep('Create the new swarm', init.join(' '))]),
-    ...listDataSteps(
-      lost,
-      silent.map(({ node }) => node.id),
-    ),
+    ...(withLostData.length > 0 ? [toDataStep(withLostData)] : []),
     nextStep(
       `Rebuild the cluster in ${newName}. This moves the remaining hosts, which restarts all tasks. With --dry-run, it only lists its steps`,
       rebuild.join(' '),

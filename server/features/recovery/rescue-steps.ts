@@ -14,7 +14,7 @@ const referenceFields = {
   CONFIG: { list: 'Configs', id: 'ConfigID', folder: '/' },
 } as const;
 
-/** Returns the secrets and configs without which a rebuild is refused. */
+/** Returns the secrets and configs without which a rebuild is refused, or leaves out a scheduled service. */
 export const listNeededFiles = ({ files, services }: LostState): LostFile[] => {
   const usedIds = new Set(
     services.flatMap(({ spec, obstacle }) => (obstacle === null ? getReferencedIds(spec) : [])),

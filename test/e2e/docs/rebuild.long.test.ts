@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
-import { waitForProblem } from '../../support/wait-for-problem.ts';
+import { until } from '../../support/until.ts';
+import { listProblems, waitForProblem, waitForProblemToEnd } from '../../support/wait-for-problem.ts';
 
 const stackFile = `services:
   db:
@@ -15,6 +16,9 @@ const stackFile = `services:
     image: postgres:17-alpine
     command: sh -c 'exit 0'
     deploy: { mode: replicated-job }
+  backup:
+    image: postgres:17-alpine
+    deploy: { replicas: 0, restart_policy: { condition: none } }
 secrets:
   token: { file: ./token.txt }
 volumes:
@@ -41,4 +45,23 @@ it('docs/rebuild.md', async () => {
 
   await checkConsoleExamples('docs/rebuild.md', shell);
   expect(await prepare(shell, 'skep cluster ls')).toMatch(/production-lost/);
+
+  const { nextStep } = await waitForProblem(
+    system,
+    'REBUILD_UNFINISHED',
+    ({ severity }) => severity === 'WARNING',
+  );
+  const deploy = nextStep.command.replace('FILE', 'stack.yml');
+  await prepare(shell, deploy);
+  await waitForProblem(system, 'REBUILD_UNFINISHED', ({ cause }) =>
+    cause.startsWith('the rebuild changed the constraints of shop_db'),
+  );
+  shell.save('stack.yml', stackFile.replace('node.role==worker', 'node.role==worker, node.hostname==web-2'));
+  await prepare(shell, deploy);
+  await until(
+    async () => !(await listProblems(system)).some(({ what }) => what === 'shop is not fully restored'),
+    'the file has the constraint',
+  );
+  await prepare(shell, 'skep cluster forget production-lost');
+  await waitForProblemToEnd(system, 'REBUILD_UNFINISHED');
 });

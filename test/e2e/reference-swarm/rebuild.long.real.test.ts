@@ -13,6 +13,7 @@ import { adoptWithCli, type Installation, startInstallation, startTimeoutMs } fr
 
 const timeoutMs = 400_000;
 const oneShots = ['shop_backup', 'shop_migrate'];
+const leftOut = ['shop_migrate'];
 
 type ContainerEvent = { host: string; action: string; id: string; atNs: bigint };
 
@@ -116,7 +117,7 @@ describe.skipIf(engines.kind !== 'real')(
         'the advice knows that the manager is lost',
         120_000,
       );
-      expect(advice).toMatch(/one-shots: shop_backup, shop_migrate$/m);
+      expect(advice).toMatch(/one-shots: shop_migrate$/m);
       const commands = [
         ...advice.replace(/^If you have a copy.*?^Otherwise/ms, '').matchAll(/^ {7}(\S.*)$/gm),
       ].map(([, line = '']) => line);
@@ -139,22 +140,24 @@ describe.skipIf(engines.kind !== 'real')(
 
       // These change nothing, so they do not count.
       expect(await run('skep cluster advice production || true')).toContain(`${rebuild}\n`);
-      await expect(run(rebuild)).rejects.toThrow(
+      await expect(run(rebuild.replaceAll(/ --start-empty \S+/g, ''))).rejects.toThrow(
         /shop_writer would start without the volume shop_writer_state on manager/,
       );
-      const complete = `${rebuild} ${/To start without it, add (.*)\.$/m.exec(advice)?.[1]}`;
-      expect(await run(`${complete} --dry-run`)).toContain('create service shop_db');
+      expect(await run(`${rebuild} --dry-run`)).toContain('create service shop_db');
       expect(await listDatabaseEvents()).toEqual([]);
 
-      const output = await run(complete).catch(async (error) => {
+      const output = await run(rebuild).catch(async (error) => {
         await restartEnginesWithStaleNetworks(error);
-        await until(() => run(`${complete} --dry-run`), 'the hosts are back', 120_000);
-        return run(complete);
+        await until(() => run(`${rebuild} --dry-run`), 'the hosts are back', 120_000);
+        return run(rebuild);
       });
       expect(output).toContain(`shop_db gets the constraint node.hostname==${oldDatabase.host.hostname}`);
       expect(output.match(/\S+(?= gets the constraint)/g)).toEqual(['shop_db']);
-      expect(output.match(/\S+(?= is not created)/g)).toEqual(oneShots);
-      expect(output.match(/NOT_RESTORED/g), output).toHaveLength(oneShots.length);
+      expect(output.match(/\S+(?= is not created)/g)).toEqual(leftOut);
+      expect(output.match(/NOT_RESTORED/g), output).toHaveLength(leftOut.length);
+      expect(output).toMatch(
+        /Left to do.*skep stack deploy -c FILE shop.*skep cluster forget production-lost/s,
+      );
     });
 
     it('starts the database once, on its data, after the old one has ended', async () => {
@@ -170,7 +173,9 @@ describe.skipIf(engines.kind !== 'real')(
 
     it('has the same specs, networks, nodes and settings', async () => {
       const expected = structuredClone(before);
-      for (const name of oneShots) delete expected.services[name];
+      for (const name of leftOut) delete expected.services[name];
+      // Creating a service writes Docker's default delay into a restart policy that has none.
+      expected.services.shop_backup.TaskTemplate.RestartPolicy.Delay = 5e9;
       expected.services.shop_db.TaskTemplate.Placement.Constraints.push(
         `node.hostname==${oldDatabase.host.hostname}`,
       );

@@ -12,6 +12,7 @@ const secretMutationPattern =
 /** The mutations that problems suggest. For any other, only the server checks the permission. */
 const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permission'>>> = {
   acceptDataMove: { title: 'Accept the move', permission: 'service:write' },
+  forgetCluster: { title: 'Forget', permission: 'cluster:update' },
   leaveSwarm: { title: 'Leave swarm', permission: 'host:leave' },
   promoteNodes: { title: 'Promote', permission: 'node:promote' },
   rebalanceCluster: { title: 'Rebalance', permission: 'service:write' },

@@ -1,7 +1,11 @@
 // The menu of actions on a cluster, with their dialogs.
 
 import { type ComponentType, useState } from 'react';
-import { RenameClusterDocument, RotateJoinTokenDocument } from '../../generated/documents.ts';
+import {
+  ForgetClusterDocument,
+  RenameClusterDocument,
+  RotateJoinTokenDocument,
+} from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useActionFromUrl } from '../actions/use-action-from-url.ts';
@@ -58,6 +62,23 @@ const RotateTokenDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProp
   );
 };
 
+const ForgetDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
+  const action = createAction(
+    useRequest(),
+    ForgetClusterDocument,
+    { cluster: id },
+    {
+      title: 'Forget',
+      subject: name,
+      meaning:
+        'Skep deletes what it has stored about this cluster, so it cannot be rebuilt again. The audit log stays.',
+      permission: 'cluster:update',
+    },
+  );
+  return <ActionDialog action={action} onClose={onClose} />;
+};
+
+const dissolvedActions = [{ title: 'Forget', permission: 'cluster:update', Content: ForgetDialog }] as const;
 const menuActions = {
   'join-command': { title: 'Show join command', permission: 'secret:reveal', Content: JoinCommandDialog },
   'rotate-token': { title: 'Rotate join token', permission: 'secret:rotate', Content: RotateTokenDialog },
@@ -67,20 +88,27 @@ const menuActions = {
 export const ClusterMenu = ({ cluster }: { cluster: ClusterSummary }) => {
   const checkPermission = usePermission(wholeCluster(cluster.id));
   const openDialog = useDialog();
+  const isDissolved = cluster.state === 'DISSOLVED';
   const open = (Content: ComponentType<ClusterDialogProps>): void =>
     openDialog((close) => <Content cluster={cluster} onClose={close} />);
-  useActionFromUrl(menuActions, { isTargetLoaded: true, start: (name) => open(menuActions[name].Content) });
+  useActionFromUrl(menuActions, {
+    isTargetLoaded: !isDissolved,
+    start: (name) => open(menuActions[name].Content),
+  });
   return (
     <Menu
       label={`Actions for ${cluster.name}`}
       items={[
-        { title: 'Fleet document', text: 'Describe the cluster in a file', onChoose: '/fleet' },
-        null,
-        ...Object.values(menuActions).map(({ title, permission: requiredPermission, Content }) => ({
-          title,
-          disabledReason: checkPermission(requiredPermission),
-          onChoose: () => open(Content),
-        })),
+        ...(isDissolved
+          ? []
+          : [{ title: 'Fleet document', text: 'Describe the cluster in a file', onChoose: '/fleet' }, null]),
+        ...(isDissolved ? dissolvedActions : Object.values(menuActions)).map(
+          ({ title, permission: requiredPermission, Content }) => ({
+            title,
+            disabledReason: checkPermission(requiredPermission),
+            onChoose: () => open(Content),
+          }),
+        ),
       ]}
     />
   );

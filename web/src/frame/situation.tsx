@@ -8,19 +8,22 @@ import type { ApiError } from '../live/transport.ts';
 import { hasWholeCluster } from '../session/grants.ts';
 import { useViewer } from '../session/viewer.tsx';
 import { compareNames } from '../ui/columns.ts';
+import { splitReplaced } from './successors.ts';
 
 export type WholeClusterSummary = SituationQuery['clusters'][number];
 /** A cluster in which the viewer has only stacks has no counts and no health. */
 export type ClusterSummary = Pick<
   WholeClusterSummary,
-  'id' | 'name' | 'state' | 'staleSince' | 'servicesStaleSince'
+  'id' | 'name' | 'state' | 'staleSince' | 'servicesStaleSince' | 'successorId'
 > &
   Partial<WholeClusterSummary>;
 export type ProblemSummary = SituationQuery['problems'][number];
 
 export type Situation = {
-  /** Sorted by the severity of their problems, worst first, then by name. */
+  /** Sorted by the severity of their problems, worst first, then by name. Dissolved ones come last. */
   clusters: readonly ClusterSummary[];
+  /** The lost clusters that a rebuild has replaced. They are not in `clusters`. */
+  replacedClusters: readonly ClusterSummary[];
   /** Sorted by severity, worst first. */
   problems: readonly ProblemSummary[];
   isLoading: boolean;
@@ -77,21 +80,22 @@ const useSituationQuery = (): LiveQueryResult<SituationData> => {
 
 export const SituationProvider = ({ children }: { children: ReactNode }) => {
   const { data, errors, loading, reload } = useSituationQuery();
-  const { clusters, problems } = useMemo(() => {
+  const { clusters, replacedClusters, problems } = useMemo(() => {
     const problems = data?.problems ?? [];
-    const getProblemWeight = ({ id }: ClusterSummary): number =>
+    const getProblemWeight = ({ id, state }: ClusterSummary): number =>
       problems.reduce(
         (sum, { clusterId, severity }) => sum + (clusterId === id ? severityWeights[severity] : 0),
-        0,
+        state === 'DISSOLVED' ? -1 : 0,
       );
-    const clusters = (data?.clusters ?? [])
+    const { current, replaced } = splitReplaced(data?.clusters ?? []);
+    const clusters = current
       .map((cluster) => [getProblemWeight(cluster), cluster] as const)
       .sort(
         ([weightA, clusterA], [weightB, clusterB]) =>
           weightB - weightA || compareNames(clusterA.name, clusterB.name),
       )
       .map(([, cluster]) => cluster);
-    return { clusters, problems };
+    return { clusters, replacedClusters: replaced, problems };
   }, [data]);
   // Some data changes with the state of a cluster, without events of its own: whether it is stale, how many of
   // a service's tasks are lost, and which node a host has.
@@ -106,7 +110,9 @@ export const SituationProvider = ({ children }: { children: ReactNode }) => {
     if (last !== undefined && last !== clusterStates) store.update(invalidateAllTopics);
   }, [store, clusterStates]);
   return (
-    <SituationContext.Provider value={{ clusters, problems, errors, reload, isLoading: loading }}>
+    <SituationContext.Provider
+      value={{ clusters, replacedClusters, problems, errors, reload, isLoading: loading }}
+    >
       {children}
     </SituationContext.Provider>
   );

@@ -10,11 +10,13 @@ import { type Column, Table } from '../ui/table.tsx';
 import { formatTimeOrDate } from '../ui/time.tsx';
 import { describeOutage, formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ProblemList, selectRootProblems } from './problems.tsx';
+import { ReplacedClusters } from './replaced-clusters.tsx';
 
 type ClusterRow = ClusterSummary & { problems: readonly ProblemSummary[]; href: string };
 
 const getClusterState = (row: ClusterRow): readonly [StateName, string] => {
   const { problems, counts, staleSince } = row;
+  if (row.state === 'DISSOLVED') return ['off', 'Dissolved'];
   if (staleSince) return ['off', `Unknown since ${formatTimeOrDate(staleSince)}`];
   const worst = problems.find(({ isPlanned }) => !isPlanned)?.severity;
   const outage = describeOutage(row);
@@ -82,7 +84,9 @@ export const ClustersOverview = () => {
         brokenCount > 0
           ? `${brokenCount} of ${plural(clusters.length, 'cluster')} ${brokenCount === 1 ? 'is' : 'are'} broken`
           : formatProblemCounts(urgent) ||
-            clusters.map((cluster) => describeOutage(cluster)).find(Boolean) ||
+            clusters
+              .map((cluster) => cluster.state !== 'DISSOLVED' && describeOutage(cluster))
+              .find(Boolean) ||
             'No problems'
       }
       text={`${formatCurrentTime()}. ${urgent.length > 0 ? `Start with ${rows[0]?.name}.` : ''}`}
@@ -105,6 +109,7 @@ export const ClustersOverview = () => {
           isDense={false}
         />
       </Section>
+      <ReplacedClusters />
     </Page>
   );
 };

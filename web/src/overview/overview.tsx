@@ -28,6 +28,7 @@ import { ClusterHealth, useOverviewNodes } from './health.tsx';
 import { NoSwarm } from './no-swarm.tsx';
 import { findHighestLoad } from './node-load.ts';
 import { ProblemList, ProblemsSection, selectRootProblems } from './problems.tsx';
+import { ReplacedClusters } from './replaced-clusters.tsx';
 import { StacksSection } from './stacks-section.tsx';
 
 const StacksOverview = lazyComponent(() => import('./stacks-overview.tsx'));
@@ -80,6 +81,7 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
           <ProblemList problems={advice} />
         </Section>
       )}
+      <ReplacedClusters successor={id} />
     </Page>
   );
 };

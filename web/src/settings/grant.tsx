@@ -16,7 +16,8 @@ export const useOwnerError = (target: { isOwner: boolean }): string | null =>
 
 /** Returns a function that formats cluster ids as names, such as `production, staging`. */
 export const useClusterNames = (): ((ids: readonly string[] | null) => string) => {
-  const { clusters } = useSituation();
+  const situation = useSituation();
+  const clusters = [...situation.clusters, ...situation.replacedClusters];
   return (ids) =>
     ids === null ? 'All' : ids.map((id) => clusters.find((other) => other.id === id)?.name ?? id).join(', ');
 };

@@ -54,6 +54,13 @@ describe('the obstacles of a rebuild, on simulated engines', () => {
     expect(await callDocker(spare.host, 'GET', '/services')).toEqual([]);
   });
 
+  it('lists the stopped rebuild as a problem, with the command that continues it', async () => {
+    expect(await waitForProblem(system, 'REBUILD_UNFINISHED')).toMatchObject({
+      severity: 'ERROR',
+      nextStep: { command: `skep ${rebuild}` },
+    });
+  });
+
   it('continues after a restart of the engine, and prints why a service does not run', async () => {
     await getWorker().stop();
     await getWorker().start();
@@ -65,8 +72,10 @@ describe('the obstacles of a rebuild, on simulated engines', () => {
       progress += text;
     });
     await until(
-      () => progress.includes('steps, RUNNING: broken: task: non-zero exit (3)') || expect.fail(progress),
+      () => progress.includes('waits: broken: task: non-zero exit (3)') || expect.fail(progress),
       'it prints the reason',
     );
+    expect(progress).toMatch(/^\[\d\/\d\] create service broken$/m);
+    expect(progress).not.toContain('RUNNING');
   });
 });

@@ -4,10 +4,11 @@ import { at } from '../../../support/at.ts';
 import { changeNode, listNodes } from '../../../support/docker.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createService, listTasks } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { readSwarmDefinition } from '../../../support/swarm-definition.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
-import { waitForProblem } from '../../../support/wait-for-problem.ts';
+import { listProblems, waitForProblem } from '../../../support/wait-for-problem.ts';
 
 describe('the placements of a rebuild, on simulated engines', () => {
   let system: System;
@@ -50,16 +51,26 @@ describe('the placements of a rebuild, on simulated engines', () => {
       command: ['sh', '-c', 'exit 1'],
       template: { RestartPolicy: { Condition: 'none' } },
     });
+    // A scheduler leaves the count at 1 after a run.
+    await createService(manager, {
+      name: 'nightly',
+      command: ['sh', '-c', 'exit 0'],
+      container: { Mounts: [{ Type: 'volume', Source: 'dumps', Target: '/data' }] },
+      template: { RestartPolicy: { Condition: 'none' }, Placement: { Constraints: ['node.role==manager'] } },
+      labels: { 'swarm.cronjob.enable': 'true' },
+    });
     await until(async () => {
       const { services } = await system.graphql('{ services { edges { node { tasks { state } } } } }');
       const states = services.edges.flatMap(({ node }: any) => node.tasks.map(({ state }: any) => state));
-      return expect(states.sort()).toEqual(['FAILED', ...Array(5).fill('RUNNING')]) ?? true;
+      return expect(states.sort()).toEqual(['COMPLETE', 'FAILED', ...Array(5).fill('RUNNING')]) ?? true;
     }, 'the tasks run');
     await perform('setNodeAvailability', { nodes: [getNodeId(3)], availability: 'ACTIVE' });
     await perform('setNodeAvailability', { nodes: [getNodeId(2)], availability: 'PAUSE' });
     // Simulated tasks create no volumes.
     for (const { disk } of system.machines.world?.engines().slice(1, 3) ?? [])
       for (const name of ['pair', 'shard1', 'shard2', 'by-id']) disk.volumes.set(name, { bytes: 1 });
+    const { cluster } = await system.graphql('{ cluster(id: "test") { id } }');
+    await perform('updateCluster', { cluster: cluster.id, autolock: true });
     await system.server.stop();
     await at(system.members, 0).agent.stop();
     await manager.powerOff();
@@ -77,6 +88,22 @@ describe('the placements of a rebuild, on simulated engines', () => {
   });
   afterAll(() => system?.stop());
 
+  const listRemaining = async () =>
+    (await listProblems(system)).filter(({ kind }) => kind === 'REBUILD_UNFINISHED');
+  const waitForRemaining = (expected: string[]) =>
+    until(async () => {
+      const remaining = await listRemaining();
+      expect(remaining.map(({ what }) => what).sort()).toEqual(expected.toSorted());
+      return remaining;
+    }, 'the remaining steps are listed');
+  const runStep = async (what: string, edit = (command: string) => command) => {
+    const command =
+      (await listRemaining()).find((problem) => problem.what.includes(what))?.nextStep.command ?? '';
+    const result = await createAdminCli(system)(edit(command).replace(/^skep /, ''));
+    expect(result, result.err).toMatchObject({ code: 0 });
+    return result.out;
+  };
+
   it('refuses replicas that could swap their volumes', async () => {
     expect((await rebuild({})).failure).toMatchObject({
       code: 'LOCAL_DATA',
@@ -84,12 +111,13 @@ describe('the placements of a rebuild, on simulated engines', () => {
     });
   });
 
-  it('keeps replicas on their nodes, even a paused one, and does not repeat a failed migration', async () => {
+  it('keeps replicas on their nodes, even a paused one, and runs neither a failed migration nor a scheduled service', async () => {
     const operation = await rebuild({ skip: ['shards'] });
     expect(operation).toMatchObject({ failure: null, state: 'SUCCEEDED' });
     const manager = getHost(4);
     const { services } = await readSwarmDefinition(manager);
-    expect(Object.keys(services).sort()).toEqual(['by-id', 'pair']);
+    expect(Object.keys(services).sort()).toEqual(['by-id', 'nightly', 'pair']);
+    expect(services.nightly.Mode).toEqual({ Replicated: { Replicas: 0 } });
     expect(services.pair.TaskTemplate.Placement.Constraints).toEqual([
       'node.role==worker',
       `node.hostname!=${getHost(3).hostname}`,
@@ -104,17 +132,33 @@ describe('the placements of a rebuild, on simulated engines', () => {
 
   it('creates a skipped service later, on the node that the user names', async () => {
     const { hostname } = getHost(1);
-    const operation = await rebuild({
-      cluster: 'test-lost',
-      confirm: 'test-lost',
-      into: 'test',
-      placements: [{ service: 'shards', node: hostname.toUpperCase() }],
-    });
-    expect(operation).toMatchObject({ failure: null, state: 'SUCCEEDED' });
+    await waitForRemaining([
+      'the service failed is missing in test',
+      'the service shards is missing in test',
+      'test no longer has autolock',
+      'the lost cluster test-lost is still listed',
+    ]);
+    await runStep('shards', (command) => command.replace('=NODE', `=${hostname.toUpperCase()}`));
     const { services } = await readSwarmDefinition(getHost(4));
     expect(services.shards.TaskTemplate.Placement.Constraints).toEqual([
       'node.role==worker',
       `node.hostname==${hostname}`,
     ]);
+  });
+
+  it('ends each remaining step when it is run', async () => {
+    await waitForRemaining([
+      'the service failed is missing in test',
+      'test no longer has autolock',
+      'the lost cluster test-lost is still listed',
+    ]);
+    expect(await runStep('failed')).toContain('exit 1');
+    await runStep('autolock');
+    await waitForRemaining([
+      'the service failed is missing in test',
+      'the lost cluster test-lost is still listed',
+    ]);
+    await runStep('still listed');
+    await waitForRemaining([]);
   });
 });

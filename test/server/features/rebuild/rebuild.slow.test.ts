@@ -11,7 +11,9 @@ import {
   toStackFile,
 } from '../../../support/git/follow-fixture.ts';
 import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
+import { createProblemLog } from '../../../support/problem-log.ts';
 import { createService, listTasks } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { job, service } from '../../../support/stack-system.ts';
 import { readSwarmDefinition, type SwarmDefinition } from '../../../support/swarm-definition.ts';
 import type { Member, System } from '../../../support/system.ts';
@@ -21,13 +23,16 @@ type Fields = Record<string, any>;
 
 const secretValue = 'value-of-the-secret';
 const optionValue = 'value-of-the-option';
-const onWorkers = { placement: { constraints: ['node.role==worker'] } };
-const toShopFile = (release: string): string =>
+const toShopFile = (release: string, constraints: string[] = []): string =>
   toStackFile(
     {
-      db: service('1', { volumes: ['rows:/data'], deploy: onWorkers }),
+      db: service('1', {
+        volumes: ['rows:/data'],
+        deploy: { placement: { constraints: ['node.role==worker', ...constraints] } },
+      }),
       web: service(release),
       migrate: job('exit 0'),
+      backup: service('1', { deploy: { replicas: 0, restart_policy: { condition: 'none' } } }),
     },
     { volumes: { rows: {} } },
   );
@@ -306,6 +311,8 @@ describe('rebuildCluster, on simulated engines', () => {
     expected.services.shop_db.TaskTemplate.Placement.Constraints.push(
       `node.hostname==${dataWorker.host.hostname}`,
     );
+    // Creating a service writes Docker's default delay into a restart policy that has none.
+    expected.services.shop_backup.TaskTemplate.RestartPolicy.Delay = 5e9;
     expected.services.docs_web.TaskTemplate.ContainerSpec.Env = ['V=2'];
     expect(withoutDefaults(await readSwarmDefinition(spare.host))).toEqual(withoutDefaults(expected));
   });
@@ -327,6 +334,35 @@ describe('rebuildCluster, on simulated engines', () => {
     expect([Env, atob(configs[Configs[0].ConfigName].Data)]).toEqual([['V=1'], '1'.repeat(40_000)]);
     const [stack, services3, input] = toBlog('3');
     await fixture.deploy(stack, services3, { ...input, cluster: 'test' }, pipelineKey);
+  });
+
+  it('lists what is left to do until it is done, also across a restart of the server', async () => {
+    const problems = createProblemLog(system, createAdminCli(system));
+    const constraint = `node.hostname==${dataWorker.host.hostname}`;
+    await problems.waitFor('REBUILD_UNFINISHED');
+    await restartServer();
+    const { cause, nextStep } = await problems.waitFor('REBUILD_UNFINISHED');
+    expect(cause).toMatch(/did not create shop_migrate; .* constraints of shop_db, .* paused the syncs/);
+    expect(nextStep).toEqual({
+      text: `In the file of shop, add the constraint ${constraint} to shop_db. Then push it and sync. This runs shop_migrate`,
+      command: 'skep stack resume shop && skep repo sync infra shop',
+    });
+    const { cluster } = await system.graphql('{ cluster(id: "test") { stepsAfterRebuild { command } } }');
+    expect(cluster.stepsAfterRebuild).toEqual([
+      { command: nextStep.command },
+      { command: 'skep cluster forget test-lost' },
+    ]);
+
+    await repo.push({ 'shop.yml': toShopFile('2', [constraint]) });
+    await until(
+      async () =>
+        (await system.graphql('{ hosts { edges { node { status } } } }')).hosts.edges.filter(
+          ({ node }: Fields) => node.status === 'CONNECTED',
+        ).length === 3,
+      'the agents are back',
+    );
+    expect(await problems.runStep(nextStep)).toMatchObject({ code: 0 });
+    await until(async () => !(await problems.find('REBUILD_UNFINISHED')), 'shop is restored');
   });
 
   it('stores neither the secret nor a readable driver option', async () => {

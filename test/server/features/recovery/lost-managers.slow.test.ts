@@ -41,10 +41,27 @@ describe('all managers are lost, on simulated engines', () => {
     await deployShop(shell);
     const { host, agent } = at(system.members, 0);
     const labels = { Labels: { 'com.docker.stack.namespace': 'other' } };
-    await createService(host, { name: 'single', container: { Env: ['TOKEN=of-single'], ...labels } });
+    await createService(host, {
+      name: 'single',
+      container: {
+        Env: ['TOKEN=of-single'],
+        Mounts: [{ Type: 'volume', Source: 'rows', Target: '/data' }],
+        ...labels,
+      },
+      template: { Placement: { Constraints: ['node.role==manager'] } },
+    });
     await until(
       async () => (await system.graphql(inspect('single'))).service?.tasks.length > 0,
       'it is seen',
+    );
+    await until(
+      async () =>
+        (
+          await system.graphql(
+            `{ whatIf(cluster: "test", nodes: ["${host.hostname}"]) { storedData { __typename } } }`,
+          )
+        ).whatIf.storedData.length > 0,
+      'its volume is known',
     );
     expect(await system.graphql('{ cluster(id: "test") { recoveryPlan { observedAt } } }')).toEqual({
       cluster: { recoveryPlan: null },
@@ -109,7 +126,7 @@ describe('all managers are lost, on simulated engines', () => {
     const { hostname } = at(system.members, 0).host;
     expect(plain.findCommand('swarm init')).toBe(`skep swarm init --host ${hostname} --name test-2`);
     expect(plain.findCommand('cluster rebuild')).toBe(
-      `skep cluster rebuild test --into test-2 --confirm test --powered-off ${hostname} --secret shop_token=shop_token.secret`,
+      `skep cluster rebuild test --into test-2 --confirm test --powered-off ${hostname} --secret shop_token=shop_token.secret --start-empty single`,
     );
     const script = `${usePlainKey} mkdir plain; cd plain; ${plain.findCommand('stack export')}; cat shop/stack.yml`;
     expect(await pasteOrFail(shell, script)).toContain(`PASSWORD: ${envValue}`);
@@ -117,7 +134,7 @@ describe('all managers are lost, on simulated engines', () => {
     const useKey = await useOperatorKey(system, ['config:reveal']);
     const { output, findCommand } = await readAdvice(shell, `${useKey} skep cluster advice`);
     expect(output).toContain(`${at(system.members, 0).host.address} for`);
-    expect(output).toMatch(/new swarm:\n +Values of secrets.*: shop_token\n$/);
+    expect(output).toMatch(/new swarm:\n +Values of secrets.*: shop_token\n +Volumes .*: rows on \S+\n$/);
     const files = await pasteOrFail(
       shell,
       `${useKey} ${findCommand('stack export')}; cat shop/stack.yml shop/configs/*`,
@@ -134,14 +151,16 @@ describe('all managers are lost, on simulated engines', () => {
     const { cluster } = await viewer(
       '{ cluster(id: "test") { recoveryPlan { losses { kind names } rebuildLosses { kind names } } } }',
     );
+    const localData = { kind: 'LOCAL_DATA', names: [`rows on ${at(system.members, 0).host.hostname}`] };
     const secret = { kind: 'SECRET', names: ['shop_token'] };
     expect(cluster.recoveryPlan).toEqual({
       losses: [
         secret,
         { kind: 'CONFIG', names: [expect.stringMatching(/^shop_settings/)] },
         { kind: 'SERVICE', names: ['single'] },
+        localData,
       ],
-      rebuildLosses: [secret],
+      rebuildLosses: [secret, localData],
     });
   });
 

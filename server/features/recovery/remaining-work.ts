@@ -1,0 +1,200 @@
+// Describes what is left to do after a rebuild, with one step for each stack, service or setting.
+import { sh } from '../../../shared/shell-quote.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import type { Cluster } from '../../swarm/clusters/cluster.ts';
+import type { RepositoryService } from '../git/repository/repositories.ts';
+import { diffConstraints, type FollowUpDeps, type PlacementFollowUp } from './open-follow-ups.ts';
+import type { FollowUp, RebuildRecord } from './rebuild-records.ts';
+
+export type RemainingWorkDeps = FollowUpDeps & { repositories: Pick<RepositoryService, 'get'> };
+
+/** `name` is that of the stack or service. */
+type RemainingWork = {
+  kind: 'continue' | 'stack' | 'service' | 'autolock' | 'fleet' | 'forget';
+  name?: string;
+  what: string;
+  cause: string;
+  next: NextStep;
+};
+
+/** `clusterFlag` is empty if there is no other cluster. */
+type Context = RemainingWorkDeps & {
+  record: RebuildRecord;
+  into: Cluster;
+  clusterFlag: string;
+};
+
+/** @param unskipped a service that the command no longer skips. */
+const formatRebuildCommand = ({ record, into }: Context, from: Cluster, unskipped?: string): string => {
+  const { poweredOff = [], skip = [], startEmpty = [], placements = [] } = record.options ?? {};
+  return [
+    sh`skep cluster rebuild ${from.name} --into ${into.name} --confirm ${from.name}`,
+    ...poweredOff.map((name) => sh`--powered-off ${name}`),
+    ...skip.filter((name) => name !== unskipped).map((name) => sh`--skip ${name}`),
+    ...startEmpty.map((name) => sh`--start-empty ${name}`),
+    ...placements.map(({ service, node }) => sh`--place ${`${service}=${node}`}`),
+  ].join(' ');
+};
+
+const describeEdit = (placement: PlacementFollowUp): string => {
+  const { added, removed } = diffConstraints(placement);
+  const { service } = placement;
+  if (removed.length === 0) return `add the constraint ${added.join(', ')} to ${service}`;
+  return added.length === 0
+    ? `remove the constraint ${removed.join(', ')} from ${service}`
+    : `replace the constraint ${removed.join(', ')} of ${service} with ${added.join(', ')}`;
+};
+
+/** One deployment ends all of a stack's follow-ups, and it must not come before the edit of the file. */
+const describeStack = (context: Context, stack: string, followUps: readonly FollowUp[]): RemainingWork => {
+  const { into, gitSources, repositories, clusterFlag } = context;
+  const placements = followUps.filter((item) => item.kind === 'PLACEMENT');
+  const missing = followUps.filter((item) => item.kind === 'NOT_CREATED');
+  const listNames = (items: readonly { service: string }[]): string =>
+    formatNames(items.map(({ service }) => service));
+  const source = gitSources.find(into.id, stack);
+  const causes = [
+    ...(missing.length > 0 ? [`did not create ${listNames(missing)}`] : []),
+    ...(placements.length > 0
+      ? [`changed the constraints of ${listNames(placements)}, which a deployment of the old file reverts`]
+      : []),
+    ...(followUps.some(({ kind }) => kind === 'PAUSED') ? ['paused the syncs from git'] : []),
+  ];
+  const needsDeployment = missing.length + placements.length > 0;
+  const commands = source
+    ? [
+        ...(source.pause ? [sh`skep stack resume ${stack}`] : []),
+        // A resumed stack deploys nothing until its files change.
+        ...(needsDeployment
+          ? [
+              sh`skep repo sync ${repositories.get(source.repositoryId)?.name ?? source.repositoryId} ${stack}`,
+            ]
+          : []),
+      ]
+    : [sh`skep stack deploy -c FILE ${stack}`];
+  const oneShots = missing.filter(({ isOneShot }) => isOneShot);
+  const sentences = [
+    placements.length > 0
+      ? `In the file of ${stack}, ${placements.map(describeEdit).join(', and ')}. Then ${source ? 'push it and sync' : 'deploy it'}`
+      : `${needsDeployment ? (source ? 'Sync' : 'Deploy') : 'Resume the syncs of'} ${stack}`,
+    ...(oneShots.length > 0 ? [`This runs ${listNames(oneShots)}`] : []),
+  ];
+  return {
+    kind: 'stack',
+    name: stack,
+    what: `${stack} is not fully restored`,
+    cause: `the rebuild ${causes.join('; it ')}`,
+    next: nextStep(
+      sentences.join('. '),
+      commands.map((command) => command + clusterFlag).join(' && '),
+      stepView('STACK'),
+    ),
+  };
+};
+
+/** These end when the lost cluster is forgotten. */
+const describeOther = (context: Context, from: Cluster, followUp: FollowUp): RemainingWork[] => {
+  const { into, clusterFlag } = context;
+  switch (followUp.kind) {
+    case 'SKIPPED':
+      return [
+        {
+          kind: 'service',
+          name: followUp.service,
+          what: `the service ${followUp.service} is missing in ${into.name}`,
+          cause: 'the rebuild was told to skip it',
+          next: nextStep(
+            `If you still need ${followUp.service}, run the rebuild again`,
+            [formatRebuildCommand(context, from, followUp.service), ...followUp.flags].join(' '),
+          ),
+        },
+      ];
+    case 'NOT_CREATED':
+      return [
+        {
+          kind: 'service',
+          name: followUp.service,
+          what: `the service ${followUp.service} is missing in ${into.name}`,
+          cause: 'the rebuild did not create it, and it belongs to no stack',
+          next: nextStep(
+            `If you still need ${followUp.service}, create it again from its old spec`,
+            sh`skep service inspect ${followUp.service} --cluster ${from.name}`,
+          ),
+        },
+      ];
+    case 'AUTOLOCK':
+      return [
+        {
+          kind: 'autolock',
+          what: `${into.name} no longer has autolock`,
+          cause: 'a rebuild does not restore it',
+          next: nextStep(
+            'Turn on autolock, and save the new unlock key',
+            `skep swarm update --autolock${clusterFlag}`,
+          ),
+        },
+      ];
+    case 'FLEET':
+      return [
+        {
+          kind: 'fleet',
+          what: `${into.name} no longer has a fleet document`,
+          cause: 'a rebuild does not restore it',
+          next: nextStep('Apply the fleet document again', 'skep fleet apply FILE', stepView('FLEET')),
+        },
+      ];
+    default:
+      return [];
+  }
+};
+
+const describeForget = ({ into }: Context, from: Cluster): RemainingWork => ({
+  kind: 'forget',
+  what: `the lost cluster ${from.name} is still listed`,
+  cause: `it was rebuilt as ${into.name}, and Skep keeps the last specs of its services`,
+  next: nextStep(
+    `Forget ${from.name} once you need nothing more from it`,
+    sh`skep cluster forget ${from.name}`,
+    {
+      name: 'forgetCluster',
+      input: { cluster: from.id },
+    },
+  ),
+});
+
+/** A dissolved cluster has no problems of its own, so nothing else would report its missing services. */
+const describeUnfinished = (context: Context, from: Cluster): RemainingWork => ({
+  kind: 'continue',
+  what: `the rebuild of ${from.name} has not finished`,
+  cause: `it stopped after the hosts had left the old swarm, so ${context.into.name} may lack services`,
+  next: nextStep(
+    'Run the rebuild again. It creates only what is missing',
+    formatRebuildCommand(context, from),
+  ),
+});
+
+/** Returns the work in the order in which to do it. */
+export const describeRemainingWork = (
+  deps: RemainingWorkDeps,
+  record: RebuildRecord,
+  followUps: readonly FollowUp[],
+): RemainingWork[] => {
+  const [from, into] = [deps.clusters.find(record.from), deps.clusters.find(record.into)];
+  if (!into || into.dissolvedAt) return [];
+  const hasOthers = deps.clusters.list().some(({ id, dissolvedAt }) => id !== into.id && !dissolvedAt);
+  const context = { ...deps, record, into, clusterFlag: hasOthers ? ` ${sh`--cluster ${into.name}`}` : '' };
+  if (!record.isTakenOver) return from?.dissolvedAt ? [describeUnfinished(context, from)] : [];
+  const byStack = new Map<string | null, FollowUp[]>();
+  for (const followUp of followUps) {
+    const stack = 'stack' in followUp ? followUp.stack : null;
+    byStack.set(stack, [...(byStack.get(stack) ?? []), followUp]);
+  }
+  return [
+    ...[...byStack].flatMap(([stack, items]) =>
+      stack === null ? [] : [describeStack(context, stack, items)],
+    ),
+    ...(from ? (byStack.get(null) ?? []).flatMap((item) => describeOther(context, from, item)) : []),
+    ...(from ? [describeForget(context, from)] : []),
+  ];
+};
