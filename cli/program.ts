@@ -3,6 +3,7 @@ import { Command } from 'commander';
 import { addServerOptions, type CliRuntime } from './command.ts';
 import { addAccount } from './commands/account.ts';
 import { addAudit } from './commands/audit.ts';
+import { addBackup } from './commands/backup.ts';
 import { addCluster } from './commands/cluster.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addContext } from './commands/context.ts';
@@ -71,6 +72,7 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
     account: addAccount,
     webhook: addWebhook,
     registry: addRegistry,
+    backup: addBackup,
   },
   'Other commands:': {
     context: addContext,

@@ -12,6 +12,7 @@ import '../swarm/registries/schema.ts';
 import '../swarm/services/schema.ts';
 import '../swarm/drain/schema.ts';
 import '../swarm/objects/schema.ts';
+import '../features/backup/schema.ts';
 import '../features/usage/schema.ts';
 import '../features/volumes/schema.ts';
 import '../features/stacks/schema.ts';

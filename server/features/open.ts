@@ -237,6 +237,7 @@ export const openFeatures = async ({
     ...following.services,
     silences,
     rebuilds,
+    backups,
     backupHistory,
     consoleUrl,
     whatIf: createWhatIf(swarm),

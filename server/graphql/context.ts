@@ -72,6 +72,7 @@ export type Deps = Access &
     | 'deliveries'
     | 'silences'
     | 'rebuilds'
+    | 'backups'
     | 'usage'
     | 'usageHistory'
     | 'problems'

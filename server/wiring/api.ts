@@ -136,6 +136,7 @@ export const wireApi = ({
     unsentFiles: features.unsentFiles,
     silences: features.silences,
     rebuilds: features.rebuilds,
+    backups: features.backups,
     webhooks: features.webhooks,
     deliveries: features.deliveries,
   };

@@ -53,5 +53,5 @@ export const createCliRunner = (dir: string, settings: NodeJS.ProcessEnv, progra
 };
 
 /** Creates a runner that is signed in to a system as its first admin. */
-export const createAdminCli = (system: System, program = skepFile): CliRunner =>
+export const createAdminCli = (system: Pick<System, 'dir' | 'server'>, program = skepFile): CliRunner =>
   createCliRunner(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: system.server.adminKey }, program);

@@ -100,4 +100,11 @@ describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browse
     await confirmAction(dialog, 'Forget', '');
     await page.getByText('Rebuilt as test', { exact: true }).waitFor({ state: 'detached' });
   });
+
+  it('shows the state of backups on Overview and in Settings', async () => {
+    for (const path of ['/', '/settings']) {
+      await fixture.goto(path);
+      await fixture.page.getByText('Skep’s own data has no backup. No backups are scheduled.').waitFor();
+    }
+  });
 });

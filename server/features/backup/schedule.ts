@@ -83,6 +83,11 @@ export const createBackupSchedule = ({
     /** Null if no backups are scheduled. */
     folder: backupDir,
     isDue,
+    /** Returns null if no backups are scheduled, or one is due. */
+    getNextAt: (): Date | null => {
+      const last = history.getStatus().lastScheduled;
+      return backupDir === null || !last || isDue() ? null : new Date(last.at.getTime() + intervalMs);
+    },
     getStatus: history.getStatus,
     start: (): void => {
       if (backupDir === null) return;

@@ -128,6 +128,7 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'cluster:read',
       selection: `stackRequirements(input: { cluster: "${unknownId}" }) { name }`,
     },
+    backupStatus: { permission: 'cluster:read', selection: 'backupStatus { folder }' },
     silences: { permission: 'cluster:read', selection: 'silences { id }' },
     accounts: { permission: 'key:admin', selection: 'accounts { id }' },
     apiKeys: { permission: 'key:admin', selection: 'apiKeys { id }' },

@@ -3,6 +3,7 @@ import { Link } from 'wouter';
 import { useClusterHref } from '../frame/cluster.ts';
 import { type ClusterSummary, type ProblemSummary, useSituation } from '../frame/situation.tsx';
 import { ObservedState, StalenessProvider } from '../frame/staleness.tsx';
+import { LastBackup } from '../settings/last-backup.tsx';
 import { plural } from '../ui/format.ts';
 import { Page, Section } from '../ui/page.tsx';
 import type { StateName } from '../ui/state.tsx';
@@ -110,6 +111,9 @@ export const ClustersOverview = () => {
         />
       </Section>
       <ReplacedClusters />
+      <section className="small quiet">
+        <LastBackup />
+      </section>
     </Page>
   );
 };

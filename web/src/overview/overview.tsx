@@ -12,6 +12,7 @@ import { StaleBanner } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { MaintenanceBanner } from '../maintenance/banner.tsx';
 import { useHasWholeCluster } from '../session/viewer.tsx';
+import { LastBackup } from '../settings/last-backup.tsx';
 import { useStacks } from '../stacks/use-stacks.ts';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
@@ -82,6 +83,9 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
         </Section>
       )}
       <ReplacedClusters successor={id} />
+      <section className="small quiet">
+        <LastBackup />
+      </section>
     </Page>
   );
 };

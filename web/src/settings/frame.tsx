@@ -2,6 +2,7 @@
 import type { ReactNode } from 'react';
 import { Page } from '../ui/page.tsx';
 import { PageTabs } from '../ui/tabs.tsx';
+import { LastBackup } from './last-backup.tsx';
 
 const pages = [
   { title: 'People', href: '/settings' },
@@ -13,7 +14,14 @@ const pages = [
 ];
 
 export const SettingsLayout = ({ children }: { children: ReactNode }) => (
-  <Page title="Settings" text="The same for all clusters.">
+  <Page
+    title="Settings"
+    text={
+      <>
+        The same for all clusters. <LastBackup />
+      </>
+    }
+  >
     <PageTabs label="Settings" pages={pages} />
     {children}
   </Page>

@@ -72,6 +72,7 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
       mayBeEmpty: true,
     },
     maintenanceHooks: unscoped,
+    backupStatus: unscoped,
     webhooks: unscoped,
     notificationChannels: unscoped,
     accounts: unscoped,

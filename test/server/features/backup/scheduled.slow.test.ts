@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readAudit } from '../../../support/audit-log.ts';
 import { withDatabase } from '../../../support/database.ts';
 import { runServerCommand } from '../../../support/server-command.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { hourMs, startTimeTravelServer, type TimeTravelServer } from '../../../support/time-travel.ts';
 import { until } from '../../../support/until.ts';
 
@@ -59,6 +60,18 @@ it('makes an encrypted backup at its first start, which restore reads', async ()
   expect(readFileSync(getPath('restored/server-key.pem'))).toEqual(
     readFileSync(getPath('data/server-key.pem')),
   );
+});
+
+it('shows the last and the next backup', async () => {
+  const { file } = await waitForBackup(1);
+  const skep = createAdminCli(server);
+  const { code, out } = await skep('backup');
+  expect(code).toBe(0);
+  expect(out).toMatch(/^Last backup: .* ago, encrypted\n/);
+  expect(out).toContain(file);
+  const { last, nextAt, failure } = JSON.parse((await skep('backup --format json')).out);
+  expect(failure).toBeNull();
+  expect(Math.round((Date.parse(nextAt) - Date.parse(last.at)) / hourMs)).toBe(24);
 });
 
 it('writes a file that the age program decrypts', async () => {

@@ -1,0 +1,2 @@
+// The GraphQL schema for the backups of the server.
+import './schema/status.ts';
