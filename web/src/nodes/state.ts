@@ -6,7 +6,6 @@ import { getUsageState } from '../ui/state.tsx';
 
 export type NodeSummary = NodeSummaryFragment;
 export type NodeResourceUsage = UsagePartsFragment;
-export type NodeWithUsage = NodeSummary & { usage: NodeResourceUsage | null };
 
 const toPercent = (used: number | null, total: number | null): number =>
   used && total ? (used / total) * 100 : 0;
