@@ -62,7 +62,7 @@ export const commandAlternatives: Readonly<Record<string, readonly string[]>> = 
   'skep context use NAME': ['config use-context'],
   'skep op ls': ['operation', 'operations'],
   'skep account ls': ['user', 'users'],
-  'skep-server backup, on the server': ['backup', 'backups', 'cluster backup', 'swarm backup'],
+  'skep backup': ['backups', 'cluster backup', 'swarm backup'],
   'skep-server restore, on the server': ['restore', 'cluster restore', 'swarm restore'],
 };
 

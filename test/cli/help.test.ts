@@ -134,7 +134,8 @@ describe('a command that does not exist', () => {
     ['stacks', 'skep stack ls'],
     ['key delete ci', 'skep key revoke KEY'],
     ['audit ls', 'skep audit'],
-    ['backup', 'skep-server backup, on the server'],
+    ['cluster backup', 'skep backup'],
+    ['restore', 'skep-server restore, on the server'],
     ['--cluster one status', 'skep problems'],
   ])('%s names %s, and nothing else', (line, command) =>
     expect(printError(line).split('\n').slice(1)).toEqual([`Hint: Use ${command}`, '']),
