@@ -18,7 +18,7 @@ export const lossKinds = {
 const rebuildLossKinds: typeof lossKinds = {
   ...lossKinds,
   CONFIG: 'Contents of configs that no stored version has',
-  SERVICE: 'Services that are not created, such as one-shots',
+  SERVICE: 'Services that are not created, such as one-time services',
 };
 export type Loss = { kind: keyof typeof lossKinds; text: string; names: string[] };
 

@@ -20,7 +20,7 @@ export type LostService = DeployedService & {
   tasks: readonly Task[];
   obstacle: string | null;
   isOneShot: boolean;
-  /** A one-shot that a scheduler starts. Its spec has 0 replicas, so creating it runs nothing. */
+  /** A one-time service that a scheduler starts. Its spec has 0 replicas, so creating it runs nothing. */
   isScheduled: boolean;
   needsHostAccess: boolean;
 };
@@ -40,9 +40,9 @@ export type LostState = {
 /** A migration that failed looks like a server, so a service that may be either must have been running. */
 const describeOneShot = (service: CachedService, tasks: readonly Task[]): string | null => {
   const { kind, isCertain, reason } = getServiceKind({ service, tasks });
-  if (kind === 'once') return `it is a one-shot: ${reason}`;
+  if (kind === 'once') return `it is a one-time service: ${reason}`;
   const mayBeOneShot = !isCertain && !restartsAfterSuccess(service) && service.replicas !== 0;
-  return mayBeOneShot && !tasks.some(isRunning) ? 'it may be a one-shot, and was not running' : null;
+  return mayBeOneShot && !tasks.some(isRunning) ? 'it may be a one-time service, and was not running' : null;
 };
 
 const readObjects = async ({ lastKnown, versions }: LastKnownDeps, clusterId: string) => {

@@ -117,7 +117,7 @@ describe.skipIf(engines.kind !== 'real')(
         'the advice knows that the manager is lost',
         120_000,
       );
-      expect(advice).toMatch(/one-shots: shop_migrate$/m);
+      expect(advice).toMatch(/one-time services: shop_migrate$/m);
       const commands = [
         ...advice.replace(/^If you have a copy.*?^Otherwise/ms, '').matchAll(/^ {7}(\S.*)$/gm),
       ].map(([, line = '']) => line);
