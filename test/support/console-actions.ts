@@ -19,6 +19,12 @@ export const confirmAction = async (dialog: Locator, title: string, reason: stri
   await dialog.getByRole('button', { name: title, exact: true }).click();
 };
 
+/** The one checkbox with which a dialog asks to accept all its risks. */
+export const getConsent = (dialog: Locator): Locator => dialog.locator('.consent').getByRole('checkbox');
+
+/** Unfolds the options that few users change. */
+export const openOptions = (dialog: Locator): Promise<void> => dialog.getByText(/^Options:/).click();
+
 export const fillStackFile = async (page: Page, text: string): Promise<void> => {
   await page.getByRole('textbox', { name: 'Stack file' }).focus();
   await replaceFocusedText(page, text);

@@ -26,11 +26,12 @@ const simulated: EngineKind = { kind: 'simulated', version: '28.5', speed: 10 };
 export const startConsoleFixture = async ({
   hosts,
   managers = 1,
+  ...options
 }: {
   hosts: number;
   managers?: number;
-}): Promise<ConsoleFixture> => {
-  const system = await startSystem({ engines: simulated, hosts });
+} & Pick<Parameters<typeof startSystem>[0], 'agentEnv'>): Promise<ConsoleFixture> => {
+  const system = await startSystem({ engines: simulated, hosts, ...options });
   const browser = await openBrowser();
   const cluster = await system.formSwarm({ managers });
   const { page, faults } = await openBrowserSession(browser);

@@ -3,7 +3,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason } from '../support/browser.ts';
-import { chooseAction, confirmAction, fillStackFile, waitForOutcome } from '../support/console-actions.ts';
+import {
+  chooseAction,
+  confirmAction,
+  fillStackFile,
+  getConsent,
+  waitForOutcome,
+} from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { until } from '../support/until.ts';
@@ -118,7 +124,7 @@ describe.skipIf(browserSkipReason)(
       await dialog.getByRole('button', { name: 'Workers', exact: true }).click();
       await dialog.getByLabel('Type test to confirm').fill('test');
       await dialog.locator('[type=submit]:not([aria-disabled])').waitFor();
-      for (const guard of await dialog.getByLabel('Do it anyway').all()) await guard.check();
+      for (const consent of await getConsent(dialog).all()) await consent.check();
       await confirmAction(dialog, 'Start maintenance', 'a new kernel');
       await dialog.waitFor({ state: 'detached' });
       await page.locator('[data-phase=GO_AHEAD]').first().waitFor();

@@ -13,6 +13,8 @@ import {
 import {
   chooseAction,
   confirmAction,
+  getConsent,
+  openOptions,
   openPage,
   runConsoleAction,
   waitForOutcome,
@@ -105,7 +107,7 @@ describe.skipIf(browserSkipReason)(
       await select(at(names, 2));
       let dialog = await chooseAction(page, 'More actions', 'Promote');
       await dialog.getByText('1 → 3').waitFor();
-      await dialog.getByText('manager failures tolerated').waitFor();
+      await dialog.getByText('Manager failures tolerated: 0 → 1').waitFor();
       await confirmAction(dialog, 'Promote', 'to lose one without loss');
       expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
       await page.getByRole('button', { name: 'Managers 3' }).waitFor();
@@ -117,7 +119,7 @@ describe.skipIf(browserSkipReason)(
       await confirmAction(dialog, 'Demote', 'do we need three?');
       await dialog.getByText('Confirm the warnings first.').waitFor();
       await dialog.getByLabel('Reason').fill('');
-      for (const checkbox of await dialog.getByLabel('Do it anyway').all()) await checkbox.check();
+      await getConsent(dialog).check();
       await dialog.getByText('Enter a reason.').waitFor();
       await page.keyboard.press('Escape');
       await dialog.waitFor({ state: 'detached' });
@@ -134,10 +136,8 @@ describe.skipIf(browserSkipReason)(
         title: 'Drain',
         reason: 'a new kernel',
         fillForm: async (dialog) => {
-          await dialog
-            .getByText(/tasks? moves?|fits? nowhere else/)
-            .first()
-            .waitFor();
+          await dialog.getByText('No service is interrupted.').waitFor();
+          await openOptions(dialog);
           await dialog.getByLabel('Time limit in minutes').fill('2');
         },
       });
@@ -183,6 +183,7 @@ describe.skipIf(browserSkipReason)(
       const dialog: Locator = await chooseAction(page, `Actions for ${worker}`, 'Drain');
       // A graceful drain refuses to stop a service that fits on no other node.
       await dialog.locator('[data-code="WORKLOAD_INCOMPLETE"]').waitFor();
+      await openOptions(dialog);
       await dialog.getByRole('checkbox', { name: /^Graceful/ }).uncheck();
       // The dialog remembers the two minutes of the previous drain, which are 12 seconds on the fast clock.
       await dialog.getByLabel('Time limit in minutes').fill('1440');
@@ -209,9 +210,11 @@ describe.skipIf(browserSkipReason)(
       );
       await open(`/nodes/${id}`);
       const dialog = await chooseAction(page, `Actions for ${worker}`, 'Drain');
+      await openOptions(dialog);
       const graceful = dialog.getByRole('checkbox', { name: /^Graceful/ });
       expect(await graceful.isChecked()).toBe(true);
-      await dialog.locator('[data-code="LOCAL_DATA"]').getByText('Do it anyway').waitFor();
+      await dialog.locator('[data-code="LOCAL_DATA"]').waitFor();
+      await dialog.getByRole('checkbox', { name: /^Do it anyway/ }).waitFor();
       await graceful.uncheck();
       await dialog.getByRole('checkbox', { name: /^Leave the data behind/ }).waitFor();
       await confirmAction(dialog, 'Drain', 'without asking');

@@ -10,7 +10,13 @@ import { findRealEngineBlocker } from '../../lab/machines.ts';
 import { at } from '../support/at.ts';
 import { type BareServer, installCurl, pasteOnHost, startBareServer } from '../support/bare-hosts.ts';
 import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../support/browser.ts';
-import { chooseAction, confirmAction, fillStackFile, openPage } from '../support/console-actions.ts';
+import {
+  chooseAction,
+  confirmAction,
+  fillStackFile,
+  getConsent,
+  openPage,
+} from '../support/console-actions.ts';
 import { createEngineApi, type EngineApi } from '../support/engine-api.ts';
 import { engines } from '../support/engines.ts';
 import { connectToLabServer, type LabServerClient } from '../support/lab-server-client.ts';
@@ -158,7 +164,7 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
       const { clusters } = await server.graphql('{ clusters { name } }');
       await dialog.getByLabel(/^Type .* to confirm/).fill(clusters[0].name);
       await dialog.locator('[type=submit]:not([aria-disabled])').waitFor();
-      for (const guard of await dialog.getByLabel('Do it anyway').all()) await guard.check();
+      for (const consent of await getConsent(dialog).all()) await consent.check();
       await confirmAction(dialog, 'Start maintenance', 'new kernel');
       await page.getByRole('heading', { level: 1, name: 'Maintenance' }).waitFor();
       await page.getByRole('navigation', { name: 'Above this page' }).getByText('Nodes').click();

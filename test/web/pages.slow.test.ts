@@ -214,7 +214,7 @@ describe.skipIf(browserSkipReason)(
       const [path, name] = pages.find(([, title]) => title === hostname) ?? ['', ''];
       await open(page, [path, name]);
       const dialog = await chooseAction(page, `Actions for ${name}`, 'Drain');
-      await dialog.locator('.cost').waitFor();
+      await dialog.locator('.impact-summary').waitFor();
       await note('a dialog');
       await page.keyboard.press('Escape');
       await page.keyboard.press('Control+k');

@@ -70,11 +70,11 @@ describe.skipIf(browserSkipReason)(`problems (SIMULATED engines)${browserSkipRea
     await problem.getByRole('button', { name: 'Roll back' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('skep service rollback tasks').waitFor();
-    await dialog.locator('.cost').waitFor();
+    await dialog.locator('.impact-summary').waitFor();
     // The crashing task can be running at the moment of the dry run.
     const interrupted = await dialog.locator('[data-fate=INTERRUPTED]').count();
-    expect(await dialog.locator('.cost div', { hasText: 'interrupted' }).locator('b').innerText()).toBe(
-      String(interrupted),
+    expect(await dialog.locator('.impact-summary').innerText()).toContain(
+      `${interrupted || 'No'} service is interrupted.`,
     );
     await confirmAction(dialog, 'Roll back', '');
     expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');

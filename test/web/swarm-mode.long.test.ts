@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { browserSkipReason } from '../support/browser.ts';
 import { closeDialog, confirmAction, runConsoleAction, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
+import { describeNodeDialogs } from './node-dialog-scenarios.ts';
 
 describe.skipIf(browserSkipReason)(
   `swarm mode in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
@@ -13,10 +14,15 @@ describe.skipIf(browserSkipReason)(
     const sent: string[] = [];
 
     beforeAll(async () => {
-      signed = await startConsoleFixture({ hosts: 3 });
+      signed = await startConsoleFixture({
+        hosts: 3,
+        agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services:privileged' }),
+      });
       signed.page.on('request', (request) => sent.push(request.postData() ?? ''));
     });
     afterAll(() => signed?.stop());
+
+    describeNodeDialogs(() => signed);
 
     const create = async (button: string, fill: () => Promise<void>): Promise<string> => {
       const { page } = signed;

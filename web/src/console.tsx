@@ -8,12 +8,14 @@ import { LiveProvider } from './live/live.tsx';
 import { createQueryCache } from './live/query-cache.ts';
 import { createLiveStore, invalidateAllTopics } from './live/store.ts';
 import { createSocket, request } from './live/transport.ts';
+import { FindingStepButton } from './problems/step-button.tsx';
 import { Routes } from './routes.tsx';
 import { hasWholeCluster } from './session/grants.ts';
 import { type SignInError, signOut } from './session/session.ts';
 import { type Viewer, ViewerProvider } from './session/viewer.tsx';
 import { DialogProvider } from './ui/dialog.tsx';
 import { MessageToast } from './ui/message.tsx';
+import { StepButtonContext } from './ui/next-steps.tsx';
 
 const sessionEnded: SignInError = {
   code: 'SESSION_ENDED',
@@ -62,11 +64,13 @@ export const Console = ({
     <ViewerProvider viewer={viewer}>
       <LiveProvider shared={shared}>
         <SituationProvider>
-          <DialogProvider>
-            <Frame onSignOut={() => void signOut().then((hasEnded) => hasEnded && onEnd(null))}>
-              <Routes />
-            </Frame>
-          </DialogProvider>
+          <StepButtonContext.Provider value={FindingStepButton}>
+            <DialogProvider>
+              <Frame onSignOut={() => void signOut().then((hasEnded) => hasEnded && onEnd(null))}>
+                <Routes />
+              </Frame>
+            </DialogProvider>
+          </StepButtonContext.Provider>
         </SituationProvider>
         <MessageToast />
       </LiveProvider>

@@ -11,7 +11,7 @@ import {
   openBrowserSession,
   signIn,
 } from '../../support/browser.ts';
-import { chooseAction, confirmAction } from '../../support/console-actions.ts';
+import { chooseAction, confirmAction, getConsent } from '../../support/console-actions.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { adoptWithCli, type Installation, startInstallation, startTimeoutMs } from './installation.ts';
@@ -81,8 +81,8 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
       await page.getByRole('list', { name: 'Data that stays' }).getByText('(shop_db)').first().waitFor();
       const dialog = await openAction('Remove');
       await dialog.getByRole('button', { name: 'Continue' }).click();
-      await dialog.getByRole('checkbox', { name: /^Leave the data on the machine/ }).waitFor();
-      expect(await dialog.locator('[data-code=DATA_STAYS]').innerText()).toContain('shop_db');
+      await getConsent(dialog).waitFor();
+      expect(await dialog.locator('[data-code=DATA_STAYS]').textContent()).toContain('shop_db');
     });
 
     it('shows that a promotion moves the database, and asks', async () => {
@@ -103,23 +103,29 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
       );
       await dialog.getByLabel('Seconds to settle').fill('15');
       expect((await (await response).json()).data.act.targets[0].name).toBe('manager');
-      await dialog.getByRole('checkbox', { name: /^Accept the outage/ }).waitFor();
+      await dialog.locator('[data-code=MANAGER_OUTAGE]').waitFor();
+      await getConsent(dialog).waitFor();
     });
 
     it('leads from a drain of the database’s node to a patch that keeps every row', async () => {
       const dialog = await openAction('Drain');
       await dialog.getByRole('button', { name: 'Patch this node' }).click();
       // The app has a folder on both workers, so it cannot be pinned to one.
-      const guard = dialog.locator('[data-code=LOCAL_DATA]', { hasText: 'cannot be pinned' });
-      expect(await guard.innerText()).not.toContain('shop_db');
-      await guard.getByRole('checkbox').check();
+      await page
+        .getByRole('dialog', { name: /^Patch/ })
+        .getByRole('table')
+        .waitFor();
+      const leavingData = dialog.getByRole('row').filter({ has: page.locator('[data-code=LOCAL_DATA]') });
+      expect(await leavingData.locator('b').allInnerTexts()).toEqual(['shop_app']);
+      await getConsent(dialog).check();
       await patch(databaseHost);
     });
 
     it('patches the only manager', async () => {
       await openNode(installation.swarm.manager);
       await page.getByRole('button', { name: 'Patch this node' }).click();
-      await page.getByRole('checkbox', { name: /^Accept the outage/ }).check();
+      await page.locator('[data-code=MANAGER_OUTAGE]').waitFor();
+      await getConsent(page.getByRole('dialog')).check();
       await patch(installation.swarm.manager);
     });
 

@@ -1,7 +1,6 @@
 // The confirmation dialog for every action. It shows what the action does, its impact and a safer
 // alternative, and has a field for the reason. After submitting, a message shows the operation's progress.
-import { type ReactNode, useEffect, useRef, useState } from 'react';
-import type { Guard } from '../../generated/documents.ts';
+import { Fragment, type ReactNode, useEffect, useRef, useState } from 'react';
 import type { LiveOperation } from '../live/store.ts';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { anywhere } from '../session/grants.ts';
@@ -11,10 +10,12 @@ import { Dialog } from '../ui/dialog.tsx';
 import { Checkbox, ReasonField, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { ErrorList } from '../ui/notice.tsx';
+import { State } from '../ui/state.tsx';
 import { type Action, isOverridable } from './action.ts';
-import { type ConsentTexts, listConsents } from './consents.ts';
-import { DryRunResult } from './dry-run-result.tsx';
+import { type ConsentTexts, findConsent } from './consents.ts';
+import { DryRunResult, type SaferAlternative } from './dry-run-result.tsx';
 import { OperationMessage } from './operation-message.tsx';
+import { useOnOperationEnd } from './use-on-operation-end.ts';
 
 /** The debounce delay between the last keystroke and the dry run. */
 const dryRunDelayMs = 250;
@@ -30,33 +31,11 @@ const toApiErrors = (error: unknown): readonly ApiError[] => {
   throw error;
 };
 
-/** A safer alternative that achieves the same goal. */
-export type SaferAlternative = {
-  title: string;
-  text: string;
-  button: string;
-  onChoose: () => void;
-  /** Shows the alternative first, as the main button. */
-  isPreferred?: boolean;
-};
-
-const Alternative = ({ title, text, button, onChoose, isPreferred }: SaferAlternative) => (
-  <div className="better">
-    <span>
-      <b>{title}</b>
-      <br />
-      <span className="quiet">{text}</span>
-    </span>
-    <Button variant={isPreferred ? 'main' : undefined} onClick={onChoose}>
-      {button}
-    </Button>
-  </div>
-);
-
 export const ActionDialog = ({
   action,
   children,
   aside,
+  options,
   isComplete = true,
   incompleteReason = 'Fill in the fields above first.',
   requiresReason = false,
@@ -72,12 +51,14 @@ export const ActionDialog = ({
    * For long forms, a summary of the changes. It is shown next to the form, above the impact and the reason.
    */
   aside?: ReactNode;
+  /** Fields that few users change. They are folded, and `summary` names their values. */
+  options?: { summary: string; fields: ReactNode } | undefined;
   /** Whether the fields in `children` are filled in. */
   isComplete?: boolean;
   incompleteReason?: string | undefined;
   /** Whether the mutation needs a reason even without an override. */
   requiresReason?: boolean;
-  /** Replaces the wording of the checkboxes that accept a risk. */
+  /** Replaces the wording of the checkbox that accepts a risk. */
   consentTexts?: ConsentTexts;
   /** Derives a safer alternative from the dry run's result. */
   getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
@@ -87,8 +68,9 @@ export const ActionDialog = ({
 }) => {
   const [reason, setReason] = useState('');
   const [confirmation, setConfirmation] = useState('');
-  const [acceptedKeys, setAcceptedKeys] = useState<readonly string[]>([]);
-  const [overridden, setOverridden] = useState<Guard[]>([]);
+  const [acceptedRisks, setAcceptedRisks] = useState<readonly string[]>([]);
+  /** The dialog of a remedy. It replaces this one, which keeps its input and returns afterwards. */
+  const [remedyDialog, setRemedyDialog] = useState<ReactNode>(null);
   /** The latest dry run result, with the key of the input that produced it. */
   const [lastDryRun, setLastDryRun] = useState<{ key: string; dryRun: LiveOperation } | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
@@ -128,28 +110,27 @@ export const ActionDialog = ({
   const displayedDryRun = lastDryRun?.dryRun ?? null;
   const dryRun = lastDryRun?.key === action.key ? lastDryRun.dryRun : null;
   const isChecking = permissionError === null && isComplete && dryRun === null && errors.length === 0;
-  const consents = displayedDryRun ? listConsents(displayedDryRun, consentTexts) : [];
+  const consent = displayedDryRun && findConsent(displayedDryRun, consentTexts);
+  const isAccepted = consent?.risks.every((risk) => acceptedRisks.includes(risk)) ?? false;
+  const overridden = isAccepted ? [...new Set(displayedDryRun?.guards.map(({ guard }) => guard))] : [];
   const isReasonRequired = requiresReason || overridden.length > 0;
   const isRefused = dryRun ? dryRun.state !== 'SUCCEEDED' && !isOverridable(dryRun) : errors.length > 0;
   const disabledReason = permissionError ?? (isRefused ? 'This is not possible now.' : null);
   const checkAgain = (): void => {
     setLastDryRun(null);
-    setCheckCount(checkCount + 1);
+    setCheckCount((count) => count + 1);
   };
+  const remedy = useOnOperationEnd(checkAgain);
   const findSubmitError = (): string | null => {
     if (disabledReason !== null) return disabledReason;
     if (!isComplete) return incompleteReason;
     if (dryRun === null) return 'Skep could not check what this does.';
-    const isAllowed = dryRun.state === 'SUCCEEDED';
-    if (!isAllowed && !dryRun.guards.every(({ guard }) => overridden.includes(guard)))
-      return 'Confirm the warnings first.';
+    if (consent && !isAccepted) return consent.missing;
     if (isReasonRequired && reason.trim() === '') return 'Enter a reason.';
-    const pending = consents.find(({ key }) => !acceptedKeys.includes(key));
-    if (pending) return pending.missing;
     return action.confirm && confirmation !== action.confirm ? `Type ${action.confirm} to confirm.` : null;
   };
 
-  const alternative = displayedDryRun && getAlternative?.(displayedDryRun);
+  const alternative = (displayedDryRun && getAlternative?.(displayedDryRun)) ?? null;
   const submit = async (): Promise<void> => {
     const submitError = findSubmitError();
     setShowsSubmitError(submitError !== null);
@@ -180,26 +161,42 @@ export const ActionDialog = ({
     }
   };
 
+  if (remedyDialog) return <Fragment key="remedy">{remedyDialog}</Fragment>;
   const confirmationFields = (
     <>
       {permissionError && <div className="warning">{permissionError}.</div>}
-      {alternative?.isPreferred && <Alternative {...alternative} />}
       {displayedDryRun && (
-        <DryRunResult dryRun={displayedDryRun} overridden={overridden} onOverride={setOverridden} />
-      )}
-      {consents.map(({ key, label, text }) => (
-        <Checkbox
-          key={label}
-          label={label}
-          text={text}
-          isOn={acceptedKeys.includes(key)}
-          onChange={(isOn) =>
-            setAcceptedKeys(isOn ? [...acceptedKeys, key] : acceptedKeys.filter((other) => other !== key))
-          }
+        <DryRunResult
+          dryRun={displayedDryRun}
+          alternative={alternative}
+          remedyProps={{
+            openDialog: (render) => setRemedyDialog(render(() => setRemedyDialog(null))),
+            onStart: remedy.watch,
+          }}
         />
-      ))}
-      {alternative && !alternative.isPreferred && <Alternative {...alternative} />}
+      )}
+      {remedy.isRunning && (
+        <p role="status">
+          <State is="busy">Applying the change. Skep then checks again.</State>
+        </p>
+      )}
       <ErrorList errors={errors} />
+      {options && (
+        <details className="past">
+          <summary>{options.summary}</summary>
+          <div className="group">{options.fields}</div>
+        </details>
+      )}
+      {consent && (
+        <div className="consent">
+          <Checkbox
+            label={consent.label}
+            text={consent.text}
+            isOn={isAccepted}
+            onChange={(isOn) => setAcceptedRisks(isOn ? consent.risks : [])}
+          />
+        </div>
+      )}
       <ReasonField value={reason} onChange={setReason} isRequired={isReasonRequired} />
       {action.confirm && (
         <TextField
@@ -235,7 +232,7 @@ export const ActionDialog = ({
           <Button
             type="submit"
             variant={alternative?.isPreferred ? undefined : 'main'}
-            isRisky={Boolean(action.confirm) || Boolean(dryRun?.guards.length) || consents.length > 0}
+            isRisky={Boolean(action.confirm) || consent !== null}
             isBusy={isBusy || isChecking}
             disabledReason={disabledReason}
           >

@@ -27,10 +27,9 @@ export const combineActions = (
       );
       const representative = results.find(({ state }) => state !== 'SUCCEEDED') ?? results[0];
       if (!representative) throw new Error('nothing to do');
-      const guards = new Map(results.flatMap((result) => result.guards).map((guard) => [guard.guard, guard]));
       return {
         ...representative,
-        guards: [...guards.values()],
+        guards: results.flatMap(({ guards }) => guards),
         warnings: results.flatMap(({ warnings }) => warnings),
         targets: results.flatMap(({ targets }) => targets),
       };

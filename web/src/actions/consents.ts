@@ -1,17 +1,18 @@
-// The checkboxes with which a user accepts the risks that a dry run found.
+// The one checkbox with which a user accepts the risks that a dry run found.
 import {
   type ConfirmationCode,
   confirmationCodes,
   listWarningsToConfirm,
 } from '../../../shared/confirmation.ts';
 import type { LiveOperation } from '../live/store.ts';
+import { isOverridable } from './action.ts';
 
 /** `missing` is the error while the box is not checked. */
 type ConsentText = { label: string; text: string; missing: string };
 export type ConsentTexts = Partial<Record<ConfirmationCode, ConsentText>>;
 
-/** The key changes with the warnings, so a consent covers only what was shown. */
-type Consent = ConsentText & { key: string };
+/** `risks` identifies what was shown, so that a risk that appears later needs a new confirmation. */
+type Consent = ConsentText & { risks: string[] };
 
 const defaultTexts: Required<ConsentTexts> = {
   LOCAL_DATA: {
@@ -41,10 +42,25 @@ const defaultTexts: Required<ConsentTexts> = {
   },
 };
 
-export const listConsents = (dryRun: LiveOperation, texts: ConsentTexts = {}): Consent[] => {
+const missing = 'Confirm the warnings first.';
+
+/** @returns null if there is nothing to confirm. */
+export const findConsent = (dryRun: LiveOperation, texts: ConsentTexts = {}): Consent | null => {
+  const guards = isOverridable(dryRun) ? dryRun.guards : [];
   const warnings = listWarningsToConfirm(dryRun);
-  return confirmationCodes.flatMap((code) => {
-    const messages = warnings.filter((warning) => warning.code === code).map(({ message }) => message);
-    return messages.length === 0 ? [] : { ...(texts[code] ?? defaultTexts[code]), key: messages.join('\n') };
-  });
+  const risks = [...guards, ...warnings].map(({ message }) => message);
+  if (risks.length === 0) return null;
+  const warningTexts = confirmationCodes
+    .filter((code) => warnings.some((warning) => warning.code === code))
+    .map((code) => texts[code] ?? defaultTexts[code]);
+  const [onlyText] = warningTexts;
+  if (onlyText && warningTexts.length === 1 && guards.length === 0) return { ...onlyText, risks };
+  if (guards.length === 0) return { label: 'Do it anyway', text: 'Accepts all risks above.', missing, risks };
+  const isOnlyOutage = warnings.length === 0 && guards.every(({ guard }) => guard === 'MANAGER_OUTAGE');
+  return {
+    label: isOnlyOutage ? 'Accept the outage' : 'Do it anyway',
+    text: 'Accepts all risks above. The audit log records the override.',
+    missing,
+    risks,
+  };
 };

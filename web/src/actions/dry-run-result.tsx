@@ -1,121 +1,92 @@
-// Shows the result of an action's dry run: impact figures, affected services, warnings, and guards that can
-// be overridden.
-
-import { requiresConfirmation } from '../../../shared/confirmation.ts';
-import type { Guard } from '../../generated/documents.ts';
+// Shows the result of an action's dry run: the safe way, a summary, one row for each service, and other warnings.
 import { ImpactTable } from '../impact/impact-table.tsx';
+import { summarizeImpact } from '../impact/summarize-impact.ts';
 import type { LiveOperation } from '../live/store.ts';
+import { Button } from '../ui/button.tsx';
 import { FailureText } from '../ui/failure-text.tsx';
-import { Checkbox } from '../ui/field.tsx';
-import { plural } from '../ui/format.ts';
-import { labelMessage } from '../ui/label-message.ts';
+import { NextStepRow } from '../ui/next-steps.tsx';
+import { listOtherFailedTargets } from './failed-targets.ts';
+import { FindingList } from './finding-list.tsx';
+import { groupFindings, listFindings } from './group-findings.ts';
+import { RemedyButton, type RemedyProps } from './remedy-button.tsx';
 
-type Impact = NonNullable<LiveOperation['impact']>;
-type Figure = { value: string | number; text: string; isBad?: boolean };
-
-const formatChange = (before: number | null, after: number | null): string =>
-  before === after ? String(after) : `${Math.max(0, before ?? 0)} → ${Math.max(0, after ?? 0)}`;
-
-/** Returns at most three figures, the most important first. */
-const getFigures = (impact: Impact): Figure[] => {
-  const { managersBefore, managersAfter, toleratesBefore, toleratesAfter } = impact;
-  const { tasksMoving, servicesWithGap: interrupted, unplaceable } = impact;
-  const figures: (Figure | false)[] = [
-    managersBefore !== managersAfter && {
-      value: formatChange(managersBefore, managersAfter),
-      text: 'managers',
-    },
-    toleratesBefore !== toleratesAfter && {
-      value: formatChange(toleratesBefore, toleratesAfter),
-      text: 'manager failures tolerated',
-      isBad: (toleratesAfter ?? 1) <= 0,
-    },
-    Boolean(unplaceable?.length) && {
-      value: unplaceable?.length ?? 0,
-      text: unplaceable?.length === 1 ? 'service fits nowhere else' : 'services fit nowhere else',
-      isBad: true,
-    },
-    tasksMoving !== null && { value: tasksMoving, text: tasksMoving === 1 ? 'task moves' : 'tasks move' },
-    interrupted != null && {
-      value: interrupted.length,
-      text: interrupted.length === 1 ? 'service is interrupted' : 'services are interrupted',
-    },
-  ];
-  return figures.filter((figure) => figure !== false).slice(0, 3);
+/** A safer alternative that achieves the same goal. */
+export type SaferAlternative = {
+  title: string;
+  text: string;
+  button: string;
+  onChoose: () => void;
+  /** Makes it the main button. */
+  isPreferred?: boolean;
+  /** Takes the place of the server's suggestion of this mutation, with this label in the row of a service. */
+  replaces?: { mutation: string; label: string };
 };
 
-const ImpactDetails = ({ impact }: { impact: Impact }) => {
-  const { standaloneContainers } = impact;
-  return (
-    <>
-      <ImpactTable impact={impact} />
-      {standaloneContainers ? (
-        <p className="small quiet">
-          {plural(standaloneContainers, 'container')} outside the swarm{' '}
-          {standaloneContainers === 1 ? 'stays' : 'stay'}.
-        </p>
-      ) : null}
-    </>
-  );
-};
+const Alternative = ({ title, text, button, onChoose, isPreferred }: SaferAlternative) => (
+  <div className="next-step">
+    <span>
+      <b>{title}</b>
+      <br />
+      <span className="quiet">{text}</span>
+    </span>
+    <Button variant={isPreferred ? 'main' : undefined} onClick={onChoose}>
+      {button}
+    </Button>
+  </div>
+);
 
 export const DryRunResult = ({
   dryRun,
-  overridden,
-  onOverride,
+  alternative,
+  remedyProps,
 }: {
   /** The operation that the dry run returned. */
   dryRun: LiveOperation;
-  overridden: readonly Guard[];
-  onOverride: (guards: Guard[]) => void;
+  alternative: SaferAlternative | null;
+  /** Lets the dialog return and check again after the remedy for one service. */
+  remedyProps: RemedyProps;
 }) => {
-  const { impact, warnings, guards, state, failure, targets } = dryRun;
-  const figures = impact ? getFigures(impact) : [];
-  const targetErrors = targets.flatMap(({ name, failure: targetFailure }) =>
-    targetFailure && targetFailure.message !== failure?.message ? [`${name}: ${targetFailure.message}`] : [],
-  );
+  const { impact, guards, state, failure, cluster } = dryRun;
+  const { services, general, safeSteps } = groupFindings(listFindings(dryRun));
+  const otherSteps = alternative?.replaces ? [] : safeSteps;
+  const summary = impact && summarizeImpact(impact);
   return (
     <>
-      {/* Refusals come first, because the impact can be longer than the window. */}
-      {guards.map(({ guard, message }) => (
-        <div key={guard} className="warning bad" data-code={guard}>
-          <b>{labelMessage('Warning', message)}</b>
-          <Checkbox
-            label={guard === 'MANAGER_OUTAGE' ? 'Accept the outage' : 'Do it anyway'}
-            text="The audit log will show that you overrode this warning."
-            isOn={overridden.includes(guard)}
-            onChange={(isOn) =>
-              onOverride(isOn ? [...overridden, guard] : overridden.filter((other) => other !== guard))
-            }
-          />
-        </div>
-      ))}
       {state !== 'SUCCEEDED' && guards.length === 0 && (
         <div className="warning bad" role="alert" data-code={failure?.code}>
-          <FailureText message={failure?.message ?? 'This is not possible now.'} hint={failure?.hint} />
-          {targetErrors.map((line) => line && <p key={line}>{line}</p>)}
-        </div>
-      )}
-      {figures.length > 0 && (
-        <div className="cost">
-          {figures.map(({ value, text, isBad }) => (
-            <div key={text}>
-              <b className={isBad ? 'bad' : undefined}>{value}</b>
-              {text}
-            </div>
+          <FailureText
+            failure={failure ?? { message: 'This is not possible now.' }}
+            clusterId={cluster?.id}
+          />
+          {listOtherFailedTargets(dryRun).map(({ id, name, failure: targetFailure }) => (
+            <p key={`${id} ${name}`}>
+              {name}: {targetFailure?.title}
+            </p>
           ))}
         </div>
       )}
-      {impact && <ImpactDetails impact={impact} />}
-      {warnings.map(({ code, message, target }) => (
-        <div
-          key={`${code} ${target} ${message}`}
-          className={requiresConfirmation({ code }) ? 'warning bad' : 'warning'}
-          data-code={code}
-        >
-          {labelMessage('Warning', message)}
+      {(alternative || otherSteps.length > 0) && (
+        <div className="safe-ways">
+          {otherSteps.length > 0 && <b>The safe way</b>}
+          {otherSteps.map((step) => (
+            <NextStepRow key={step.text} step={step} clusterId={cluster?.id} />
+          ))}
+          {alternative && <Alternative {...alternative} />}
         </div>
-      ))}
+      )}
+      {summary && <p className="impact-summary">{summary}</p>}
+      <ImpactTable
+        impact={impact}
+        findings={services}
+        renderRemedy={(findings) =>
+          alternative?.replaces && findings.remedies[0]?.mutation?.name === alternative.replaces.mutation ? (
+            <Button onClick={alternative.onChoose}>{alternative.replaces.label}</Button>
+          ) : (
+            <RemedyButton findings={findings} clusterId={cluster?.id} {...remedyProps} />
+          )
+        }
+      />
+      <FindingList findings={general} clusterId={cluster?.id} />
     </>
   );
 };

@@ -1,7 +1,6 @@
 // Checks with a dry run whether an action is currently possible. Menus use this.
 
 import { RequestError } from '../live/transport.ts';
-import { splitFailure } from '../ui/split-failure.ts';
 import { type Action, isOverridable } from './action.ts';
 
 /** @returns why the action is refused, or null if it is possible, even if only by overriding a guard. */
@@ -10,7 +9,7 @@ export const findActionRefusal = async (action: Action): Promise<string | null> 
     const result = await action.run({ dryRun: true });
     if (result.state === 'SUCCEEDED' || isOverridable(result)) return null;
     const { failure } = result.targets.find((target) => target.failure) ?? result;
-    return splitFailure((failure ?? result.failure)?.message ?? 'This is not possible now.').summary;
+    return failure?.title ?? 'This is not possible now.';
   } catch (error) {
     if (error instanceof RequestError) return error.message;
     throw error;

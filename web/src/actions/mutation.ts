@@ -9,9 +9,10 @@ import { type Action, type ActionMutation, createAction } from './action.ts';
 const secretMutationPattern =
   /^(create(ApiKey|Enrolment|NotificationChannel|SignInLink|Silence|Webhook)|reveal\w+|rotateWebhookSecret)$/;
 
-/** The mutations that problems suggest. For any other, only the server checks the permission. */
+/** The mutations that problems and findings suggest. For any other, only the server checks the permission. */
 const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permission'>>> = {
   acceptDataMove: { title: 'Accept the move', permission: 'service:write' },
+  cancelOperation: { title: 'Stop it', permission: 'operation:cancel' },
   forgetCluster: { title: 'Forget', permission: 'cluster:update' },
   leaveSwarm: { title: 'Leave swarm', permission: 'host:leave' },
   promoteNodes: { title: 'Promote', permission: 'node:promote' },
@@ -19,6 +20,7 @@ const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permis
   releaseHost: { title: 'Release', permission: 'host:enrol' },
   removeNodes: { title: 'Remove node', permission: 'node:remove' },
   rollbackService: { title: 'Roll back', permission: 'service:write' },
+  rollMaintenance: { title: 'Start maintenance', permission: 'maintenance:run' },
   rotateCA: { title: 'Rotate the root CA', permission: 'secret:rotate' },
   rotateJoinToken: { title: 'Rotate the token', permission: 'secret:rotate' },
   setNodeAvailability: { title: 'Change availability', permission: 'node:availability' },

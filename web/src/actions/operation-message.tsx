@@ -10,7 +10,6 @@ import { LinkButton } from '../ui/button.tsx';
 import { capitalize } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { showMessage } from '../ui/message.tsx';
-import { splitFailure } from '../ui/split-failure.ts';
 import { State } from '../ui/state.tsx';
 import type { Action } from './action.ts';
 
@@ -42,7 +41,7 @@ export const OperationMessage = ({
   const onlyFailed = failed.length === 1 ? failed[0] : undefined;
   // The targets of a rotation include the new version, so "1 of 2 targets failed" would mislead.
   const failedService = isRotation(action) && onlyFailed?.kind === 'SERVICE' ? onlyFailed : undefined;
-  const { summary } = splitFailure((failedService?.failure ?? failure)?.message ?? 'it was cancelled');
+  const [summary = ''] = ((failedService?.failure ?? failure)?.title ?? 'it was cancelled').split('\n');
   const text =
     state === 'SUCCEEDED'
       ? `${capitalize(describe('done'))}${retained ? `, but ${retained}` : ''}.`

@@ -90,7 +90,7 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
     >
       {failure && (
         <div>
-          <FailureText message={failure.message} hint={failure.hint} />
+          <FailureText failure={failure} />
         </div>
       )}
       {[record, ...steps].map((done) => (

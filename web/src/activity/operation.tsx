@@ -3,19 +3,22 @@
 import { Link } from 'wouter';
 import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { describeAction } from '../../../shared/activity/verbs.ts';
+import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { isFinal, isProgressMisleading } from '../../../shared/operation-states.ts';
 import {
   OperationPageDocument,
   type OperationPageQuery,
   OperationRecordsDocument,
 } from '../../generated/documents.ts';
+import { listOtherFailedTargets } from '../actions/failed-targets.ts';
+import { FindingList } from '../actions/finding-list.tsx';
+import { type CodedFinding, listFindings } from '../actions/group-findings.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
 import { anywhere } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { FailureText } from '../ui/failure-text.tsx';
 import { capitalize, formatDuration, formatEnum, parseTargetName, plural } from '../ui/format.ts';
-import { labelMessage } from '../ui/label-message.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
@@ -168,6 +171,16 @@ const OperationChanges = ({ id }: { id: string }) => {
   );
 };
 
+/** A safer way is of no use once the risk has been taken. */
+const withoutSaferWays = (finding: CodedFinding): CodedFinding =>
+  finding.isRisk
+    ? {
+        ...finding,
+        nextSteps: [],
+        subjects: finding.subjects.map((subject) => ({ ...subject, nextStep: null })),
+      }
+    : finding;
+
 export const OperationPage = ({ id }: { id: string }) => {
   const { data, errors, loading, reload } = useLiveQuery(
     OperationPageDocument,
@@ -189,12 +202,15 @@ export const OperationPage = ({ id }: { id: string }) => {
     );
   const { state, actor, startedAt, endedAt, reason, progress, failure, guards, warnings, overrides } =
     operation;
-  // The failure of an operation repeats that of its first target.
-  const hasOtherFailures = operation.targets.some(
-    (target) =>
-      target.failure &&
-      !(failure?.message.includes(target.failure.message) && failure.message.includes(target.name)),
-  );
+  const otherFailures = listOtherFailedTargets(operation);
+  const clusterId = operation.cluster?.id;
+  // The failure of a refusal already states the safety checks that were not overridden. A warning can repeat one.
+  const findings = listFindings({
+    guards: guards.filter(({ guard }) => overrides.includes(guard)),
+    warnings: warnings.filter(
+      ({ code }) => !requiresConfirmation({ code }) || !guards.some(({ guard }) => guard === code),
+    ),
+  }).map(withoutSaferWays);
   const durationMs = endedAt === null ? null : Date.parse(endedAt) - Date.parse(startedAt);
   return (
     <Page
@@ -217,7 +233,7 @@ export const OperationPage = ({ id }: { id: string }) => {
         <Progress progress={progress} isRunning={!isFinal(state)} />
         {failure && (
           <div className="warning bad" role="alert" data-code={failure.code}>
-            <FailureText message={failure.message} hint={failure.hint} />
+            <FailureText failure={failure} clusterId={clusterId} />
           </div>
         )}
         {state === 'FAILED' && (
@@ -226,29 +242,22 @@ export const OperationPage = ({ id }: { id: string }) => {
             place={{ cluster: operation.cluster?.id, stack: operation.stack }}
           />
         )}
-        {guards.map(({ guard, message }) => (
-          <div key={guard} className="warning" data-code={guard}>
-            <b>{labelMessage('Warning', message)}</b>
-            {overrides.includes(guard) && <p>{formatActor(actor)} overrode this warning.</p>}
-          </div>
-        ))}
-        {warnings.map(({ code, message, target }) => (
-          <div key={`${code} ${target}`} className="warning" data-code={code}>
-            {labelMessage('Warning', message)}
-          </div>
-        ))}
+        <FindingList findings={findings} clusterId={clusterId} />
+        {findings.some(({ isGuard }) => isGuard) && (
+          <p className="quiet">{formatActor(actor)} overrode the safety checks.</p>
+        )}
       </div>
       <OperationChanges id={id} />
-      {hasOtherFailures && (
+      {otherFailures.length > 0 && (
         <Section title="Failed">
           <ul className="list">
-            {operation.targets.flatMap(({ id: target, name, failure: targetFailure }) =>
+            {otherFailures.flatMap(({ id: target, name, failure: targetFailure }) =>
               targetFailure ? (
                 <li key={`${target} ${name}`}>
                   <i className="mark bad" aria-hidden="true" />
                   <div>
                     <h3>{name}</h3>
-                    <FailureText message={targetFailure.message} />
+                    <FailureText failure={targetFailure} clusterId={clusterId} />
                   </div>
                 </li>
               ) : (

@@ -46,7 +46,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
     >
       {failure && (
         <div className="warning bad">
-          <FailureText message={failure.message} hint={failure.hint} />
+          <FailureText failure={failure} />
         </div>
       )}
       {record.changes.length > 0 && (

@@ -91,7 +91,7 @@ const ClusterSection = ({
       {failure && (
         <div className="warning bad">
           <b>The last check failed, so this may be old</b>
-          <FailureText message={failure.message} />
+          <FailureText failure={failure} />
         </div>
       )}
       {drift.length > 0 && <FleetDifferences differences={drift} label={`Differences of ${name}`} />}

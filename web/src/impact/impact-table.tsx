@@ -1,7 +1,9 @@
 // Shows what a change means for each service, the worst first.
-import { useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import type { ServiceFate } from '../../generated/documents.ts';
+import type { ServiceFindings } from '../actions/group-findings.ts';
 import { Button } from '../ui/button.tsx';
+import { capitalize } from '../ui/format.ts';
 import { State, type StateName } from '../ui/state.tsx';
 
 type ServiceImpact = {
@@ -23,45 +25,92 @@ const fates: Record<ServiceFate, { state: StateName; label: string; uncertainLab
 
 const collapsedRows = 8;
 
-const ServiceRow = ({ service }: { service: ServiceImpact }) => {
-  const { state, label, uncertainLabel = label } = fates[service.fate];
+type Row = { name: string; impact: ServiceImpact | undefined; findings: ServiceFindings | undefined };
+
+const hasRisk = ({ findings }: Row): boolean => findings?.notes.some(({ isRisk }) => isRisk) ?? false;
+
+/** The first line has the state. It is the fate, unless a warning explains that in more detail. */
+const Impact = ({ row }: { row: Row }) => {
+  const { impact, findings } = row;
+  const notes = findings?.notes ?? [];
+  const fate = impact && fates[impact.fate];
+  const state = hasRisk(row) ? 'bad' : (fate?.state ?? 'warn');
+  const showsFate = impact && fate && !notes.some(({ explainsFate }) => explainsFate);
   return (
-    <tr data-fate={service.fate}>
-      <td>
-        <b>{service.name}</b>
-      </td>
-      <td className="m">{service.likelyNodes.join(', ') || <span className="quiet">–</span>}</td>
-      <td>
-        <State is={state}>{service.isCertain ? label : uncertainLabel}</State>
-        <div className="small quiet">{service.summary}</div>
-      </td>
-    </tr>
+    <>
+      {showsFate && (
+        <>
+          <State is={state}>{(!impact.isCertain && fate.uncertainLabel) || fate.label}</State>
+          <small>
+            {impact.summary}
+            {impact.likelyNodes.length > 0 && `. Expected on ${impact.likelyNodes.join(', ')}`}
+          </small>
+        </>
+      )}
+      {notes.map(({ code, text, isRisk }, index) => (
+        <div key={text} data-code={code}>
+          {isRisk || (index === 0 && !showsFate) ? (
+            <State is={state}>{capitalize(text)}</State>
+          ) : (
+            <small>{capitalize(text)}</small>
+          )}
+        </div>
+      ))}
+    </>
   );
 };
 
-export const ImpactTable = ({ impact }: { impact: { services: readonly ServiceImpact[] | null } | null }) => {
+/** @param findings the warnings about each service, by its name. */
+export const ImpactTable = ({
+  impact,
+  findings = new Map(),
+  renderRemedy,
+}: {
+  impact: { services: readonly ServiceImpact[] | null } | null;
+  findings?: ReadonlyMap<string, ServiceFindings>;
+  renderRemedy?: (findings: ServiceFindings) => ReactNode;
+}) => {
   const [isExpanded, setExpanded] = useState(false);
-  const services = impact?.services ?? [];
-  if (services.length === 0) return null;
-  const shown = isExpanded ? services : services.slice(0, collapsedRows);
+  const impacts = new Map(impact?.services?.map((service) => [service.name, service]));
+  const rows = [...new Set([...impacts.keys(), ...findings.keys()])]
+    .map((name): Row => ({ name, impact: impacts.get(name), findings: findings.get(name) }))
+    .sort((a, b) => Number(hasRisk(b)) - Number(hasRisk(a)));
+  if (rows.length === 0) return null;
+  // A risk that the user confirms is never hidden.
+  const shown = rows.filter((row, index) => isExpanded || index < collapsedRows || hasRisk(row));
+  const hasRemedies = shown.some((row) => row.findings?.remedies.length);
   return (
     <div>
-      <table className="t impact" aria-label="Impact on services">
+      <table className="t impact services" aria-label="Impact on services">
         <thead>
           <tr>
             <th>Service</th>
-            <th className="m">Expected node</th>
             <th>Impact</th>
+            {hasRemedies && (
+              <th>
+                <span className="sr">Remedy</span>
+              </th>
+            )}
           </tr>
         </thead>
         <tbody>
-          {shown.map((service) => (
-            <ServiceRow key={service.serviceId} service={service} />
+          {shown.map((row) => (
+            <tr key={row.name} data-fate={row.impact?.fate}>
+              <td>
+                <b>{row.name}</b>
+              </td>
+              <td>
+                <Impact row={row} />
+              </td>
+              {hasRemedies && <td className="remedies">{row.findings && renderRemedy?.(row.findings)}</td>}
+            </tr>
           ))}
         </tbody>
       </table>
-      {shown.length < services.length && (
-        <Button onClick={() => setExpanded(true)}>Show all {services.length} services</Button>
+      {shown.length < rows.length && (
+        <p className="after">
+          <Button onClick={() => setExpanded(true)}>Show all {rows.length} services</Button>
+        </p>
       )}
     </div>
   );

@@ -4,11 +4,11 @@ import type { Client as Socket } from 'graphql-ws';
 import type { TypedDocument } from '../../../client/document.ts';
 import type { ApiError as ResponseError } from '../../../client/errors.ts';
 import { createReconnectingSocket } from '../../../client/reconnecting-socket.ts';
+import type { Finding } from '../ui/finding.ts';
 
 type StackError = { file: string; line: number; path: string; message: string };
-export type ApiError = {
+export type ApiError = Finding & {
   code: string;
-  message: string;
   hint: string | null;
   /** Whether the same request may succeed later. */
   retryable?: boolean;
@@ -33,7 +33,7 @@ const createUnreachableErrors = (message: string, hint: string): ApiError[] => [
 
 const toApiError = ({
   message,
-  extensions: { code, hint, retryable, stackErrors } = {},
+  extensions: { code, hint, retryable, stackErrors, title, subjects, nextSteps } = {},
 }: ResponseError): ApiError => ({
   code: typeof code === 'string' ? code : 'INTERNAL',
   // Strips the prefix from messages such as `input.name: must not be empty`, because users see a form, not
@@ -42,6 +42,9 @@ const toApiError = ({
   hint: typeof hint === 'string' ? hint : null,
   retryable: retryable === true,
   ...(Array.isArray(stackErrors) && { stackErrors }),
+  ...(typeof title === 'string' && { title }),
+  ...(Array.isArray(subjects) && { subjects }),
+  ...(Array.isArray(nextSteps) && { nextSteps }),
 });
 
 /** Sends a request. It never throws, and returns failures in `errors`. */

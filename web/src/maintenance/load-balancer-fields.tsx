@@ -25,38 +25,35 @@ export const LoadBalancerFields = ({
 }) => {
   const hooks = useLiveQuery(MaintenanceHooksDocument, {}, { topics: [] }).data?.maintenanceHooks ?? [];
   return (
-    <details className="past">
-      <summary>Load balancer</summary>
-      <div className="group">
-        <TextField
-          label="Seconds to settle"
-          hint="Skep waits this long after a drain and after a return. Above 0, it stops if a published port does not return."
-          type="number"
-          min={0}
-          max={3_600}
-          value={draft.settleSeconds}
-          onChange={(settleSeconds) => onChange({ ...draft, settleSeconds })}
-        />
-        <Field
-          label="Return hook"
-          hint={
-            hooks.length > 0
-              ? 'Skep calls it when a node and its published ports are back.'
-              : 'The server has no hooks. Set SKEP_MAINTENANCE_HOOKS.'
-          }
+    <>
+      <TextField
+        label="Seconds to settle"
+        hint="Skep waits this long after a drain and after a return. Above 0, it stops if a published port does not return."
+        type="number"
+        min={0}
+        max={3_600}
+        value={draft.settleSeconds}
+        onChange={(settleSeconds) => onChange({ ...draft, settleSeconds })}
+      />
+      <Field
+        label="Return hook"
+        hint={
+          hooks.length > 0
+            ? 'Skep calls it when a node and its published ports are back.'
+            : 'The server has no hooks. Set SKEP_MAINTENANCE_HOOKS.'
+        }
+      >
+        <select
+          value={draft.returnHook}
+          disabled={hooks.length === 0}
+          onChange={({ currentTarget }) => onChange({ ...draft, returnHook: currentTarget.value })}
         >
-          <select
-            value={draft.returnHook}
-            disabled={hooks.length === 0}
-            onChange={({ currentTarget }) => onChange({ ...draft, returnHook: currentTarget.value })}
-          >
-            <option value="">None</option>
-            {hooks.map((hook) => (
-              <option key={hook}>{hook}</option>
-            ))}
-          </select>
-        </Field>
-      </div>
-    </details>
+          <option value="">None</option>
+          {hooks.map((hook) => (
+            <option key={hook}>{hook}</option>
+          ))}
+        </select>
+      </Field>
+    </>
   );
 };

@@ -87,7 +87,7 @@ const OutcomeBanner = ({ operation: { id, warnings: earlierWarnings }, node }: N
       title={`The maintenance of ${node.name} did not finish`}
       actions={details}
     >
-      {failure && labelMessage('Cause', failure.message)}
+      {failure && labelMessage('Cause', failure.title)}
     </Banner>
   );
 };

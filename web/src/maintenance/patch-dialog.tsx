@@ -26,21 +26,31 @@ export const PatchDialog = ({ node, onClose }: { node: NodeSummary; onClose: () 
     {
       title: 'Patch',
       subject: node.hostname,
-      meaning:
-        'Skep moves the tasks that can move, and waits while you update or restart the machine. A service that runs only here stays with its local data, and returns with the node.',
+      meaning: 'Skep moves the tasks that can move, and waits while you update or restart the machine.',
       permission: 'maintenance:run',
     },
   );
   const href = `/nodes/${node.id}`;
+  const options = {
+    summary: 'Options: restart, load balancer',
+    fields: (
+      <>
+        <Checkbox
+          label="Continue automatically after a restart"
+          text="Any restart of Docker counts, also one by a package update."
+          isOn={continuesOnRestart}
+          onChange={setContinuesOnRestart}
+        />
+        <LoadBalancerFields draft={loadBalancer} onChange={setLoadBalancer} />
+      </>
+    ),
+  };
   return (
-    <ActionDialog action={action} onStart={() => location !== href && navigate(href)} onClose={onClose}>
-      <Checkbox
-        label="Continue automatically after a restart"
-        text="Any restart of Docker counts, also one by a package update."
-        isOn={continuesOnRestart}
-        onChange={setContinuesOnRestart}
-      />
-      <LoadBalancerFields draft={loadBalancer} onChange={setLoadBalancer} />
-    </ActionDialog>
+    <ActionDialog
+      action={action}
+      options={options}
+      onStart={() => location !== href && navigate(href)}
+      onClose={onClose}
+    />
   );
 };

@@ -223,7 +223,12 @@ export const StartMaintenanceDialog = ({
         onChange={setMaxUnavailable}
         required
       />
-      <LoadBalancerFields draft={loadBalancer} onChange={setLoadBalancer} />
+      <details className="past">
+        <summary>Load balancer</summary>
+        <div className="group">
+          <LoadBalancerFields draft={loadBalancer} onChange={setLoadBalancer} />
+        </div>
+      </details>
       <details className="past">
         <summary>Time limits</summary>
         <div className="group">

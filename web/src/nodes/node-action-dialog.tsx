@@ -2,7 +2,9 @@
 // there is one.
 import { useState } from 'react';
 import { PromotionCandidatesDocument } from '../../generated/documents.ts';
-import { ActionDialog, type SaferAlternative } from '../actions/action-dialog.tsx';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import type { SaferAlternative } from '../actions/dry-run-result.tsx';
+import { listFindings } from '../actions/group-findings.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
@@ -60,17 +62,21 @@ export const NodeActionDialog = ({
         title: `Better: promote ${candidate.hostname} first`,
         text: 'Then one manager can still fail.',
         button: `Promote ${candidate.hostname}`,
+        replaces: { mutation: 'promoteNodes', label: 'Promote' },
         onChoose: switchTo('promote', [candidate]),
       };
-    const leavesData =
-      guards.some(({ guard }) => guard === 'LOCAL_DATA') ||
-      warnings.some(({ code }) => code === 'LOCAL_DATA');
-    if (name === 'drain' && leavesData && cluster)
+    const canKeepData = listFindings({ guards, warnings }).some(
+      ({ code, nextSteps }) =>
+        code === 'LOCAL_DATA' &&
+        nextSteps.some(({ mutation, ask }) => mutation?.name === 'rollMaintenance' && !ask),
+    );
+    if (name === 'drain' && canKeepData && cluster)
       return {
-        title: 'Updating or rebooting? Keep the data',
-        text: 'A service with its data on one node waits for that node.',
+        title: 'Only updating or rebooting?',
+        text: 'A service that has its data on one node can wait for that node.',
         button: onlyNode ? 'Patch this node' : 'Start maintenance',
         isPreferred: true,
+        replaces: { mutation: 'rollMaintenance', label: 'Keep the data' },
         onChoose: () =>
           openDialog((close) =>
             onlyNode ? (
@@ -89,26 +95,24 @@ export const NodeActionDialog = ({
       };
     return null;
   };
-  return (
-    <ActionDialog
-      action={createNodeAction(name, { request, nodes, options })}
-      getAlternative={getAlternative}
-      isComplete={isValid}
-      onStart={() => {
-        if (hasDeadline) localStorage.setItem(deadlineStorageKey, minutes);
-        onStart?.();
-      }}
-      onClose={onClose}
-    >
-      {hasDeadline && (
+  const forceField = hasForce && (
+    <Checkbox
+      label="By force"
+      text="Also if the node is up, or does not answer."
+      isOn={force}
+      onChange={setForce}
+    />
+  );
+  const drainOptions = {
+    summary: `Options: ${[graceful ? 'graceful' : 'not graceful', `${minutes} min limit`, parallel && 'all at once', force && 'by force'].filter(Boolean).join(', ')}`,
+    fields: (
+      <>
         <Checkbox
           label="Graceful"
           text="Moves tasks by each service’s update policy first. If replacements fail, the node and the services are restored."
           isOn={graceful}
           onChange={setGraceful}
         />
-      )}
-      {hasDeadline && (
         <TextField
           label="Time limit in minutes"
           hint="If tasks still run on the node then, the operation fails."
@@ -119,23 +123,31 @@ export const NodeActionDialog = ({
           onChange={setMinutes}
           required
         />
-      )}
-      {name === 'drain' && nodes.length > 1 && (
-        <Checkbox
-          label="All at the same time"
-          text="Faster, but more tasks are missing for a while. Otherwise one node after the other."
-          isOn={parallel}
-          onChange={setParallel}
-        />
-      )}
-      {hasForce && (
-        <Checkbox
-          label="By force"
-          text="Also if the node is up, or does not answer."
-          isOn={force}
-          onChange={setForce}
-        />
-      )}
+        {name === 'drain' && nodes.length > 1 && (
+          <Checkbox
+            label="All at the same time"
+            text="Faster, but more tasks are missing for a while. Otherwise one node after the other."
+            isOn={parallel}
+            onChange={setParallel}
+          />
+        )}
+        {forceField}
+      </>
+    ),
+  };
+  return (
+    <ActionDialog
+      action={createNodeAction(name, { request, nodes, options })}
+      getAlternative={getAlternative}
+      options={hasDeadline ? drainOptions : undefined}
+      isComplete={isValid}
+      onStart={() => {
+        if (hasDeadline) localStorage.setItem(deadlineStorageKey, minutes);
+        onStart?.();
+      }}
+      onClose={onClose}
+    >
+      {!hasDeadline && forceField}
     </ActionDialog>
   );
 };

@@ -1,26 +1,38 @@
-// The button for a step of a problem. It runs a mutation, opens a page or form, or shows a command.
+// The button for a step of a problem or finding. It runs a mutation, opens a page or form, or shows a command.
 
 import { useLocation } from 'wouter';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { createMutationAction } from '../actions/mutation.ts';
+import { useCluster } from '../frame/cluster.ts';
 import { useCanOpenPage } from '../frame/page-guard.tsx';
 import type { ProblemSummary } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
-import { usePermission } from '../session/viewer.tsx';
+import { type CheckPermission, usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
-import { Dialog, useDialog } from '../ui/dialog.tsx';
+import { Dialog, type OpenDialog, useDialog } from '../ui/dialog.tsx';
+import type { StepButtonProps } from '../ui/next-steps.tsx';
 import { findStepDialog } from './step-dialogs.tsx';
-import { getStepLink, type ProblemStep } from './step-link.ts';
+import { getStepLink, type ProblemStep, type StepOrigin } from './step-link.ts';
 
 /** Whether the button says all about the step. Otherwise the problem also shows its text, which may name risks. */
 export const isSelfExplanatory = ({ text, mutation, view }: ProblemStep): boolean =>
   view?.kind === 'SERVICE_LOGS' || (mutation !== null && text.length <= 36 && !/[.,] |\(/.test(text));
 
-type Props = { problem: ProblemSummary; step: ProblemStep; variant?: 'main' | undefined };
+type Props = Pick<StepButtonProps, 'variant' | 'openDialog' | 'onStart'> & {
+  step: ProblemStep;
+  origin: StepOrigin;
+  /** Names the problem. The step of a finding has none. */
+  context?: string;
+  checkPermission: CheckPermission;
+};
 
-const CommandButton = ({ step: { text, command }, variant }: Omit<Props, 'problem'>) => {
-  const openDialog = useDialog();
+const CommandButton = ({
+  step,
+  variant,
+  openDialog,
+}: Pick<Props, 'step' | 'variant'> & { openDialog: OpenDialog }) => {
+  const { text, command } = step;
   return (
     command && (
       <Button
@@ -45,14 +57,14 @@ const CommandButton = ({ step: { text, command }, variant }: Omit<Props, 'proble
   );
 };
 
-export const StepButton = ({ problem, step, variant }: Props) => {
+const RunStepButton = ({ origin, step, context, variant, checkPermission, onStart, ...props }: Props) => {
   const { text, command, mutation, view } = step;
   const request = useRequest();
-  const openDialog = useDialog();
+  const openConsoleDialog = useDialog();
+  const { openDialog = openConsoleDialog } = props;
   const canOpenPage = useCanOpenPage();
   const [path, navigate] = useLocation();
-  const checkPermission = usePermission({ cluster: problem.clusterId, stack: problem.stack });
-  const dialog = findStepDialog(step, problem);
+  const dialog = findStepDialog(step, origin);
   if (dialog)
     return (
       <Button
@@ -65,15 +77,14 @@ export const StepButton = ({ problem, step, variant }: Props) => {
     );
   // Leaving is the first half of its step. The list of nodes then offers to join the host.
   const isLeave = mutation?.name === 'leaveSwarm';
-  const context = `Problem: ${problem.what}.`;
   const action =
     mutation &&
     createMutationAction(
       request,
       mutation,
-      isSelfExplanatory(step)
+      context && isSelfExplanatory(step)
         ? { title: text, meaning: context }
-        : { meaning: `${context} ${text}.`, ...(isLeave && { confirm: problem.subject.name }) },
+        : { meaning: `${context ?? ''} ${text}.`.trim(), ...(isLeave && { confirm: origin.subject.name }) },
     );
   if (action)
     return (
@@ -85,7 +96,10 @@ export const StepButton = ({ problem, step, variant }: Props) => {
             <ActionDialog
               action={action}
               onClose={close}
-              onStart={() => isLeave && navigate(`/nodes?show=free&cluster=${problem.clusterId ?? ''}`)}
+              onStart={(operation) => {
+                onStart?.(operation);
+                if (isLeave) navigate(`/nodes?show=free&cluster=${origin.clusterId ?? ''}`);
+              }}
             >
               {command && !isLeave && (
                 <p className="small quiet long">
@@ -99,9 +113,9 @@ export const StepButton = ({ problem, step, variant }: Props) => {
         {action.title}
       </Button>
     );
-  const link = view && getStepLink(view, problem);
+  const link = view && getStepLink(view, origin);
   if (!link || !canOpenPage(link.href.replace(/\?.*/, '')))
-    return <CommandButton step={step} variant={variant} />;
+    return <CommandButton step={step} variant={variant} openDialog={openDialog} />;
   return (
     <>
       {link.href !== path && (
@@ -110,11 +124,33 @@ export const StepButton = ({ problem, step, variant }: Props) => {
           variant={variant}
           disabledReason={checkPermission(link.permission ?? null)}
         >
-          {link.label}
+          {(!context && link.findingLabel) || link.label}
         </LinkButton>
       )}
-      {/* The text of the step may refer to its command, or to values that only the command has. */}
-      {!isSelfExplanatory(step) && <CommandButton step={step} />}
+      {/* The text of a problem's step may refer to its command, or to values that only the command has. */}
+      {context && !isSelfExplanatory(step) && <CommandButton step={step} openDialog={openDialog} />}
     </>
   );
+};
+
+export const StepButton = ({
+  problem,
+  ...props
+}: Pick<Props, 'step' | 'variant'> & { problem: ProblemSummary }) => (
+  <RunStepButton
+    {...props}
+    origin={problem}
+    context={`Problem: ${problem.what}.`}
+    checkPermission={usePermission({ cluster: problem.clusterId, stack: problem.stack })}
+  />
+);
+
+/** The server has checked the viewer's permissions for the step of a finding. */
+export const FindingStepButton = ({ clusterId, subject, ...props }: StepButtonProps) => {
+  const currentCluster = useCluster();
+  const origin = {
+    clusterId: clusterId ?? currentCluster?.id ?? null,
+    subject: { id: subject?.subjectId ?? '', name: subject?.name ?? '' },
+  };
+  return <RunStepButton {...props} origin={origin} checkPermission={() => null} />;
 };

@@ -2,8 +2,7 @@
 import type { ReactNode } from 'react';
 import type { Permission } from '../../../shared/permissions.ts';
 import { lazyComponent } from '../frame/lazy-component.tsx';
-import type { ProblemSummary } from '../frame/situation.tsx';
-import type { ProblemStep } from './step-link.ts';
+import type { ProblemStep, StepOrigin } from './step-link.ts';
 
 const RecoveryDialog = lazyComponent(() => import('../clusters/recovery-dialog.tsx'));
 const RollbackStackDialog = lazyComponent(() => import('../stacks/rollback-dialog.tsx'));
@@ -14,7 +13,7 @@ type StepDialog = { label: string; permission: Permission; render: (close: () =>
 
 export const findStepDialog = (
   { mutation, view }: ProblemStep,
-  { clusterId }: ProblemSummary,
+  { clusterId }: StepOrigin,
 ): StepDialog | null => {
   if (clusterId === null) return null;
   if (mutation?.name === 'unlockHosts') {

@@ -6,9 +6,17 @@ import { getDiskUsageHref } from '../nodes/machine.ts';
 
 export type ProblemStep = ProblemSummary['nextStep'];
 type StepView = NonNullable<ProblemStep['view']>;
+/** What a step applies to, unless its view names another object. */
+export type StepOrigin = { clusterId: string | null; subject: { id: string; name: string } };
 type ProblemPlace = Pick<ProblemSummary, 'subject' | 'clusterId'>;
 
-export type StepLink = { label: string; href: string; permission?: Permission };
+export type StepLink = {
+  label: string;
+  /** Replaces a label that only fits a problem. */
+  findingLabel?: string;
+  href: string;
+  permission?: Permission;
+};
 
 /** Returns the URL of the object that has the problem. */
 export const getSubjectHref = ({ subject: { kind, id, name }, clusterId }: ProblemPlace): string | null => {
@@ -20,10 +28,7 @@ export const getSubjectHref = ({ subject: { kind, id, name }, clusterId }: Probl
 };
 
 /** Returns null for a view that is a dialog, or of a newer server. */
-export const getStepLink = (
-  { kind, ref }: StepView,
-  { subject, clusterId }: ProblemPlace,
-): StepLink | null => {
+export const getStepLink = ({ kind, ref }: StepView, { subject, clusterId }: StepOrigin): StepLink | null => {
   const id = encodeURIComponent(ref ?? subject.id);
   const name = encodeURIComponent(ref ?? subject.name);
   const service = `/services/${clusterId}/${name}`;
@@ -38,7 +43,7 @@ export const getStepLink = (
     },
     STACK: { label: 'Open stack', href: `/stacks/${clusterId}/${name}` },
     NODE: { label: 'Open node', href: `/nodes/${id}` },
-    NODE_DISK: { label: 'Free disk space', href: getDiskUsageHref(id) },
+    NODE_DISK: { label: 'Free disk space', findingLabel: 'Show disk usage', href: getDiskUsageHref(id) },
     NODE_ACTIVATION: {
       label: 'Activate its node first',
       href: `/nodes/${id}?do=activate`,

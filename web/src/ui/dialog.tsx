@@ -114,7 +114,11 @@ export const Dialog = ({
         onClose();
       }}
     >
-      <form onSubmit={submit}>
+      <form
+        onSubmit={submit}
+        // The browser cannot point at an invalid field while it is folded.
+        onInvalid={({ target }) => (target as HTMLElement).closest('details')?.setAttribute('open', '')}
+      >
         <div>
           <h2 id={id}>{title}</h2>
           {text && <p>{text}</p>}

@@ -1,21 +1,53 @@
-// Shows a failure as one short sentence, with its details and its hint below.
-import { Link } from 'wouter';
+// Shows a failure: its cause, one line for each subject, and what to do.
+
+import type { Finding, FindingSubject } from './finding.ts';
+import { formatNames } from './format.ts';
 import { Hint } from './hint.tsx';
 import { labelMessage } from './label-message.ts';
-import { splitFailure } from './split-failure.ts';
+import { NextStepRow } from './next-steps.tsx';
 
-export const FailureText = ({ message, hint }: { message: string; hint?: string | null | undefined }) => {
-  const { summary, details, operationId } = splitFailure(message);
+type Props = { failure: Finding & { code?: string; hint?: string | null }; clusterId?: string | undefined };
+
+export const SubjectList = ({
+  subjects,
+  clusterId,
+}: {
+  subjects: readonly FindingSubject[];
+  clusterId: string | undefined;
+}) => {
+  const listed = subjects.filter(({ detail, nextStep }) => detail ?? nextStep);
+  return (
+    listed.length > 0 && (
+      <ul className="subjects">
+        {listed.map((subject) => (
+          <li key={`${subject.kind} ${subject.name} ${subject.detail}`}>
+            <strong>{subject.name}</strong> {subject.detail}
+            {subject.nextStep && (
+              <NextStepRow step={subject.nextStep} subject={subject} clusterId={clusterId} />
+            )}
+          </li>
+        ))}
+      </ul>
+    )
+  );
+};
+
+export const FailureText = ({ failure, clusterId }: Props) => {
+  const { code, message, title = message, subjects = [], nextSteps = [], hint } = failure;
+  // Several lines are a list, such as the errors of a stack file.
+  const [cause = '', ...lines] = title.split('\n').filter(Boolean);
+  // The subjects of a partial failure are its failed targets. Those without a detail failed for the first cause.
+  const failedNames = code === 'PARTIAL' ? subjects.flatMap(({ name, detail }) => (detail ? [] : name)) : [];
   return (
     <>
-      <b>{labelMessage('Error', summary)}</b>
-      {details.length > 0 && <p className="failure-details">{details.join('\n')}</p>}
-      <Hint text={hint} />
-      {operationId && (
-        <p>
-          <Link href={`/activity/${operationId}`}>Show its progress</Link>
-        </p>
-      )}
+      <b>{labelMessage('Error', cause)}</b>
+      {lines.length > 0 && <p className="failure-details">{lines.join('\n')}</p>}
+      {failedNames.length > 0 && <p>Failed: {formatNames(failedNames, 'object', 8)}.</p>}
+      <SubjectList subjects={subjects} clusterId={clusterId} />
+      {nextSteps.length === 0 && <Hint text={hint} />}
+      {nextSteps.map((step) => (
+        <NextStepRow key={step.text} step={step} clusterId={clusterId} />
+      ))}
     </>
   );
 };

@@ -1,15 +1,15 @@
-// Shows the hint of a refusal: one paragraph for each thing to do, with its command ready to copy.
+// Shows the hint of a refusal that has no next steps, such as a stored one: one paragraph for each thing to do.
 
 import { Fragment } from 'react';
 import { CopyField } from './copy-field.tsx';
 import { labelMessage } from './label-message.ts';
 
-/** The server ends a line with the command that grants access. */
-const grantPattern = /^(.+:) (skep (?:host add|host update|key create|account update) .+)$/;
+/** A fallback for hints that end with the command that grants access. Without a match, the line is shown whole. */
+const fallbackCommandPattern = /^(.+:) (skep (?:host add|host update|key create|account update) .+)$/;
 
 export const Hint = ({ text }: { text: string | null | undefined }) =>
   text?.split('\n').map((line) => {
-    const [, instruction = line, command] = grantPattern.exec(line) ?? [];
+    const [, instruction = line, command] = fallbackCommandPattern.exec(line) ?? [];
     return (
       <Fragment key={line}>
         <p>{labelMessage('Hint', instruction)}</p>

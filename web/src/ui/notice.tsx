@@ -51,9 +51,9 @@ export const EmptyState = ({ title, children }: { title: string; children?: Reac
 export const ErrorList = ({ errors, onRetry }: { errors: readonly ApiError[]; onRetry?: () => void }) =>
   errors.length === 0 ? null : (
     <div className="warning bad" role="alert">
-      {errors.map(({ code, message, hint }) => (
-        <div key={`${code} ${message}`} data-code={code}>
-          <FailureText message={message} hint={hint} />
+      {errors.map((error) => (
+        <div key={`${error.code} ${error.message}`} data-code={error.code}>
+          <FailureText failure={error} />
         </div>
       ))}
       {onRetry && errors.some(({ code }) => code !== 'FORBIDDEN') && (

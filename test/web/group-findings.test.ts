@@ -1,0 +1,50 @@
+// A dialog states each risk once, and never drops one.
+import { expect, it } from 'vitest';
+import { groupFindings, listFindings } from '../../web/src/actions/group-findings.ts';
+import type { FindingSubject } from '../../web/src/ui/finding.ts';
+
+const service = (name: string, detail: string): FindingSubject => ({
+  kind: 'SERVICE',
+  subjectId: name,
+  name,
+  code: null,
+  detail,
+  nextStep: null,
+});
+const finding = (message: string, ...subjects: FindingSubject[]) => ({
+  message,
+  title: message,
+  subjects,
+  nextSteps: [],
+});
+
+it('merges what several checks say about one risk of a service', () => {
+  const { services, general } = groupFindings(
+    listFindings({
+      guards: [
+        { guard: 'LOCAL_DATA', ...finding('a', service('db', 'leaves x'), service('db', 'leaves y')) },
+      ],
+      warnings: [
+        { code: 'SERVICE_GAP', ...finding('b', service('db', 'pauses')) },
+        { code: 'LOCAL_DATA', ...finding('c', service('db', 'starts without x')) },
+        { code: 'SERVICE_STOPS', ...finding('d', service('db', 'stays down')) },
+      ],
+    }),
+  );
+  expect(services.get('db')?.notes.map(({ text }) => text)).toEqual(['leaves x', 'leaves y', 'stays down']);
+  expect(general).toEqual([]);
+});
+
+it('lists findings without subjects by their message, the risks first', () => {
+  const { general } = groupFindings(
+    listFindings({
+      guards: [{ guard: 'MANAGER_OUTAGE', ...finding('no quorum') }],
+      warnings: [
+        { code: 'EVEN_MANAGERS', ...finding('even') },
+        { code: 'MANAGER_OUTAGE', ...finding('no quorum') },
+        { code: 'TWO_WRITERS', ...finding('two writers') },
+      ],
+    }),
+  );
+  expect(general.map(({ title }) => title)).toEqual(['no quorum', 'two writers', 'even']);
+});

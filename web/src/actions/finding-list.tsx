@@ -1,0 +1,41 @@
+// Lists warnings and failed safety checks, each with its subjects and next steps.
+import { SubjectList } from '../ui/failure-text.tsx';
+import { labelMessage } from '../ui/label-message.ts';
+import { NextStepRow } from '../ui/next-steps.tsx';
+import { Mark } from '../ui/state.tsx';
+import type { CodedFinding } from './group-findings.ts';
+
+type Props = { findings: readonly CodedFinding[]; clusterId: string | undefined };
+
+export const FindingList = ({ findings, clusterId }: Props) =>
+  findings.length > 0 && (
+    <ul className="findings" aria-label="Warnings">
+      {findings.map(({ code, message, title, subjects, nextSteps, isRisk, isFolded }) => {
+        const heading = labelMessage('Warning', title);
+        const details = (
+          <>
+            <SubjectList subjects={subjects} clusterId={clusterId} />
+            {nextSteps.map((step) => (
+              <NextStepRow key={step.text} step={step} clusterId={clusterId} />
+            ))}
+          </>
+        );
+        return (
+          <li key={`${code} ${message}`} data-code={code}>
+            <Mark is={isRisk ? 'bad' : 'warn'} />
+            {isFolded && subjects.length > 0 ? (
+              <details className="past">
+                <summary>{heading}</summary>
+                {details}
+              </details>
+            ) : (
+              <div>
+                {heading}
+                {details}
+              </div>
+            )}
+          </li>
+        );
+      })}
+    </ul>
+  );
