@@ -216,6 +216,13 @@ describe('what documents point to', () => {
       if (!name.startsWith('dist/')) expect(existsSync(join(root, name)), `${name} in ${path}`).toBe(true);
   });
 
+  it('the contents of the manual list every page', () => {
+    const pages = filesIn('docs', '.md').map((path) => relative('docs', path));
+    const isListed = (path: string): boolean => read('docs/README.md').includes(`](${path})`);
+    // The index of each reference lists the pages in its folder.
+    expect(pages.filter((path) => !/^reference\/.+\//.test(path) && !isListed(path))).toEqual(['README.md']);
+  });
+
   it('the architecture names every folder of the server', () => {
     const folders = readdirSync(join(root, 'server'), { withFileTypes: true }).filter((entry) =>
       entry.isDirectory(),
