@@ -40,8 +40,8 @@ export const apiSubjects: readonly ApiSubject[] = [
   },
   {
     file: 'access.md',
-    title: 'Access',
-    pattern: /account|apiKey|session|signIn|password|permission|viewer|serverVersion/i,
+    title: 'Access and the server',
+    pattern: /account|apiKey|session|signIn|password|permission|viewer|serverVersion|backup/i,
   },
 ];
 
