@@ -144,7 +144,17 @@ it.skipIf(browserSkipReason)('lets the keyboard and the mouse read a chart on a 
   );
   await page.getByRole('button', { name: '7 days' }).click();
   const chart = page.getByRole('slider', { name: 'Memory over time' });
-  await until(async () => (await chart.getAttribute('aria-valuemax')) === '167', 'the week is shown');
+  const readHourAt = async (key: string): Promise<number> => {
+    await chart.press(key);
+    return Number(/(\d\d):\d\d/.exec((await chart.getAttribute('aria-valuetext')) ?? '')?.[1]);
+  };
+  // The week has one step for each hour. The chart leaves out the empty ones at its start, down to six steps.
+  expect((await readNode()).usageChart.times).toHaveLength(168);
+  await until(
+    async () => ((await readHourAt('End')) - (await readHourAt('Home')) + 24) % 24 === 5,
+    'the last hours of the week are shown',
+  );
+  expect(await chart.getAttribute('aria-valuemax')).toBe('5');
   await page.setViewportSize({ width: 390, height: 844 });
   await chart.press('Home');
   await chart.press('PageUp');

@@ -126,7 +126,7 @@ it('a rejoining host is shown the settings of its previous node, and gets them w
   expect(await skep(`swarm leave --host ${hostname}`)).toMatchObject({ code: 0 });
   const dry = await skep(`swarm join --host ${hostname} --label-add disk=nvme --dry-run`);
   const output = `${dry.out}${dry.err}`;
-  expect(output).toContain('without the label rack=7, the availability PAUSE');
+  expect(output).toContain(`${hostname} loses the label rack=7, the availability PAUSE`);
   expect(output).toContain(`skep swarm join --restore --host ${hostname}`);
   const joined = await skep(`swarm join --restore --host ${hostname} --label-add disk=nvme`);
   expect(joined).toMatchObject({ code: 0 });
