@@ -47,12 +47,20 @@ export function redactText(text: string, secrets: readonly string[] = []): strin
 
 /** Redacts a warning or a failure whose message comes from a stack file. */
 function redactStackMessage(fields: Fields): Fields {
-  const { code, message, hint } = fields;
+  const { code, message, hint, title, detail } = fields;
+  // A subject of PARTIAL repeats the message of its target.
+  if (code === 'BAD_USER_INPUT' && typeof detail === 'string')
+    return { ...fields, detail: redactStackErrors(detail) };
   if (typeof message !== 'string') return fields;
   if (code === 'STACK_FILE') return { ...fields, message: redactStackWarning(message) };
-  // PARTIAL repeats the message and the hint of the first target that failed.
+  // PARTIAL repeats the message and the hint of the first target that failed. That message is also its title.
   const isStackError = code === 'BAD_USER_INPUT' || String(hint).startsWith('correct the stack file');
-  return isStackError ? { ...fields, message: redactStackErrors(message) } : fields;
+  if (!isStackError) return fields;
+  return {
+    ...fields,
+    message: redactStackErrors(message),
+    ...(typeof title === 'string' && { title: redactStackErrors(title) }),
+  };
 }
 
 function visit(

@@ -5,6 +5,13 @@ import { findQuotedValues, redact, redactFields, redactText } from '../../shared
 import { readStack } from '../../stack-file/stack.ts';
 
 const logDriver = (Options: unknown) => ({ TaskTemplate: { LogDriver: { Name: 'splunk', Options } } });
+const partialFailure = (error: string) => ({
+  code: 'PARTIAL',
+  message: `2 of 3 targets failed: a.yml:3: ${error}`,
+  hint: 'correct the stack file; nothing was changed',
+  title: `a.yml:3: ${error}`,
+  subjects: [{ kind: 'STACK', name: 'b', code: 'BAD_USER_INPUT', detail: `failed: b.yml:5: ${error}` }],
+});
 
 describe('redact', () => {
   it.each([
@@ -24,6 +31,7 @@ describe('redact', () => {
       { code: 'BAD_USER_INPUT', message: 'a.yml:3: unknown anchor hunter2\nmore of it' },
       { code: 'BAD_USER_INPUT', message: 'a.yml:3: is not valid; a dry run shows why' },
     ],
+    [partialFailure('unknown anchor hunter2'), partialFailure('is not valid; a dry run shows why')],
     [
       'volumes/d/_data, flags: 0x1, data: username=u,password=a: b: permission denied',
       'volumes/d/_data, flags: 0x1, data: [redacted]: permission denied',
