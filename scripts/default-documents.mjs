@@ -20,6 +20,10 @@ import {
 /** These fields call the engine, read a history, or would make a page too costly. A caller who needs one writes a document. */
 const excludedFields = new Set([
   'Cluster.cleanup',
+  'Failure.nextSteps',
+  'Failure.subjects',
+  'GuardResult.nextSteps',
+  'GuardResult.subjects',
   'Host.disk',
   'Host.usageHistory',
   'Impact.services',
@@ -36,6 +40,8 @@ const excludedFields = new Set([
   'Task.ports',
   'Task.usageHistory',
   'TaskCause.excludedNodes',
+  'Warning.nextSteps',
+  'Warning.subjects',
 ]);
 /** Excluded fields that the query of a single object selects, by its root field. Every role may read them. */
 const detailFields = new Map([['node', ['lastAvailabilityChange', 'lastRoleChange']]]);
