@@ -10,6 +10,7 @@ const fieldNames: Readonly<Record<string, string>> = {
   'NETWORK ID': 'ID',
   CREATED: 'CreatedAt',
   UPDATED: 'UpdatedAt',
+  OBJECTS: 'Targets',
 };
 const toFieldName = (title: string): string =>
   fieldNames[title] ??

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import type { OperationFieldsFragment } from '../../cli/generated/documents.ts';
 import { describeFailure } from '../../cli/output/format-failure.ts';
 import { formatJson } from '../../cli/output/format-json.ts';
+import { renderRowsWithTemplate } from '../../cli/output/template-rows.ts';
 import { listWarningsToPrint, printWarnings } from '../../cli/output/warnings.ts';
 
 const failed: OperationFieldsFragment = {
@@ -107,4 +108,16 @@ it('starts with the cause of a partial failure, also if an older server sends on
 
 it('keeps titles, subjects and steps out of the JSON', () => {
   expect(JSON.parse(formatJson(refused)).guards).toEqual([{ guard: 'LOCAL_DATA', message: risk.message }]);
+});
+
+it('keeps the template field .Targets of 0.3.0 for the column OBJECTS', () => {
+  const columns = [['OBJECTS', (name: string) => name]] as const;
+  const lines = renderRowsWithTemplate(
+    '{{.Targets}}',
+    ['w1'],
+    columns,
+    () => ({}),
+    () => '',
+  );
+  expect(lines).toEqual(['w1']);
 });
