@@ -1,11 +1,6 @@
 // Turns the predicted effect of an action on tasks into the impact and the warnings of its operation.
-import {
-  type FindingDetails,
-  formatSubject,
-  maxSubjects,
-  type Subject,
-  serviceSubject,
-} from '../platform/finding.ts';
+import { maxSubjects } from '../../shared/max-subjects.ts';
+import { type FindingDetails, formatSubject, type Subject, serviceSubject } from '../platform/finding.ts';
 import { formatNames } from '../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../platform/next-step.ts';
 import type { Impact, Warning } from './operation.ts';

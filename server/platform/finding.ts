@@ -1,4 +1,5 @@
 // The structured part of a warning, a failed guard or a failure. Clients lay it out, so that none has to parse a message.
+import { maxSubjects } from '../../shared/max-subjects.ts';
 import type { NextStep } from './next-step.ts';
 
 /** An object that a finding is about. */
@@ -23,8 +24,6 @@ export type FindingDetails = {
   nextSteps?: readonly NextStep[];
 };
 
-/** A finding is stored with every save of its operation, and a drain can affect thousands of services. */
-export const maxSubjects = 50;
 const maxMergedTitles = 3;
 
 const toSubject = (object: Subject, detail?: string, nextStep?: NextStep): Subject => ({

@@ -1,5 +1,6 @@
 // A dialog states each risk once, and never drops one.
 import { expect, it } from 'vitest';
+import { maxSubjects } from '../../shared/max-subjects.ts';
 import { groupFindings, listFindings } from '../../web/src/actions/group-findings.ts';
 import type { FindingSubject } from '../../web/src/ui/finding.ts';
 
@@ -47,4 +48,15 @@ it('lists findings without subjects by their message, the risks first', () => {
     }),
   );
   expect(general.map(({ title }) => title)).toEqual(['no quorum', 'two writers', 'even']);
+});
+
+it('keeps the title of a finding that may be about more services than it lists', () => {
+  const subjects = Array.from({ length: maxSubjects }, (_, index) => service(`db${index}`, 'stays down'));
+  const { general } = groupFindings(
+    listFindings({
+      guards: [],
+      warnings: [{ code: 'SERVICE_STOPS', ...finding('db0 and 79 more also stay down', ...subjects) }],
+    }),
+  );
+  expect(general.map(({ title }) => title)).toEqual(['db0 and 79 more also stay down']);
 });

@@ -2,13 +2,14 @@
 // https://docs.docker.com/reference/cli/docker/swarm/leave/
 
 import * as z from 'zod';
+import { maxSubjects } from '../../../shared/max-subjects.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationWithEffect } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, ignoreFailure, remedy } from '../../platform/failure.ts';
-import { maxSubjects, nodeSubject } from '../../platform/finding.ts';
+import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { toNodeScalars } from '../clusters/changes/publish.ts';
 import type { Cluster } from '../clusters/cluster.ts';

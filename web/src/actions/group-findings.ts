@@ -1,5 +1,6 @@
 // Sorts the safety checks and warnings of an operation by service, so that each risk is stated once.
 import { requiresConfirmation } from '../../../shared/confirmation.ts';
+import { maxSubjects } from '../../../shared/max-subjects.ts';
 import {
   canRunStep,
   type Finding,
@@ -91,8 +92,9 @@ export const groupFindings = (findings: readonly CodedFinding[]): FindingGroups 
     const rows = isSharedNote(finding) ? [] : finding.subjects.filter(isServiceRow);
     const others = finding.subjects.filter((subject) => !rows.includes(subject));
     for (const subject of rows) addToService(services, finding, subject);
-    // The rows replace the title, unless the finding is about other objects too.
-    if ((rows.length === 0 || others.length > 0) && !general.some(({ title }) => title === finding.title))
+    // The rows replace the title, unless the finding is about other objects too, or about more than it lists.
+    const isCoveredByRows = rows.length > 0 && others.length === 0 && rows.length < maxSubjects;
+    if (!isCoveredByRows && !general.some(({ title }) => title === finding.title))
       general.push({ ...finding, subjects: others });
   }
   const rows = [...services.values()];
