@@ -45,10 +45,23 @@ const listServicesWithLostData = ({ services }: LostState, lostNodeIds: readonly
     })
     .map(({ name }) => name);
 
-const toDataStep = (names: readonly string[]): NextStep =>
-  nextStep(
-    `The data of ${formatNames(names, 50)} was on a lost machine, so the next command starts without it. If you have a copy, restore it on a host, and replace --start-empty SERVICE with --place SERVICE=HOST`,
-  );
+/** If data was lost, the command that keeps a restored copy comes before the one that starts without it. */
+const listFinalSteps = (command: string, newName: string, withLostData: readonly string[]): NextStep[] => {
+  const effect =
+    'This moves the remaining hosts, which restarts all tasks. With --dry-run, it only lists its steps';
+  if (withLostData.length === 0) return [nextStep(`Rebuild the cluster in ${newName}. ${effect}`, command)];
+  const names = formatNames(withLostData, 50);
+  return [
+    nextStep(
+      `The data of ${names} was on a lost machine. Restore it on a host, and rebuild the cluster in ${newName}. ${effect}`,
+      [command, ...withLostData.map((name) => sh`--place ${`${name}=HOST`}`)].join(' '),
+    ),
+    nextStep(
+      `Only if you have no copy of that data, run this instead. It starts ${names} empty`,
+      [command, ...withLostData.map((name) => sh`--start-empty ${name}`)].join(' '),
+    ),
+  ];
+};
 
 /** Leaving deletes the state, which may be the last copy of the secrets. */
 const listDamagedStateSteps = (managers: readonly ObservedManager[]): NextStep[] =>
@@ -114,7 +127,6 @@ export const listRebuildSteps = (
     ...listNeededFiles(lost).map(
       (file) => sh`--${file.kind.toLowerCase()} ${`${file.name}=${toRescuePath(file)}`}`,
     ),
-    ...withLostData.map((service) => sh`--start-empty ${service}`),
   ];
   const silentNames = formatNames(silent.map((manager) => manager.name));
   return [
@@ -129,10 +141,6 @@ export const listRebuildSteps = (
     ...(remaining || exists ? [] : listReplacementSteps(first, lost)),
     ...(leaveStep ? [leaveStep] : []),
     ...(exists ? [] : [nextStep('Create the new swarm', init.join(' '))]),
-    ...(withLostData.length > 0 ? [toDataStep(withLostData)] : []),
-    nextStep(
-      `Rebuild the cluster in ${newName}. This moves the remaining hosts, which restarts all tasks. With --dry-run, it only lists its steps`,
-      rebuild.join(' '),
-    ),
+    ...listFinalSteps(rebuild.join(' '), newName, withLostData),
   ];
 };

@@ -121,9 +121,11 @@ describe.skipIf(engines.kind !== 'real')(
       const commands = [
         ...advice.replace(/^If you have a copy.*?^Otherwise/ms, '').matchAll(/^ {7}(\S.*)$/gm),
       ].map(([, line = '']) => line);
-      const [save = '', rescue = '', addHost = '', init = '', rebuild = '', ...rest] = commands;
-      // With `host forget` and the line for the new machine, the four others are six commands.
+      const [save = '', rescue = '', addHost = '', init = '', withData = '', rebuild = '', ...rest] =
+        commands;
+      // With `host forget` and the line for the new machine, and with one of the two rebuilds, these are six commands after the secret.
       expect(rest, advice).toEqual([]);
+      expect(withData).toBe(rebuild.replaceAll(/--start-empty (\S+)/g, '--place $1=HOST'));
       expect(addHost).toBe('skep host forget manager && skep host add manager --allow full');
 
       await run(save);

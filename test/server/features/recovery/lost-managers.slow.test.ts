@@ -125,9 +125,11 @@ describe('all managers are lost, on simulated engines', () => {
     );
     const { hostname } = at(system.members, 0).host;
     expect(plain.findCommand('swarm init')).toBe(`skep swarm init --host ${hostname} --name test-2`);
-    expect(plain.findCommand('cluster rebuild')).toBe(
-      `skep cluster rebuild test --into test-2 --confirm test --powered-off ${hostname} --secret shop_token=shop_token.secret --start-empty single`,
-    );
+    const rebuild = `skep cluster rebuild test --into test-2 --confirm test --powered-off ${hostname} --secret shop_token=shop_token.secret`;
+    expect(plain.output.match(/skep cluster rebuild .*/g)).toEqual([
+      `${rebuild} --place single=HOST`,
+      `${rebuild} --start-empty single`,
+    ]);
     const script = `${usePlainKey} mkdir plain; cd plain; ${plain.findCommand('stack export')}; cat shop/stack.yml`;
     expect(await pasteOrFail(shell, script)).toContain(`PASSWORD: ${envValue}`);
 
