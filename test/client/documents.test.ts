@@ -1,12 +1,14 @@
 // The client has a predefined document for each root field, and none exceeds the server's size or cost
 // limits.
-import { getOperationAST } from 'graphql';
+import { getOperationAST, parse } from 'graphql';
 import { describe, expect, it } from 'vitest';
+import * as cliDocuments from '../../cli/generated/documents.ts';
 import * as documents from '../../client/generated/documents.ts';
 import { createCursorReader } from '../../client/resumable.ts';
 import { createReadDocument } from '../../server/api/document.ts';
 import { estimateCost, maxCost } from '../../server/api/document-cost.ts';
 import { schema } from '../../server/api/schema.ts';
+import * as consoleDocuments from '../../web/generated/documents.ts';
 
 const read = createReadDocument(schema);
 const fieldsOf = (type: ReturnType<typeof schema.getQueryType>): string[] =>
@@ -43,4 +45,19 @@ describe('the predefined documents', () => {
     const cursorOf = createCursorReader(texts.get(name) ?? '');
     expect(cursorOf({ [name]: { cursor: 'c1' } })).toBe('c1');
   });
+});
+
+it.each([
+  ['skep', cliDocuments],
+  ['the console', consoleDocuments],
+])('no document of %s exceeds the cost limit, with pages of a hundred', (_, all) => {
+  const costs = Object.entries(all).flatMap(([name, text]) => {
+    const document = parse(String(text));
+    const operation = getOperationAST(document);
+    return operation
+      ? [{ name, cost: estimateCost(schema, document, operation, { first: 100, last: 100 }) }]
+      : [];
+  });
+  expect(costs.length).toBeGreaterThan(50);
+  expect(costs.filter(({ cost }) => cost > maxCost)).toEqual([]);
 });

@@ -19,7 +19,11 @@ import { StartMaintenanceDialog } from './start-dialog.tsx';
 import { useOpenMaintenances } from './use-open-maintenances.ts';
 
 const PastMaintenance = () => {
-  const { data } = useLiveQuery(MaintenancesDocument, { open: false, first: 10 }, { topics: ['operation'] });
+  const { data } = useLiveQuery(
+    MaintenancesDocument,
+    { open: false, pageSize: 10 },
+    { topics: ['operation'] },
+  );
   const operations = data?.operations.edges.map(({ node }) => node) ?? [];
   if (operations.length === 0) return null;
   return (

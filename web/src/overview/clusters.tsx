@@ -17,7 +17,7 @@ type ClusterRow = ClusterSummary & { problems: readonly ProblemSummary[]; href: 
 
 const getClusterState = (row: ClusterRow): readonly [StateName, string] => {
   const { problems, counts, staleSince } = row;
-  if (row.state === 'DISSOLVED') return ['off', 'Dissolved'];
+  if (row.state === 'DISSOLVED') return ['off', 'Shut down'];
   if (staleSince) return ['off', `Unknown since ${formatTimeOrDate(staleSince)}`];
   const worst = problems.find(({ isPlanned }) => !isPlanned)?.severity;
   const outage = describeOutage(row);
