@@ -15,7 +15,7 @@ export type ApiSubject = { file: string; title: string; pattern: RegExp };
 export type RootField = { operation: string; field: GraphQLField<unknown, unknown> };
 
 /** A name belongs to the first subject whose pattern matches it. */
-export const apiSubjects: readonly ApiSubject[] = [
+const apiSubjects: readonly ApiSubject[] = [
   { file: 'nodes.md', title: 'Nodes', pattern: /node|joinHosts|leaveSwarm|whatIf|singleFailure|outage/i },
   { file: 'hosts.md', title: 'Hosts', pattern: /host(?!Key)|enrolment|agent|preflight/i },
   {

@@ -90,7 +90,9 @@ describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel}
 
   it('warns before two tasks write to the volume of a single replica', async () => {
     const preview = (flags: string) => run(`service update --force --dry-run ${flags}`);
-    expect(await preview('app_writer')).toContain('tasks of app_writer may write to the volume app_rows');
+    expect(await preview('app_writer')).toContain(
+      'app_writer uses start-first, so two tasks may write to the volume app_rows',
+    );
     expect(await preview('--update-order stop-first app_writer')).not.toContain('may write');
     expect(await preview('app_reader')).not.toContain('may write');
   });
