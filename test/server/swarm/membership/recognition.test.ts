@@ -95,6 +95,6 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
       const { quorum } = await readCluster(system.graphql, cluster);
       return quorum.advice.includes('no manager responds') ? (quorum.advice as string) : null;
     }, 'no manager is up');
-    expect(advice).toMatch(/^no manager responds; check .+ \(no connected agent\)$/);
+    expect(advice).toMatch(/^no manager responds; check .+ \(no connected agent\)\. Start a manager/);
   });
 });
