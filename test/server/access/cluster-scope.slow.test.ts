@@ -220,6 +220,13 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     expect(Object.keys(buildArguments()).sort()).toEqual(needing.sort());
   });
 
+  it('only a key for all clusters sees the backups of the server', async () => {
+    const read = async (key: string) =>
+      (await overHttp(system.server, key, '{ backupStatus { folder } }')).data?.backupStatus;
+    expect(await read(scopedKey)).toBeNull();
+    expect(await read(system.server.adminKey)).toEqual({ folder: null });
+  });
+
   it.each(listRootFields('Query').map(({ name }) => name))(
     '%s reveals nothing that is out of scope',
     async (name) => {
@@ -242,6 +249,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         'eventCursor',
         'auditHead',
         'maintenanceHooks',
+        'backupStatus',
         // Nobody was turned away here.
         'rejectedAgents',
         // No node was down, and none has a volume.
