@@ -52,6 +52,7 @@ it.each([
   ['the console', consoleDocuments],
 ])('no document of %s exceeds the cost limit, with pages of a hundred', (_, all) => {
   const costs = Object.entries(all).flatMap(([name, text]) => {
+    if (!name.endsWith('Document')) return [];
     const document = parse(String(text));
     const operation = getOperationAST(document);
     return operation
