@@ -40,8 +40,8 @@ const getPageSize = (
   operation: OperationDefinitionNode,
   variables: Variables,
 ): number | null => {
-  const sizes = field.args.flatMap(({ name, defaultValue }) => {
-    if (name !== 'first' && name !== 'last') return [];
+  const sizeArguments = field.args.filter(({ name }) => name === 'first' || name === 'last');
+  const requested = sizeArguments.flatMap(({ name }) => {
     const argumentValue = node.arguments?.find((candidate) => candidate.name.value === name)?.value;
     if (argumentValue?.kind === Kind.INT) return [Number(argumentValue.value)];
     const variable = argumentValue?.kind === Kind.VARIABLE ? argumentValue.name.value : null;
@@ -50,9 +50,13 @@ const getPageSize = (
     const variableDefault = operation.variableDefinitions?.find(
       (candidate) => candidate.variable.name.value === variable,
     )?.defaultValue;
-    if (variableDefault?.kind === Kind.INT) return [Number(variableDefault.value)];
-    return [typeof defaultValue === 'number' ? defaultValue : 50];
+    // An explicit null overrides the default of the variable.
+    return value === undefined && variableDefault?.kind === Kind.INT ? [Number(variableDefault.value)] : [];
   });
+  const sizes =
+    requested.length > 0
+      ? requested
+      : sizeArguments.map(({ defaultValue }) => (typeof defaultValue === 'number' ? defaultValue : 50));
   return sizes.length === 0 ? null : Math.min(maxPageSize, Math.max(1, ...sizes));
 };
 

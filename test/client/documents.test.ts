@@ -62,3 +62,12 @@ it.each([
   expect(costs.length).toBeGreaterThan(50);
   expect(costs.filter(({ cost }) => cost > maxCost)).toEqual([]);
 });
+
+it('a page costs by its requested size, also if that is below the default', () => {
+  const document = parse('query ($first: Int = 10) { operations(first: $first) { edges { cursor } } }');
+  const operation = getOperationAST(document) ?? expect.fail('no operation');
+  const costs = [{}, { first: 5 }, { first: null }].map((variables) =>
+    estimateCost(schema, document, operation, variables),
+  );
+  expect(costs).toEqual([12, 7, 52]);
+});
