@@ -1,7 +1,7 @@
 // The dependencies of a rolling maintenance.
 
 import type { DrainDeps } from '../../swarm/drain/drain-plan.ts';
-import type { MembershipDeps } from '../../swarm/membership/join.ts';
+import type { MembershipDeps } from '../../swarm/membership/deps.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { EngineOutages } from './engine-outages.ts';
 import type { MaintenanceHooks } from './hooks.ts';

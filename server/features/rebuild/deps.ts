@@ -5,7 +5,7 @@ import type { Principals } from '../../access/principals.ts';
 import type { Users } from '../../access/users.ts';
 import type { Operations } from '../../operations/operations.ts';
 import type { ApprovalStore } from '../../swarm/approvals/store.ts';
-import type { MembershipDeps } from '../../swarm/membership/join.ts';
+import type { MembershipDeps } from '../../swarm/membership/deps.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { Declarations } from '../fleet/declarations.ts';

@@ -23,7 +23,7 @@ import { nextStep } from '../../platform/next-step.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { hasLeft } from '../membership/cleanup.ts';
-import type { MembershipDeps } from '../membership/join.ts';
+import type { MembershipDeps } from '../membership/deps.ts';
 import { awaitDown, leaveHost } from '../membership/leave.ts';
 import {
   findHostToLeave,

@@ -18,7 +18,7 @@ import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { assessDissolution } from '../nodes/impact/rollouts.ts';
 import type { NodeEffectDeps } from '../nodes/node-effect.ts';
 import { toQuorumImpact } from '../nodes/role-rules.ts';
-import type { MembershipDeps } from './join.ts';
+import type { MembershipDeps } from './deps.ts';
 import { leaveHost } from './leave.ts';
 
 const inputSchema = z.object({ cluster: z.string().min(1), confirm: z.string() });

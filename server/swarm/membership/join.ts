@@ -1,76 +1,22 @@
 // The joinHosts action runs `docker swarm join` on each host, with a token that is never shown to the caller.
 // https://docs.docker.com/engine/swarm/join-nodes/
 
-import * as z from 'zod';
-import type { Actor } from '../../audit/actor.ts';
 import { findHost } from '../../hosts/actions.ts';
-import type { AgentConnections } from '../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
-import type { Host } from '../../hosts/host.ts';
-import { checkNetworkSubnets, type ListClusterNetworks } from '../../hosts/preflight/address-pool.ts';
-import { checkFirewallBackends } from '../../hosts/preflight/check-hosts.ts';
-import type { ProbePorts } from '../../hosts/preflight/probe-ports.ts';
-import {
-  type Authorize,
-  defineAction,
-  type ResolvedAction,
-  type Run,
-  type ValidationResult,
-} from '../../operations/action.ts';
-import { optional } from '../../operations/input.ts';
+import { defineAction, type ResolvedAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import type { PermissionHintDeps } from '../../operations/needs-permission.ts';
-import type { Guard, Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
-import {
-  checkAddressIsLocal,
-  defaultListenAddr,
-  joinAddressFields,
-  requireFreeHost,
-} from '../clusters/actions/init.ts';
-import { findJoinRoleRefusal } from '../clusters/actions/join-permissions.ts';
+import { defaultListenAddr } from '../clusters/actions/init.ts';
 import { readJoinToken } from '../clusters/actions/join-tokens.ts';
 import { anyValue, joinedPath } from '../clusters/changes/attribution.ts';
-import { findCluster, getWritableCluster } from '../clusters/find.ts';
-import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
-import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
-import { getMembership } from '../clusters/observe/host-membership.ts';
-import type { Availability } from '../clusters/observe/observation.ts';
-import type { Clusters } from '../clusters/registry.ts';
+import { findCluster } from '../clusters/find.ts';
 import { setAvailability, toEngineAvailability } from '../nodes/availability.ts';
-import { dedupeLabels, hasLabels, labelsInputSchema } from '../nodes/labels.ts';
-import { toQuorumImpact, warnAboutManagerCount } from '../nodes/role-rules.ts';
-import type { RoleDeps } from '../nodes/roles.ts';
-import { type JoiningHost, toWarning, validateJoinPorts } from './join-ports.ts';
-import { findPreviousNode, warnAboutLostSettings } from './previous-node.ts';
-
-const hostInputSchema = z.object({
-  host: z.string().min(1),
-  ...joinAddressFields,
-  labels: labelsInputSchema,
-});
-
-const inputSchema = z
-  .object({
-    cluster: z.string().min(1),
-    hosts: z.array(hostInputSchema).min(1, 'must name at least one host').max(1_000),
-    role: optional(z.enum(['WORKER', 'MANAGER']), 'WORKER' as const),
-    availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN'])),
-    restore: optional(z.boolean(), false),
-  })
-  .refine(({ hosts }) => new Set(hosts.map(({ host }) => host)).size === hosts.length, {
-    message: 'names a host twice',
-    path: ['hosts'],
-  });
-type Input = z.infer<typeof inputSchema>;
-type Role = Input['role'];
-/** `kept` is the availability of the host's previous node. It is restored if the input sets none. */
-type Plan = Omit<Input, 'hosts'> & {
-  hosts: (Input['hosts'][number] & { kept?: Availability })[];
-  /** Set if the caller may not add nodes in this role, and passed validation because all hosts were members. */
-  isRepeatOnly?: true;
-};
+import { dedupeLabels, hasLabels } from '../nodes/labels.ts';
+import type { MembershipDeps } from './deps.ts';
+import { findMemberNodeId, type JoinPlan, joinInputSchema } from './join-plan.ts';
+import { findPreviousNode } from './previous-node.ts';
+import { findRoleRefusal, validateJoin } from './validate-join.ts';
 
 /**
  * A join responds in 0.1 to 0.7 seconds, or in 20 with a wrong address. The node then appears within a
@@ -79,114 +25,7 @@ type Plan = Omit<Input, 'hosts'> & {
 const observeTimeoutMs = 60_000;
 const joinTimeoutMs = 75_000;
 
-export type MembershipDeps = ObjectDeps &
-  Omit<RoleDeps, 'find'> & {
-    agentConnections: AgentConnections;
-    probePorts: ProbePorts;
-    networksOf: ListClusterNetworks;
-    authorize: Authorize;
-    principals: PermissionHintDeps['principals'];
-  };
-
-/** Returns the host's node id if it is already a member of the cluster. */
-const findMemberNodeId = (host: Host, clusters: Clusters, clusterId: string): string | null => {
-  const nodeId = host.report?.swarm?.nodeId ?? null;
-  return nodeId !== null &&
-    getMembership(host, clusters) === 'MEMBER' &&
-    clusters.findByNode(nodeId)?.id === clusterId
-    ? nodeId
-    : null;
-};
-
-const checkJoin = (deps: MembershipDeps, host: Host, clusterId: string): void => {
-  if (findMemberNodeId(host, deps.clusters, clusterId)) return;
-  if (host.report?.swarm?.localState !== 'ACTIVE') return void requireFreeHost(deps, host.id);
-  // The host may have been a member of this same cluster, which no longer lists it.
-  if (getMembership(host, deps.clusters) === 'ORPHANED')
-    throw new Failure(
-      'ALREADY_IN_SWARM',
-      `host ${host.name} still runs as node ${host.membership?.nodeId}, which was removed from its cluster`,
-      `run: skep swarm leave --force --host ${host.name}`,
-    );
-  throw new Failure(
-    'IN_OTHER_SWARM',
-    `host ${host.name} is in another swarm`,
-    `run: skep swarm leave --host ${host.name}`,
-  );
-};
-
-const findRoleRefusal = (deps: MembershipDeps, actor: Actor, plan: Plan): Failure | null =>
-  findJoinRoleRefusal(deps, actor, plan, 'join');
-
-/** A repeated join adds no node, so it requires no permission for the role. */
-const authorizeRole = (deps: MembershipDeps, actor: Actor, plan: Plan): void => {
-  const refusal = findRoleRefusal(deps, actor, plan);
-  if (!refusal) return;
-  const hosts = plan.hosts.map(({ host }) => findHost(deps.hosts, host, null));
-  if (hosts.some((host) => !findMemberNodeId(host, deps.clusters, plan.cluster))) throw refusal;
-  plan.isRepeatOnly = true;
-};
-
-const validateJoin = async (deps: MembershipDeps, plan: Plan, actor: Actor): Promise<ValidationResult> => {
-  const { cluster: id, hosts: requested, role, availability, restore } = plan;
-  const cluster = getWritableCluster(deps, id);
-  const state = await deps.read.fresh(id);
-  authorizeRole(deps, actor, plan);
-  const { nodes } = state;
-  const guards: Guard[] = [];
-  const warnings: Warning[] = [];
-  const joining: JoiningHost[] = [];
-  for (const { host: hostId, ...options } of requested) {
-    const host = findHost(deps.hosts, hostId, null);
-    checkJoin(deps, host, id);
-    if (findMemberNodeId(host, deps.clusters, id))
-      warnings.push({
-        code: 'ALREADY_MEMBER',
-        message: `host ${host.name} is already a member`,
-        target: hostId,
-      });
-    else {
-      joining.push({ host, ...options });
-      const previous = restore ? null : findPreviousNode(deps.clusters.find(id) ?? cluster, host);
-      if (previous)
-        warnings.push(...warnAboutLostSettings(host, previous, { labels: options.labels, availability }));
-    }
-    guards.push(...checkAddressIsLocal(host, options.advertiseAddr));
-  }
-  if (joining.length > 0) {
-    const ports = await validateJoinPorts({
-      probePorts: deps.probePorts,
-      state,
-      joining,
-      asManagers: role === 'MANAGER',
-      hosts: deps.hosts.list(),
-      isConnected: (host) => deps.agentConnections.get(host.id) !== null,
-    });
-    guards.push(...ports.guards);
-    warnings.push(...ports.warnings);
-    const networkIssues = await checkNetworkSubnets(
-      joining.map(({ host }) => host),
-      id,
-      deps.networksOf,
-    );
-    warnings.push(
-      ...[...networkIssues, ...checkFirewallBackends(joining.map(({ host }) => host))].map(toWarning),
-    );
-  }
-  const before = getCurrentQuorum(nodes);
-  const after =
-    role === 'MANAGER'
-      ? computeQuorum(before.managers + joining.length, before.reachable + joining.length)
-      : before;
-  if (role === 'MANAGER') warnings.push(...warnAboutManagerCount(after));
-  return {
-    guards,
-    warnings,
-    impact: toQuorumImpact(before, after),
-  };
-};
-
-export const joinHostsMutation = defineMutation('joinHosts', 'host:join', inputSchema);
+export const joinHostsMutation = defineMutation('joinHosts', 'host:join', joinInputSchema);
 
 export const joinHostsAction = (deps: MembershipDeps) => {
   const { clusters, hosts, commands, read, change } = deps;
@@ -197,8 +36,8 @@ export const joinHostsAction = (deps: MembershipDeps) => {
    */
   const join = async (
     run: Run,
-    plan: Plan,
-    requested: Plan['hosts'][number],
+    plan: JoinPlan,
+    requested: JoinPlan['hosts'][number],
     availability: string,
   ): Promise<string> => {
     const hostId = requested.host;
@@ -246,13 +85,13 @@ export const joinHostsAction = (deps: MembershipDeps) => {
    * Whether the host's own report confirms the join, or its agent is offline. The next operation is validated
    * against that report.
    */
-  const isReported = (hostId: string, nodeId: string, role: Role): boolean => {
+  const isReported = (hostId: string, nodeId: string, role: JoinPlan['role']): boolean => {
     if (!deps.agentConnections.get(hostId)) return true;
     const swarm = hosts.find(hostId)?.report?.swarm;
     return swarm?.nodeId === nodeId && (role === 'WORKER' || swarm.controlAvailable);
   };
 
-  const waitUntilReady = (run: Run, plan: Plan, hostId: string, nodeId: string) =>
+  const waitUntilReady = (run: Run, plan: JoinPlan, hostId: string, nodeId: string) =>
     waitUntilObserved(
       run,
       async () => {
@@ -276,7 +115,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
     ...joinHostsMutation,
     affectsTasks: false,
     namedTargets: ({ hosts: requested }) => requested.map(({ host }) => ({ kind: 'HOST', name: host })),
-    resolve: async (plan, requester): Promise<ResolvedAction<Plan>> => {
+    resolve: async (plan, requester): Promise<ResolvedAction<JoinPlan>> => {
       const cluster = findCluster(clusters, plan.cluster, deps.scopeOf, requester);
       const found = plan.hosts.map(({ host }) => findHost(hosts, host, deps.scopeOf(requester)));
       const restored = plan.hosts.map((requested, index) => {

@@ -8,7 +8,7 @@ import { nextStep } from '../../platform/next-step.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import { listManagers } from '../clusters/health/manager-states.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
-import type { MembershipDeps } from './join.ts';
+import type { MembershipDeps } from './deps.ts';
 
 type Deps = Pick<MembershipDeps, 'clusters' | 'hosts'>;
 

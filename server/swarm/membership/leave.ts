@@ -35,7 +35,7 @@ import {
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
-import type { MembershipDeps } from './join.ts';
+import type { MembershipDeps } from './deps.ts';
 import { checkForcedLeave } from './leave-by-force.ts';
 
 const inputSchema = z.object({

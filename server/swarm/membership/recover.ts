@@ -21,7 +21,7 @@ import { isAutolocked } from '../clusters/settings.ts';
 import { buildClusterModel } from '../nodes/impact/cluster-model.ts';
 import { analyzeNodeEffect, asRemoved, type NodeEffectDeps } from '../nodes/node-effect.ts';
 import { toQuorumImpact } from '../nodes/role-rules.ts';
-import type { MembershipDeps } from './join.ts';
+import type { MembershipDeps } from './deps.ts';
 
 const inputSchema = z.object({
   cluster: z.string().min(1),

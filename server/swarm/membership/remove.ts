@@ -27,7 +27,7 @@ import {
 import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
-import type { MembershipDeps } from './join.ts';
+import type { MembershipDeps } from './deps.ts';
 import { awaitDown, leaveHost } from './leave.ts';
 
 const inputSchema = nodesInputSchema.extend({

@@ -14,7 +14,7 @@ import { nextStep } from '../../platform/next-step.ts';
 import { readUnlockKey } from '../clusters/actions/unlock-key.ts';
 import { checkWritable } from '../clusters/find.ts';
 import { isAutolocked } from '../clusters/settings.ts';
-import type { MembershipDeps } from './join.ts';
+import type { MembershipDeps } from './deps.ts';
 
 const inputSchema = z.object({
   hosts: z.array(z.string().min(1)).min(1, 'must name at least one host').max(1_000),

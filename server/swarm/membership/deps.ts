@@ -1,0 +1,18 @@
+// The dependencies of the actions that change which hosts are members of a swarm.
+
+import type { AgentConnections } from '../../hosts/agents/agent-connections.ts';
+import type { ListClusterNetworks } from '../../hosts/preflight/address-pool.ts';
+import type { ProbePorts } from '../../hosts/preflight/probe-ports.ts';
+import type { Authorize } from '../../operations/action.ts';
+import type { PermissionHintDeps } from '../../operations/needs-permission.ts';
+import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
+import type { RoleDeps } from '../nodes/roles.ts';
+
+export type MembershipDeps = ObjectDeps &
+  Omit<RoleDeps, 'find'> & {
+    agentConnections: AgentConnections;
+    probePorts: ProbePorts;
+    networksOf: ListClusterNetworks;
+    authorize: Authorize;
+    principals: PermissionHintDeps['principals'];
+  };

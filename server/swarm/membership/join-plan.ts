@@ -1,0 +1,46 @@
+// The input of joinHosts, and the plan that is stored with its operation.
+
+import * as z from 'zod';
+import type { Host } from '../../hosts/host.ts';
+import { optional } from '../../operations/input.ts';
+import { joinAddressFields } from '../clusters/actions/init.ts';
+import { getMembership } from '../clusters/observe/host-membership.ts';
+import type { Availability } from '../clusters/observe/observation.ts';
+import type { Clusters } from '../clusters/registry.ts';
+import { labelsInputSchema } from '../nodes/labels.ts';
+
+const hostInputSchema = z.object({
+  host: z.string().min(1),
+  ...joinAddressFields,
+  labels: labelsInputSchema,
+});
+
+export const joinInputSchema = z
+  .object({
+    cluster: z.string().min(1),
+    hosts: z.array(hostInputSchema).min(1, 'must name at least one host').max(1_000),
+    role: optional(z.enum(['WORKER', 'MANAGER']), 'WORKER' as const),
+    availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN'])),
+    restore: optional(z.boolean(), false),
+  })
+  .refine(({ hosts }) => new Set(hosts.map(({ host }) => host)).size === hosts.length, {
+    message: 'names a host twice',
+    path: ['hosts'],
+  });
+type Input = z.infer<typeof joinInputSchema>;
+/** `kept` is the availability of the host's previous node. It is restored if the input sets none. */
+export type JoinPlan = Omit<Input, 'hosts'> & {
+  hosts: (Input['hosts'][number] & { kept?: Availability })[];
+  /** Set if the caller may not add nodes in this role, and passed validation because all hosts were members. */
+  isRepeatOnly?: true;
+};
+
+/** Returns the host's node id if it is already a member of the cluster. */
+export const findMemberNodeId = (host: Host, clusters: Clusters, clusterId: string): string | null => {
+  const nodeId = host.report?.swarm?.nodeId ?? null;
+  return nodeId !== null &&
+    getMembership(host, clusters) === 'MEMBER' &&
+    clusters.findByNode(nodeId)?.id === clusterId
+    ? nodeId
+    : null;
+};
