@@ -7,6 +7,7 @@
 export type LabHost = {
   /** The position of the host in its lab, starting at 1. */
   readonly index: number;
+  /** The current hostname, which `rename` changes. */
   readonly hostname: string;
   /** The IPv4 address at which the other hosts of the lab reach this one. */
   readonly address: string;
@@ -37,6 +38,18 @@ export type LabHost = {
   cut(): Promise<void>;
   /** Reverts `cut`. */
   heal(): Promise<void>;
+  /**
+   * Destroys the machine and starts a blank one with the same hostname and address. Its engine has a new id,
+   * no volumes and no swarm state. This object stands for the new machine afterwards.
+   */
+  replace(): Promise<void>;
+  /**
+   * Stops the engine, overwrites its swarm state with that of another host of the lab, and starts it. Both
+   * engines then run the same node. Their ids still differ, and no volume is copied.
+   */
+  cloneFrom(original: Pick<LabHost, 'index'>): Promise<void>;
+  /** Changes the hostname without a restart. The engine reports it at once, and its node within 20 seconds. */
+  rename(hostname: string): Promise<void>;
   /** Waits until the engine responds, and throws after `timeoutMs`. */
   ready(timeoutMs: number): Promise<void>;
   /** Removes the machine and all its data. */

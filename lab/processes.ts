@@ -222,14 +222,16 @@ export const startAgent = async ({
   entry = getDistPath('agent.cjs'),
   ...options
 }: AgentOptions & { entry?: string }): Promise<AgentProcess> => {
-  const { dir, host } = options;
+  // The copy keeps the hostname, and so the state folder, when the machine is renamed.
+  const host = { ...options.host };
+  const { dir } = options;
   const { stateDir, logPath } = getAgentPaths(dir, host);
   let child: ChildProcess | null = null;
   const start = async (): Promise<void> => {
     const nodeCommand = [process.execPath, entry];
     const [command = '', ...args] =
       host.netns === undefined ? nodeCommand : ['nsenter', `--net=${host.netns}`, ...nodeCommand];
-    child = spawnWithLog(command, args, createAgentEnv(options), logPath);
+    child = spawnWithLog(command, args, createAgentEnv({ ...options, host }), logPath);
   };
   await start();
   const getChild = (): ChildProcess => {

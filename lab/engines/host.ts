@@ -49,6 +49,12 @@ export interface LabHost {
   /** Disconnects the host from the network. The local socket still works. */
   cut(): Promise<void>;
   heal(): Promise<void>;
+  /** Destroys the machine and starts a blank one with the same hostname and address. */
+  replace(): Promise<void>;
+  /** Restarts the engine with the swarm state of another host of the lab, so that both run the same node. */
+  cloneFrom(original: Pick<LabHost, 'index'>): Promise<void>;
+  /** Changes the hostname without a restart. */
+  rename(hostname: string): Promise<void>;
   /** Runs a program inside the sandbox and returns its standard output. Rejects if the program fails. */
   exec(command: readonly string[]): Promise<string>;
   /** Returns the arguments with which nsenter runs a program on the host, until the host is powered off. */
@@ -75,6 +81,8 @@ export interface LabHostOptions extends HostLayout {
   /** Flags for dockerd, in addition to those that set its paths inside the sandbox. */
   dockerdFlags: readonly string[];
   privateFolders: readonly string[];
+  /** Returns the `folder` of another host of the lab. */
+  getHostFolder: (index: number) => string;
   /** Returns the path of the bb:1 archive. */
   getImageArchive: () => Promise<string>;
 }
@@ -116,19 +124,19 @@ fi`;
 
 /** Creates a host that is powered off. `start()` boots it. */
 export function createLabHost(options: LabHostOptions): LabHost {
-  const { index, hostname, address, version, folder, socketFolder, netnsName, lab } = options;
+  const { index, address, version, folder, socketFolder, netnsName, lab } = options;
   const socketPath = join(socketFolder, 'docker.sock');
   const logPath = join(folder, 'log/dockerd.log');
   let bootedPid: number | null = null;
   let hasNetns = false;
-  let { root } = options;
+  let { root, hostname } = options;
 
   async function boot(): Promise<number> {
-    await createHostFolders(options);
+    await createHostFolders({ ...options, hostname });
     await addNetns(netnsName);
     hasNetns = true;
     await attachHost(lab, { index, netnsName, address });
-    return bootSandbox({ ...options, root });
+    return bootSandbox({ ...options, root, hostname });
   }
 
   function nsenterArgs(): string[] {
@@ -174,9 +182,19 @@ export function createLabHost(options: LabHostOptions): LabHost {
     hasNetns = false;
   }
 
+  async function start(): Promise<void> {
+    bootedPid ??= await boot();
+    await exec(['sh', '-c', startEngineScript, 'start-engine', ...sandboxFlags, ...options.dockerdFlags]);
+    await ready();
+  }
+
+  const removeDisk = (): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 5 });
+
   return {
     index,
-    hostname,
+    get hostname() {
+      return hostname;
+    },
     address,
     socketPath,
     netns: getNetnsPath(netnsName),
@@ -192,10 +210,25 @@ export function createLabHost(options: LabHostOptions): LabHost {
       root = nextRoot;
     },
     kill9: () => stopEngine('KILL'),
-    async start() {
-      bootedPid ??= await boot();
-      await exec(['sh', '-c', startEngineScript, 'start-engine', ...sandboxFlags, ...options.dockerdFlags]);
-      await ready();
+    start,
+    async replace() {
+      await powerOff();
+      await removeDisk();
+      await start();
+    },
+    async cloneFrom(original) {
+      if (original.index === index) throw new Error(`Host ${hostname} cannot be a copy of itself`);
+      if (bootedPid !== null) await stopEngine('TERM');
+      const swarmState = join(folder, 'data/swarm');
+      await rm(swarmState, { recursive: true, force: true });
+      await runCommand('cp', ['-a', join(options.getHostFolder(original.index), 'data/swarm'), swarmState]);
+      await start();
+    },
+    async rename(name) {
+      hostname = name;
+      await createHostFolders({ ...options, hostname });
+      if (bootedPid !== null)
+        await exec(['sh', '-c', 'echo "$1" > /proc/sys/kernel/hostname', 'rename', name]);
     },
     stop: () => stopEngine('TERM'),
     pause: () => signalEngine('STOP'),
@@ -206,7 +239,7 @@ export function createLabHost(options: LabHostOptions): LabHost {
     async down() {
       await powerOff();
       await detachHost(lab, index);
-      await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+      await removeDisk();
       await rm(socketFolder, { recursive: true, force: true });
     },
   };

@@ -111,6 +111,7 @@ export function createLab(options: LabOptions): Lab {
   }
   const switchName = `${prefix}sw`;
   const address = `${subnet}.254`;
+  const getHostFolder = (index: number): string => join(dir, 'labs', prefix, String(index));
   const usedIndexes = new Set<number>();
   const pendingHosts = new Set<Promise<unknown>>();
   let opening: Promise<StorageDriver> | null = null;
@@ -162,7 +163,8 @@ export function createLab(options: LabOptions): Lab {
       root,
       hostname: hostOptions.hostname ?? `${hostnamePrefix}${index}`,
       address: hostAddress,
-      folder: join(dir, 'labs', prefix, String(index)),
+      folder: getHostFolder(index),
+      getHostFolder,
       socketFolder: join(claimsFolder, prefix, String(index)),
       netnsName: `${prefix}${index}`,
       lab: { netnsName: switchName, root },
@@ -176,17 +178,18 @@ export function createLab(options: LabOptions): Lab {
       privateFolders,
       getImageArchive: () => ensureBusyboxArchive(dir, root),
     });
-    const down = async () => {
-      await engine.down();
+    const removeHost = engine.down;
+    engine.down = async () => {
+      await removeHost();
       usedIndexes.delete(index);
     };
     try {
       await engine.start();
     } catch (error) {
-      await down();
+      await engine.down();
       throw error;
     }
-    return { ...engine, down };
+    return engine;
   }
 
   return {

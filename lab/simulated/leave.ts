@@ -3,8 +3,8 @@ import { ApiError, ERROR_MESSAGES } from './api-error.ts';
 import { accessCluster } from './cluster-access.ts';
 import { recordEffect, trackQuorum } from './effects.ts';
 import { getString, type JsonObject } from './json-fields.ts';
-import { handleNodeOffline, handleNodeOnline } from './machine.ts';
-import { type Cluster, type Engine, findNodeEngine, type World } from './model.ts';
+import { handleMembershipEnd, handleNodeOnline } from './machine.ts';
+import type { Cluster, Engine, World } from './model.ts';
 import { isReachable } from './nodes.ts';
 import { canReachLeader } from './quorum.ts';
 
@@ -73,11 +73,7 @@ export const leaveSwarm = async (world: World, engine: Engine, force: boolean): 
   const source = { through: engine.hostname, cluster: membership.cluster.id, subject: membership.nodeId };
   recordEffect(world, { ...source, path: 'left', old: false, new: true, quorum });
   engine.changedAtMs = world.clock.nowMs();
-  // The swarm ceases to exist when its last member leaves.
-  if (![...membership.cluster.nodes.keys()].some((id) => findNodeEngine(world, membership.cluster, id))) {
-    world.clusters.delete(membership.cluster);
-  }
-  handleNodeOffline(world, membership);
+  handleMembershipEnd(world, membership);
 };
 
 /** GET /swarm/unlockkey. */

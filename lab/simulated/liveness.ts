@@ -2,8 +2,9 @@
 // per state change, not one per heartbeat.
 import { getNumber, getObject } from './json-fields.ts';
 import { type Cluster, findNodeEngine, type SwarmNode, type World } from './model.ts';
-import { setNodeState } from './nodes.ts';
+import { setNodeState, writeNode } from './nodes.ts';
 import { canReachLeader, findWorkingLeader } from './quorum.ts';
+import { reschedule } from './schedule.ts';
 
 /**
  * The average number of heartbeat periods until an unresponsive node is Down: the grace is 3, and the last
@@ -39,7 +40,10 @@ const scheduleStateChange = (world: World, cluster: Cluster, node: SwarmNode, ch
       scheduleStateChange(world, cluster, node, { ...change, afterMs: getHeartbeatPeriodMs(cluster) });
     else if (isSendingHeartbeats(world, cluster, node) !== (to === 'ready'))
       updateNodeLiveness(world, cluster, node, FIRST_HEARTBEAT_MS);
-    else setNodeState(world, cluster, node, to, message);
+    else {
+      updateNodeHostname(world, cluster, node);
+      setNodeState(world, cluster, node, to, message);
+    }
   });
   node.stateChange = { to, cancel };
 };
@@ -64,6 +68,15 @@ export const updateNodeLiveness = (
     const afterMs = DOWN_PERIODS * getHeartbeatPeriodMs(cluster);
     scheduleStateChange(world, cluster, node, { to, afterMs, message: 'heartbeat failure' });
   }
+};
+
+/** Writes the hostname of the node's engine to the node, as a new session with the dispatcher does. */
+export const updateNodeHostname = (world: World, cluster: Cluster, node: SwarmNode): void => {
+  const hostname = findNodeEngine(world, cluster, node.id)?.hostname ?? node.hostname;
+  if (hostname === node.hostname || !isSendingHeartbeats(world, cluster, node)) return;
+  node.hostname = hostname;
+  writeNode(world, cluster, node);
+  reschedule(world, cluster);
 };
 
 /** Mirrors a new leader: every node that was not Down is Unknown until its next heartbeat. */

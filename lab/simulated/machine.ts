@@ -3,8 +3,8 @@ import { updateLeadership } from './election.ts';
 import { replayRaftEvents } from './events.ts';
 import { formatGoTime } from './identifiers.ts';
 import { getObject } from './json-fields.ts';
-import { updateNodeLiveness } from './liveness.ts';
-import { bumpVersion, type Engine, type Membership, type World } from './model.ts';
+import { updateNodeHostname, updateNodeLiveness } from './liveness.ts';
+import { bumpVersion, type Engine, findNodeEngine, type Membership, type World } from './model.ts';
 import { canReachLeader, findWorkingLeader } from './quorum.ts';
 import { becomeWorker, promote } from './roles.ts';
 
@@ -24,7 +24,18 @@ export const handleNodeOffline = (world: World, membership: Membership): void =>
   const { cluster, nodeId } = membership;
   updateLeadership(world, cluster);
   const node = cluster.nodes.get(nodeId);
-  if (node) updateNodeLiveness(world, cluster, node, 0);
+  if (!node) return;
+  updateNodeLiveness(world, cluster, node, 0);
+  // A copy of the machine may still run the node.
+  updateNodeHostname(world, cluster, node);
+};
+
+/** Updates the swarm after an engine has lost this membership. A swarm ceases to exist with its last member. */
+export const handleMembershipEnd = (world: World, membership: Membership): void => {
+  const { cluster } = membership;
+  if (![...cluster.nodes.keys()].some((id) => findNodeEngine(world, cluster, id)))
+    world.clusters.delete(cluster);
+  handleNodeOffline(world, membership);
 };
 
 /** A restarted engine reports its ended tasks again, with the current time. */
@@ -58,6 +69,7 @@ export const handleNodeOnline = (world: World, engine: Engine, cause: keyof type
     return;
   }
   updateNodeLiveness(world, cluster, node, RECOVERY_MS[cause].ready);
+  updateNodeHostname(world, cluster, node);
   // The daemon rereads the tail of its raft log and emits it as new events.
   if (cause === 'start') reportEndedTasks(world, membership);
   if (cause === 'start' && membership.controlAvailable) replayRaftEvents(cluster, engine);

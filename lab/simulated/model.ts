@@ -201,10 +201,10 @@ type PendingJoin = { readonly remote: string; stop: () => void };
 /** One machine with its engine. */
 export type Engine = {
   readonly index: number;
-  readonly hostname: string;
+  hostname: string;
   readonly address: string;
   readonly socketPath: string;
-  readonly id: string;
+  id: string;
   readonly release: EngineVersion;
   readonly profile: EngineProfile;
   readonly labels: Readonly<Record<string, string>>;
@@ -253,7 +253,8 @@ export type World = {
   readonly clock: WorldClock;
   readonly nano: () => bigint;
   readonly engines: Set<Engine>;
-  readonly enginesByNodeId: Map<string, Engine>;
+  /** The engines that have run each node. There are several after a machine was cloned. */
+  readonly enginesByNodeId: Map<string, readonly Engine[]>;
   readonly clusters: Set<Cluster>;
   /** The changes that took effect, oldest first. */
   readonly effects: Effect[];
@@ -264,10 +265,15 @@ export type World = {
   readonly log: (message: string, fields: JsonObject) => void;
 };
 
-/** Returns the engine that currently runs this node, provided that it belongs to this fork of the swarm. */
+/**
+ * Returns the engine that currently runs this node, provided that it belongs to this fork of the swarm. Of an
+ * original and its copies, it returns the first one that is online.
+ */
 export const findNodeEngine = (world: World, cluster: Cluster, nodeId: string): Engine | undefined => {
-  const engine = world.enginesByNodeId.get(nodeId);
-  return engine?.membership?.nodeId === nodeId && engine.membership.cluster === cluster ? engine : undefined;
+  const engines = (world.enginesByNodeId.get(nodeId) ?? []).filter(
+    ({ membership }) => membership?.nodeId === nodeId && membership.cluster === cluster,
+  );
+  return engines.find(({ process, cable }) => process === 'running' && cable === 'in') ?? engines[0];
 };
 
 /** Checks whether both engines are running and can exchange packets. */

@@ -88,7 +88,7 @@ export const addNode = (
     cancelRoleChange: undefined,
   };
   cluster.nodes.set(id, node);
-  world.enginesByNodeId.set(id, engine);
+  world.enginesByNodeId.set(id, [engine]);
   publishSwarmEvent(world, cluster, {
     type: 'node',
     action: 'create',

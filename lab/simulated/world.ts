@@ -16,6 +16,7 @@ import { type CallRecord, createEngineServer } from './http-server.ts';
 import { createNanoClock, generateId } from './identifiers.ts';
 import type { JsonObject } from './json-fields.ts';
 import { handleNodeOffline, handleNodeOnline, isLockedAfterRestart, lockMembership } from './machine.ts';
+import { copySwarmState, eraseDisk, renameEngine } from './machine-identity.ts';
 import type { Availability, Engine, NodeState, Role, Transition, World } from './model.ts';
 import { isReachable } from './nodes.ts';
 
@@ -165,9 +166,20 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
     // No engine is back at once: whoever looks meanwhile finds none.
     await delay(minDowntimeMs);
   };
+  const start = async (): Promise<void> => {
+    if (engine.process !== 'stopped') return;
+    engine.bridgeId = generateId();
+    engine.leakedNetworks = [];
+    await server.listen();
+    engine.process = 'running';
+    engine.powered = true;
+    handleNodeOnline(world, engine, 'start');
+  };
   return {
     index: engine.index,
-    hostname: engine.hostname,
+    get hostname() {
+      return engine.hostname;
+    },
     address: engine.address,
     socketPath: engine.socketPath,
     version: engine.release,
@@ -177,15 +189,18 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
       engine.powered = false;
       await stop('crash');
     },
-    start: async () => {
-      if (engine.process !== 'stopped') return;
-      engine.bridgeId = generateId();
-      engine.leakedNetworks = [];
-      await server.listen();
-      engine.process = 'running';
-      engine.powered = true;
-      handleNodeOnline(world, engine, 'start');
+    start,
+    replace: async () => {
+      await stop('crash');
+      eraseDisk(world, engine);
+      await start();
     },
+    cloneFrom: async (original) => {
+      await stop('clean');
+      copySwarmState(world, engine, original.index);
+      await start();
+    },
+    rename: async (hostname) => renameEngine(world, engine, hostname),
     pause: async () => {
       if (engine.process !== 'running') return;
       engine.feed.hold();

@@ -131,13 +131,15 @@ export const startInProcessAgent = async ({
   ...options
 }: Parameters<typeof startAgent>[0] & { clock?: Clock }): Promise<AgentProcess> => {
   const { createLog, readConfig, startAgent: startBuiltAgent, version } = loadAgent();
-  const files = getAgentPaths(options.dir, options.host);
+  // The copy keeps the hostname, and so the state folder, when the machine is renamed.
+  const host = { ...options.host };
+  const files = getAgentPaths(options.dir, host);
   const writeLog = openLog(files.logPath);
   let agent: RunningAgent | null = null;
   const start = async (): Promise<void> => {
     const config = readConfig({
       args: [],
-      environment: createAgentEnv(options),
+      environment: createAgentEnv({ ...options, host }),
     });
     const log = createLog({ level: config.logLevel, write: writeLog });
     agent = await startBuiltAgent({ config, version, log, ...(clock && { clock }) });

@@ -30,8 +30,17 @@ export type System = {
   graphql: GraphQLRequester;
   /** Returns a requester for another API key. */
   as(key: string): GraphQLRequester;
-  /** Enrols a machine and waits until its agent has reported. */
+  /**
+   * Enrols a machine and waits until its agent has reported. The host is named after the hostname, with a
+   * suffix such as `-2` if that name is taken.
+   */
   enrol(host: LabHost, launchAgent?: typeof startAgent): Promise<Member>;
+  /**
+   * Destroys a member's machine with its agent, removes it from `members`, and starts a blank machine with the
+   * same hostname and address.
+   * @returns the blank machine, which has no agent until `enrol`.
+   */
+  replaceMachine(member: Member): Promise<LabHost>;
   /**
    * Forms a swarm of all members. The first `managers` of them become managers, the rest workers.
    * @returns the cluster's id.
@@ -124,17 +133,23 @@ export const startSystem = async ({
   const graphql = createRequester(() => server.url, server.adminKey);
   const members: Member[] = [];
   const agents: AgentProcess[] = [];
+  const enrolledHostIds = new Set<string>();
+  const usedHostnames = new Set<string>();
 
   const startMember = async (host: LabHost, launchOwnAgent = launchAgent): Promise<Member> => {
+    const { hostname } = host;
+    // The state folder of an agent is named after its hostname, which an earlier machine may have had.
+    const isHostnameReused = usedHostnames.has(hostname);
+    usedHostnames.add(hostname);
     const { createEnrolment } = await graphql(
       'mutation($name: String) { createEnrolment(input: { name: $name }) { secret } }',
-      { name: host.hostname },
+      { name: isHostnameReused ? null : hostname },
     );
     // A real host has its own network namespace, which only a separate process can enter.
     const isInProcess = processes !== 'all' && agentEntry === undefined && host.netns === undefined;
     const agent = await (launchOwnAgent ?? (isInProcess ? startInProcessAgent : startAgent))({
       ...sharedClock,
-      dir,
+      dir: isHostnameReused ? mkdtempSync(join(dir, 'reused-')) : dir,
       host,
       server: await resolveAgentUrl(server.agentUrl, host),
       enrolment: createEnrolment.secret,
@@ -146,16 +161,19 @@ export const startSystem = async ({
       async () => {
         const { hosts: page } = await graphql(
           'query($text: String) { hosts(filter: { text: $text }, first: 1000) { edges { node { id name engine { id } } } } }',
-          { text: host.hostname },
+          { text: hostname },
         );
         return page.edges.find(
-          ({ node }: { node: { name: string; engine: unknown } }) =>
-            node.name === host.hostname && node.engine !== null,
+          ({ node }: { node: { id: string; name: string; engine: unknown } }) =>
+            (node.name === hostname || (isHostnameReused && node.name.startsWith(`${hostname}-`))) &&
+            node.engine !== null &&
+            !enrolledHostIds.has(node.id),
         )?.node.id as string | undefined;
       },
       `the agent of ${host.hostname} has reported`,
       60_000,
     );
+    enrolledHostIds.add(hostId);
     return { host, hostId, agent };
   };
 
@@ -184,6 +202,12 @@ export const startSystem = async ({
       const member = await startMember(host, launchOwnAgent);
       members.push(member);
       return member;
+    },
+    replaceMachine: async (member) => {
+      await member.agent.end();
+      await member.host.replace();
+      if (members.includes(member)) members.splice(members.indexOf(member), 1);
+      return member.host;
     },
     formSwarm: async ({ managers = 1, listenAddr } = {}) => {
       const [first, ...others] = members;
