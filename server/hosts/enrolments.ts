@@ -263,13 +263,17 @@ export const createEnrolments = ({
             revokedAt: null,
             quarantine: null,
             membership: null,
+            memberships: [],
+            replaces: [],
+            retiredAt: null,
+            renames: [],
           };
           const isSpent = enrolment.hostsLeft <= 0;
           await tx.enrolment.update({
             where: { id },
             data: { hostId: host.id, ...(isSpent ? { usedAt: now } : {}) },
           });
-          await hosts.add(tx, emit, host);
+          const added = await hosts.add(tx, emit, host);
           await audit.append(tx, emit, {
             phase: 'OBSERVED',
             action: 'enrolHost',
@@ -281,7 +285,7 @@ export const createEnrolments = ({
             sourceAddress,
           });
           await failpoint('enrolment.spent');
-          return host;
+          return added;
         },
         (host) => host && hosts.markAdded(host),
       );

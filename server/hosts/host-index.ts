@@ -33,6 +33,19 @@ export const createHostIndex = (initialHosts: readonly Host[]) => {
   );
   const controllers = createKeyIndex(({ report }) => (report?.swarm?.controlAvailable ? 'controller' : null));
   const localStates = createKeyIndex(({ report }) => report?.swarm?.localState ?? null);
+  /** The ids of the hosts that have a membership in each node. */
+  const pastNodes = new Map<string, readonly string[]>();
+  const reindexPastNodes = (before: Host | null, after: Host | null): void => {
+    if (before?.memberships === after?.memberships) return;
+    for (const { nodeId } of before?.memberships ?? []) {
+      const remaining = (pastNodes.get(nodeId) ?? []).filter((id) => id !== before?.id);
+      if (remaining.length > 0) pastNodes.set(nodeId, remaining);
+      else pastNodes.delete(nodeId);
+    }
+    if (after)
+      for (const { nodeId } of after.memberships)
+        pastNodes.set(nodeId, [...(pastNodes.get(nodeId) ?? []), after.id]);
+  };
   const indexes = [names, publicKeys, engines, nodes, memberships, localStates, controllers];
 
   const findAll = (index: KeyIndex, key: string): Host[] =>
@@ -41,6 +54,7 @@ export const createHostIndex = (initialHosts: readonly Host[]) => {
 
   const reindex = (before: Host | null, after: Host | null): void => {
     for (const index of indexes) index.update(before, after);
+    reindexPastNodes(before, after);
   };
   /** The ids sorted by host name. Reset to null when a host is added, renamed or removed. */
   let sortedIds: readonly string[] | null = null;
@@ -80,6 +94,8 @@ export const createHostIndex = (initialHosts: readonly Host[]) => {
     },
     /** Finds a host by its last known membership. Revoked hosts have none. */
     findByMembership: (nodeId: string): Host | null => findFirst(memberships, nodeId),
+    listByPastNode: (nodeId: string): readonly Host[] =>
+      (pastNodes.get(nodeId) ?? []).flatMap((id) => hosts.get(id) ?? []),
     /** Lists the hosts whose engines report that they need the unlock key. */
     listLocked: (): readonly Host[] => findAll(localStates, 'LOCKED'),
     /** Lists the hosts whose engines report that they are managers. */

@@ -28,6 +28,34 @@ export type Quarantine = {
   at: Date;
 };
 
+export type NodeSettings = {
+  hostname: string;
+  role: 'MANAGER' | 'WORKER';
+  availability: 'ACTIVE' | 'PAUSE' | 'DRAIN';
+  labels: Record<string, string>;
+};
+
+/**
+ * A node that a host is or was. `joinedAt` and `settings` are stored when the node is removed, so that a label change
+ * costs no further write. `listMemberships` fills them in until then.
+ */
+export type HostMembership = {
+  nodeId: string;
+  clusterId: string;
+  /** Grows with each membership of the host. */
+  seq: number;
+  joinedAt: Date | null;
+  /** When Skep saw that the host had left or the node was removed. */
+  leftAt: Date | null;
+  settings: NodeSettings | null;
+};
+
+/** A forgotten host that another one replaced. */
+export type FormerHost = { id: string; name: string; replacedAt: Date };
+
+/** A change of a machine's hostname or address. `at` is in ISO 8601. */
+type HostRename = { field: 'HOSTNAME' | 'ADDRESS'; old: string; new: string; at: string };
+
 export type Host = {
   id: string;
   /** A unique name that an operator can change. It defaults to the hostname. */
@@ -45,7 +73,19 @@ export type Host = {
   quarantine: Quarantine | null;
   /** The host's current or last node and its cluster, or null if it was never a node. */
   membership: { nodeId: string; clusterId: string } | null;
+  /** Newest first. The registry derives them from changes of `membership` and `report`. */
+  memberships: readonly HostMembership[];
+  /** The hosts that it replaced, and those that they had replaced. Newest first. */
+  replaces: readonly FormerHost[];
+  /** When it was decommissioned. The registry clears it when the host joins again. */
+  retiredAt: Date | null;
+  /** Newest first. */
+  renames: readonly HostRename[];
 };
+
+/** An engine that is locked or in an error state reports no node id but has not left. */
+export const hasLeftNode = (swarm: NonNullable<HostReport['swarm']>, nodeId: string): boolean =>
+  swarm.localState === 'INACTIVE' || (swarm.nodeId !== null && swarm.nodeId !== nodeId);
 
 /** Returns the cluster that the host is known to be a member of. */
 export const getHostClusterId = ({ membership, report }: Host): string | null =>
@@ -76,6 +116,7 @@ export const toHostScalars = (host: Host) => ({
   nodeId: host.report?.swarm?.nodeId ?? null,
   clusterId: getHostClusterId(host),
   engineFailure: host.report?.engineFailure ?? null,
+  retiredAt: host.retiredAt?.toISOString() ?? null,
 });
 
 export type HostScalars = ReturnType<typeof toHostScalars>;

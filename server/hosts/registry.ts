@@ -12,7 +12,15 @@ import { Failure, nameTaken } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
 import { remedies } from '../platform/remedies.ts';
 import { type Host, type Quarantine, toHostScalars } from './host.ts';
+import { type HostHistory, loadHostHistories, sortFormerHosts } from './host-history.ts';
 import { createHostIndex } from './host-index.ts';
+import {
+  applyRemovedNode,
+  followMembership,
+  type RemovedNode,
+  storeMemberships,
+  storeRemovedNode,
+} from './memberships.ts';
 
 export type Hosts = Awaited<ReturnType<typeof createHosts>>;
 
@@ -31,8 +39,13 @@ const engineClaimedHint = ({ name, status }: Host): string =>
     ? `if ${copiedEngineHint}`
     : `if you reinstalled its agent, run ${sh`skep host revoke ${name} && skep host forget ${name}`} to remove the earlier host and free its name. If ${copiedEngineHint}`;
 
-const fromRow = ({ reportJson, quarantineJson, membershipId, clusterId, ...row }: Row): Host => ({
+const fromRow = (
+  { reportJson, quarantineJson, membershipId, clusterId, renamesJson, ...row }: Row,
+  history: HostHistory,
+): Host => ({
   ...row,
+  ...history,
+  renames: renamesJson === null ? [] : JSON.parse(renamesJson),
   status: row.revokedAt
     ? 'REVOKED'
     : quarantineJson
@@ -50,6 +63,9 @@ const toColumns = ({
   report,
   quarantine,
   membership,
+  memberships: ___,
+  replaces: ____,
+  renames,
   ...rest
 }: Host): Omit<Row, 'id'> => ({
   ...rest,
@@ -57,6 +73,7 @@ const toColumns = ({
   membershipId: membership?.nodeId ?? null,
   clusterId: membership?.clusterId ?? null,
   quarantineJson: quarantine && JSON.stringify(quarantine),
+  renamesJson: renames.length > 0 ? JSON.stringify(renames) : null,
 });
 
 /** The maximum number of changes per transaction. Each blocks other callers for up to a quarter of a millisecond. */
@@ -73,11 +90,17 @@ const batchIntervalMs = 20;
  */
 const duplicateReportWindowMs = 5_000;
 
-type HostUpdate = { id: string; change: Partial<Omit<Host, 'id'>>; operationId: string | null };
+type HostChange = Partial<Omit<Host, 'id' | keyof HostHistory>>;
+type HostUpdate = { id: string; change: HostChange; operationId: string | null };
 type HostUpdateResult = { before: Host; next: Host };
 
 export const createHosts = async ({ db, events, clock, log }: Platform) => {
-  const hosts = createHostIndex((await db.read.host.findMany()).map(fromRow));
+  const rows = await db.read.host.findMany();
+  const getHistory = await loadHostHistories(
+    db.read,
+    rows.map(({ id }) => id),
+  );
+  const hosts = createHostIndex(rows.map((row) => fromRow(row, getHistory(row.id))));
   const listeners: ((host: Host, before: Host | null) => void)[] = [];
   const removeListeners: ((hostId: string) => void)[] = [];
   const notifyChange = (host: Host, before: Host | null): void => {
@@ -126,7 +149,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
 
   const applyUpdate = (before: Host | null, { id, change }: HostUpdate): Host => {
     if (!before) throw new Failure('NOT_FOUND', `no host ${id}`, remedies.listHosts);
-    const next: Host = { ...before, ...change };
+    const next: Host = { ...before, ...change, ...followMembership(before, change, clock.now()) };
     // An unchanged report, as after each reconnect, needs neither a write nor a second copy in memory.
     if (isDeepStrictEqual(next.report, before.report)) next.report = before.report;
     // A connection that was just admitted or just closed overrides neither state.
@@ -149,6 +172,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
     const columns = (host: Host) =>
       toColumns(before?.report === next.report ? { ...host, report: null } : host);
     tx.$sql.update('Host', next.id, columns(next), columns(before as Host));
+    storeMemberships(tx.$sql, before as Host, next);
     await emitHost(emit, 'UPDATED', next, before, update.operationId);
     return { before: before as Host, next };
   };
@@ -206,7 +230,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
 
   const changeHost = async (
     id: string,
-    change: Partial<Omit<Host, 'id'>>,
+    change: HostChange,
     operationId: string | null = null,
     writeMore?: (tx: Transaction, emit: Emit) => Promise<void>,
   ): Promise<Host> => {
@@ -215,6 +239,14 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
     const { before, next } = await (isUnbatched ? changeUnbatched(update, writeMore) : changeBatched(update));
     notifyChange(next, before);
     return next;
+  };
+
+  /** A host that has returned is no longer the past of its replacement. */
+  const unlinkReplaced = (returned: Host): void => {
+    const ids = new Set([returned, ...returned.replaces].map(({ id }) => id));
+    for (const host of hosts.list())
+      if (host.replaces.some(({ id }) => ids.has(id)))
+        hosts.upsert({ ...host, replaces: host.replaces.filter(({ id }) => !ids.has(id)) });
   };
 
   return {
@@ -234,7 +266,10 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
     /** Those whose engines say that they are managers. */
     listLocked: hosts.listLocked,
     listManagers: hosts.listManagers,
-    add: async (tx: Transaction, emit: Emit, host: Host): Promise<void> => {
+    /** Lists the hosts that are or were this node. There are several after a machine was copied. */
+    listByPastNode: hosts.listByPastNode,
+    /** A forgotten host that enrols again with its key and line has its old id, and gets its history back. */
+    add: async (tx: Transaction, emit: Emit, host: Host): Promise<Host> => {
       if (host.engineId !== null) assertEngineUnclaimed(host.engineId, host.id);
       const existing = hosts.findByKey(host.publicKey);
       if (existing)
@@ -245,9 +280,12 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
         );
       await tx.host.create({ data: { id: host.id, ...toColumns(host) } });
       await emitHost(emit, 'ADDED', host, null, null);
+      const { count } = await tx.formerHost.deleteMany({ where: { id: host.id } });
+      return count === 0 ? host : { ...host, ...(await loadHostHistories(tx, [host.id]))(host.id) };
     },
     /** Adds a new host to the cache. Call it once the transaction of `add` is committed. */
     markAdded: (host: Host): void => {
+      if (host.memberships.length + host.replaces.length > 0) unlinkReplaced(host);
       hosts.upsert(host);
       notifyChange(host, null);
     },
@@ -264,15 +302,52 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
      * @throws Failure NOT_FOUND, NAME_TAKEN, ENGINE_CLAIMED.
      */
     change: changeHost,
-    remove: async (id: string): Promise<void> => {
+    /**
+     * Completes the memberships in nodes that their cluster no longer lists.
+     * @returns a function that updates the cache. Call it once the transaction is committed.
+     */
+    recordRemovedNodes: (tx: Transaction, nodes: readonly RemovedNode[]): (() => void) => {
+      for (const node of nodes) storeRemovedNode(tx.$sql, node);
+      return () => {
+        for (const node of nodes)
+          for (const host of hosts.listByPastNode(node.nodeId)) hosts.upsert(applyRemovedNode(host, node));
+      };
+    },
+    /**
+     * Forgets a host. Its name and its memberships stay in the history.
+     * @param replacedById the host that continues that history.
+     * @throws Failure NOT_FOUND if there is no such replacement.
+     */
+    remove: async (
+      id: string,
+      {
+        replacedById = null,
+        operationId = null,
+      }: { replacedById?: string | null; operationId?: string | null } = {},
+    ): Promise<void> => {
       await events.transact(
-        async (tx, emit) => {
+        async (tx, emit): Promise<Host | null> => {
           const host = hosts.find(id);
-          if (!host) return;
+          if (!host) return null;
+          const replacement = replacedById === null || replacedById === id ? null : hosts.find(replacedById);
+          if (replacedById !== null && !replacement)
+            throw new Failure('NOT_FOUND', `no host ${replacedById}`, remedies.listHosts);
+          const forgottenAt = clock.now();
           await tx.host.delete({ where: { id } });
-          await emitHost(emit, 'REMOVED', host, host, null);
+          await tx.formerHost.create({ data: { id, name: host.name, forgottenAt, replacedById } });
+          await emitHost(emit, 'REMOVED', host, host, operationId);
+          const replaced = [{ id, name: host.name, replacedAt: forgottenAt }, ...host.replaces];
+          return (
+            replacement && {
+              ...replacement,
+              replaces: sortFormerHosts([...replaced, ...replacement.replaces]),
+            }
+          );
         },
-        () => hosts.remove(id),
+        (replacement) => {
+          hosts.remove(id);
+          if (replacement) hosts.upsert(replacement);
+        },
       );
       for (const listener of removeListeners) listener(id);
       log.info({ host: id, at: clock.now() }, 'host forgotten');

@@ -84,7 +84,7 @@ export const openSwarm = async ({
     isTakeover: boolean;
     backfill: AuditBackfill;
   }) => {
-  const clusters = await createClusters({ db, events, audit, clock });
+  const clusters = await createClusters({ db, events, audit, hosts, clock });
   const reconnects = createReconnects({ hosts, agentConnections, isTakeover, clock });
   const managers = createManagers({ hosts, agentConnections, reconnects });
   const listCluster = createListCluster({ commands, agentConnections });

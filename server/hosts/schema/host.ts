@@ -5,7 +5,7 @@ import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { eventCursorField, totalCountField } from '../../graphql/pagination.ts';
 import { isHostInScope } from '../actions.ts';
-import type { Host, Quarantine } from '../host.ts';
+import type { FormerHost, Host, Quarantine } from '../host.ts';
 import { getKernelFeatureState, kernelFeatures, missingFeatureMessages } from '../kernel.ts';
 import { FeatureStateEnum, HostStatusEnum, LocalStateEnum, QuarantineReasonEnum } from './enums.ts';
 
@@ -104,6 +104,15 @@ const HostKernelRef = builder.objectRef<Host>('HostKernel').implement({
   }),
 });
 
+const FormerHostRef = builder.objectRef<FormerHost>('FormerHost').implement({
+  description: 'A host that another one replaced. The audit log still finds it.',
+  fields: (t) => ({
+    id: t.exposeID('id'),
+    name: t.exposeString('name', { description: 'Its name when it was replaced.' }),
+    replacedAt: t.expose('replacedAt', { type: 'DateTime' }),
+  }),
+});
+
 export const HostRef = builder.objectRef<Host>('Host').implement({
   description:
     'A machine with one Docker Engine and one Skep agent. Identified by the agent’s key and the engine’s id.',
@@ -122,6 +131,15 @@ export const HostRef = builder.objectRef<Host>('Host').implement({
       description: 'Null if not in quarantine.',
     }),
     enrolledAt: t.expose('enrolledAt', { type: 'DateTime' }),
+    retiredAt: t.expose('retiredAt', {
+      type: 'DateTime',
+      nullable: true,
+      description: 'When it was decommissioned. Null if it never was, or has joined a swarm since.',
+    }),
+    replaces: t.expose('replaces', {
+      type: [FormerHostRef],
+      description: 'The hosts that it replaced, and those that they had replaced. Newest first.',
+    }),
     lastSeenAt: t.expose('lastSeenAt', {
       type: 'DateTime',
       nullable: true,

@@ -4,11 +4,14 @@
 import type { Cluster as Row } from '../../../prisma/generated/client.ts';
 import { externalActor } from '../../audit/actor.ts';
 import type { AuditDeps } from '../../audit/deps.ts';
+import type { RemovedNode } from '../../hosts/memberships.ts';
+import type { Hosts } from '../../hosts/registry.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Change, Emit } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
+import { describeRemovedNode } from './changes/removed-nodes.ts';
 import { type Cluster, type ObservedNode, toClusterScalars } from './cluster.ts';
 
 export type Clusters = Awaited<ReturnType<typeof createClusters>>;
@@ -80,20 +83,32 @@ const toColumns = (cluster: Cluster): Omit<Row, 'id'> => ({
 const upsertNodeSql =
   'INSERT INTO "Node" ("clusterId", "id", "observationJson", "unexplained", "firstSeenAt") VALUES (?, ?, ?, ?, ?) ON CONFLICT ("clusterId", "id") DO UPDATE SET "observationJson" = excluded."observationJson", "unexplained" = excluded."unexplained"';
 
-/** Writes the rows of the nodes that changed. */
-const storeNodes = async (tx: Transaction, before: Cluster, after: Cluster, now: Date): Promise<void> => {
+/** Writes the rows of the nodes that changed, and returns the removed nodes. */
+const storeNodes = async (
+  tx: Transaction,
+  before: Cluster,
+  after: Cluster,
+  now: Date,
+): Promise<ObservedNode[]> => {
   for (const node of after.nodes.values()) {
     if (before.nodes.get(node.id) === node) continue;
     const { unexplained, ...observation } = node;
     tx.$sql.run(upsertNodeSql, [after.id, node.id, JSON.stringify(observation), unexplained, now]);
   }
-  const removedIds = [...before.nodes.keys()].filter((id) => !after.nodes.has(id));
+  const removed = [...before.nodes.values()].filter(({ id }) => !after.nodes.has(id));
   // The rows of a dissolved cluster stay for a rebuild.
-  if (removedIds.length > 0 && !after.dissolvedAt)
-    await tx.node.deleteMany({ where: { clusterId: after.id, id: { in: removedIds } } });
+  if (removed.length > 0 && !after.dissolvedAt)
+    await tx.node.deleteMany({ where: { clusterId: after.id, id: { in: removed.map(({ id }) => id) } } });
+  return removed;
 };
 
-export const createClusters = async ({ db, events, audit, clock }: Omit<AuditDeps, 'log'>) => {
+export const createClusters = async ({
+  db,
+  events,
+  audit,
+  hosts,
+  clock,
+}: Omit<AuditDeps, 'log'> & { hosts: Pick<Hosts, 'recordRemovedNodes'> }) => {
   const clusters = new Map<string, Cluster>();
   const readStoredNodes = async (clusterId: string): Promise<ObservedNode[]> =>
     (await db.read.node.findMany({ where: { clusterId } })).map(({ observationJson, unexplained }) => ({
@@ -117,6 +132,17 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<AuditDep
   const notifyListeners = (id: string): void => {
     const cluster = clusters.get(id);
     if (cluster) for (const listener of listeners) listener(cluster);
+  };
+
+  /** This shares the transaction that deletes the nodes, so that a crash cannot lose their settings. */
+  const recordRemovedNodes = async (
+    tx: Transaction,
+    nodes: Iterable<ObservedNode>,
+    leftAt: Date | null,
+  ): Promise<() => void> => {
+    const removed: RemovedNode[] = [];
+    for (const node of nodes) removed.push(await describeRemovedNode(tx.$sql, node, leftAt));
+    return hosts.recordRemovedNodes(tx, removed);
   };
 
   const emitCluster = (
@@ -209,11 +235,16 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<AuditDep
           const after: Cluster = { ...before, ...changed };
           // Most changes affect only nodes and leave the cluster's own row untouched.
           tx.$sql.update('Cluster', id, toColumns(after), toColumns(before));
-          if (after.nodes !== before.nodes) await storeNodes(tx, before, after, clock.now());
+          const removed =
+            after.nodes === before.nodes ? [] : await storeNodes(tx, before, after, clock.now());
+          const updateHosts = await recordRemovedNodes(tx, removed, clock.now());
           await emitCluster(emit, 'UPDATED', after, before, operationId);
-          return after;
+          return { after, updateHosts };
         },
-        (after) => after && put(after),
+        (stored) => {
+          stored?.updateHosts();
+          if (stored) put(stored.after);
+        },
       );
       notifyListeners(id);
     },
@@ -226,14 +257,16 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<AuditDep
       await events.transact(
         async (tx, emit) => {
           const cluster = clusters.get(id);
-          if (!cluster) return;
+          if (!cluster) return null;
           await tx.node.deleteMany({ where: { clusterId: id } });
           await tx.swarmObject.deleteMany({ where: { clusterId: id } });
           await tx.objectSight.deleteMany({ where: { clusterId: id } });
           await tx.cluster.delete({ where: { id } });
           await emitCluster(emit, 'REMOVED', cluster, cluster, null);
+          return recordRemovedNodes(tx, cluster.nodes.values(), null);
         },
-        () => {
+        (updateHosts) => {
+          updateHosts?.();
           version += 1;
           clusters.delete(id);
         },

@@ -2,4 +2,5 @@
 import './schema/enums.ts';
 import './schema/cleanup.ts';
 import './schema/backlinks.ts';
+import './schema/host-memberships.ts';
 import './schema/mutations.ts';

@@ -1,6 +1,6 @@
 // Matches hosts to nodes by NodeID alone. The match is stored with the host, so that it is still known after
 // the host drops out.
-import type { Host } from '../../../hosts/host.ts';
+import { type Host, hasLeftNode } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -29,17 +29,13 @@ export const getMembership = (host: Host, clusters: Clusters): Membership => {
 
 /**
  * Returns the ids of nodes whose hosts report that they have left. The managers notice only 10 to 15 seconds
- * later, from missed heartbeats. An engine that is locked or in an error state reports no node id but has not
- * left.
+ * later, from missed heartbeats.
  */
 export const findLeftNodeIds = (hosts: Pick<Hosts, 'list'>): ReadonlySet<string> =>
   new Set(
     hosts.list().flatMap(({ membership, report }) => {
       const swarm = report?.swarm;
-      if (!membership || !swarm) return [];
-      const hasLeft =
-        swarm.localState === 'INACTIVE' || (swarm.nodeId !== null && swarm.nodeId !== membership.nodeId);
-      return hasLeft ? [membership.nodeId] : [];
+      return membership && swarm && hasLeftNode(swarm, membership.nodeId) ? [membership.nodeId] : [];
     }),
   );
 
@@ -50,7 +46,8 @@ export const trackMemberships = ({
   log,
 }: Pick<ClusterDeps, 'hosts' | 'clusters' | 'log'>): void => {
   const store = (host: Host, membership: NonNullable<Host['membership']>): void => {
-    if (host.membership?.nodeId === membership.nodeId && host.membership.clusterId === membership.clusterId)
+    const [newest] = host.memberships;
+    if (newest?.nodeId === membership.nodeId && newest.clusterId === membership.clusterId && !newest.leftAt)
       return;
     hosts
       .change(host.id, { membership })

@@ -33,6 +33,10 @@ const hostOf = (name: string, addresses: Record<string, string>, hostname = name
   revokedAt: null,
   quarantine: null,
   membership: null,
+  memberships: [],
+  replaces: [],
+  retiredAt: null,
+  renames: [],
   report: {
     hostname,
     addresses: Object.entries(addresses).map(([of, address]) => ({

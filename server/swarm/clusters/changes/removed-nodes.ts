@@ -1,0 +1,43 @@
+// Describes the nodes that a cluster no longer lists, so that the memberships of their hosts keep their settings.
+import type { NodeSettings } from '../../../hosts/host.ts';
+import type { RemovedNode } from '../../../hosts/memberships.ts';
+import type { PreparedRead } from '../../../platform/database/prepared-sql.ts';
+import type { Change } from '../../../platform/events/event.ts';
+import type { ObservedNode } from '../cluster.ts';
+import type { NodeSetting } from './node-changes.ts';
+
+/** Returns the value that a setting had before a decommission changed it, or else the current one. */
+const findValueBeforeDecommission = async <Value extends string>(
+  sql: PreparedRead,
+  nodeId: string,
+  field: NodeSetting,
+  current: Value,
+): Promise<Value> => {
+  const [last] = await sql.all<{ action: string | null; changeJson: string }>(
+    'SELECT "action", "changeJson" FROM "NodeChange" WHERE "nodeId" = ? AND "field" = ? ORDER BY "seq" DESC LIMIT 1',
+    [nodeId, field],
+  );
+  const change = last?.action === 'decommissionNodes' ? (JSON.parse(last.changeJson) as Change) : null;
+  return change?.new === current ? (change.old as Value) : current;
+};
+
+/** The drain and the demotion of a decommission are not settings that anyone chose for the node. */
+export const describeRemovedNode = async (
+  sql: PreparedRead,
+  { id, hostname, role, availability, labels, joinedAt }: ObservedNode,
+  leftAt: Date | null,
+): Promise<RemovedNode> => {
+  const settings: NodeSettings = {
+    hostname,
+    labels,
+    role: role === 'WORKER' ? await findValueBeforeDecommission(sql, id, 'ROLE', role) : role,
+    availability:
+      availability === 'DRAIN'
+        ? await findValueBeforeDecommission(sql, id, 'AVAILABILITY', availability)
+        : availability,
+  };
+  return { nodeId: id, joinedAt: parseJoinedAt(joinedAt), leftAt, settings };
+};
+
+export const parseJoinedAt = (joinedAt: string): Date | null =>
+  Number.isNaN(Date.parse(joinedAt)) ? null : new Date(joinedAt);
