@@ -1,7 +1,8 @@
 // Writes the scripts with which a person uses the reference swarm: one for each host, and `lab`, whose commands this
 // process serves on a Unix socket.
 import { once } from 'node:events';
-import { writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { rename, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -13,7 +14,11 @@ import { writeWrapper } from './workstation.ts';
 export const controlUsage = `  lab tick               starts shop_backup, as an outside scheduler does
   lab rows               checks that the database has every acknowledged row
   lab runs SERVICE       counts the containers that a service has started
-  lab reboot HOST        also: power-off, power-on, disconnect, connect`;
+  lab reboot HOST        also: power-off, power-on, disconnect, connect
+  lab replace HOST       destroys it, and starts a blank machine with its hostname and address
+  lab add NAME           starts a spare machine
+  lab clone FROM TO      gives TO the swarm state of FROM
+  lab rename HOST NAME   changes its hostname`;
 
 export async function startControl(swarm: ReferenceSwarm, socketPath: string): Promise<Server> {
   const { binFolder, program } = swarm.workstation;
@@ -38,15 +43,33 @@ export async function startControl(swarm: ReferenceSwarm, socketPath: string): P
     await powerOff(host);
     await powerOn(host);
   };
+  const replace = async (host: LabHost): Promise<void> => {
+    await swarm.replaceHost(host);
+    await writeHostScript(host);
+  };
   const hostCommands = new Map<string, (host: LabHost) => Promise<void>>([
     ['reboot', reboot],
+    ['replace', replace],
     ['power-on', powerOn],
     ['power-off', powerOff],
     ['disconnect', (host) => host.cut()],
     ['connect', (host) => host.heal()],
   ]);
 
-  async function execute([command = '', argument]: string[]): Promise<string> {
+  function findHost(name: string | undefined): LabHost {
+    const host = swarm.hosts.find(({ hostname }) => hostname === name);
+    if (!host) throw new Error(`Name a host: ${swarm.hosts.map(({ hostname }) => hostname).join(', ')}`);
+    return host;
+  }
+
+  /** A hostname is also the name of the host's script. */
+  function requireFreeName(name = ''): string {
+    if (!/^[a-z][a-z0-9-]{0,62}$/.test(name) || existsSync(join(binFolder, name)))
+      throw new Error('Choose an unused name of lower-case letters, digits and dashes');
+    return name;
+  }
+
+  async function execute([command = '', argument, second]: string[]): Promise<string> {
     if (command === 'tick') return `shop_backup: ${await swarm.tickScheduler()}`;
     if (command === 'runs' && argument) return String(swarm.countRuns(argument));
     if (command === 'rows') {
@@ -55,10 +78,26 @@ export async function startControl(swarm: ReferenceSwarm, socketPath: string): P
       if (lost.length > 0) throw new Error(summary);
       return summary;
     }
+    if (command === 'add') {
+      const host = await swarm.addHost(requireFreeName(argument));
+      await writeHostScript(host);
+      return `${host.hostname} ${host.address}`;
+    }
+    if (command === 'clone') {
+      const [original, copy] = [findHost(argument), findHost(second)];
+      await copy.cloneFrom(original);
+      await writeHostScript(copy);
+      return copy.hostname;
+    }
+    if (command === 'rename') {
+      const [host, name] = [findHost(argument), requireFreeName(second)];
+      await rename(join(binFolder, host.hostname), join(binFolder, name));
+      await host.rename(name);
+      return name;
+    }
     const hostCommand = hostCommands.get(command);
     if (!hostCommand) throw new Error(`Usage:\n${controlUsage}`);
-    const host = swarm.hosts.find(({ hostname }) => hostname === argument);
-    if (!host) throw new Error(`Name a host: ${swarm.hosts.map(({ hostname }) => hostname).join(', ')}`);
+    const host = findHost(argument);
     await hostCommand(host);
     return host.hostname;
   }

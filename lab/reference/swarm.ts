@@ -13,6 +13,7 @@ import { type EngineVersion, stableVersion } from '../engines/packages.ts';
 import { runCommand } from '../engines/run-command.ts';
 import { prepareLayers } from './layers.ts';
 import { registryPort, startRegistry } from './registry.ts';
+import { createRowCounter, type RowCounter } from './row-counter.ts';
 import { createRunCounter } from './run-counter.ts';
 import { createWorkload, type Workload } from './workload.ts';
 import { createWorkstation, type Workstation } from './workstation.ts';
@@ -36,32 +37,36 @@ export type ReferenceSwarm = Workload & {
   /** The hosts reach a server on the workstation at `lab.address`. */
   lab: Lab;
   manager: LabHost;
-  /** manager, worker1 and worker2. Each has docker, curl and its own /etc, /srv and /var/lib. */
+  /** manager, worker1, worker2 and the spare machines. Each has docker, curl and its own /etc, /srv and /var/lib. */
   hosts: readonly LabHost[];
   workstation: Workstation;
   /** Returns how many containers a service, such as `shop_migrate`, has started since the swarm was created. */
   countRuns(service: string): number;
-  /** Destroys the manager with its disk, and returns a new machine of the same name and address, in no swarm. */
-  replaceManager(): Promise<LabHost>;
+  /** Adds a spare machine to `hosts`, in no swarm. */
+  addHost(hostname: string): Promise<LabHost>;
+  /** Like `host.replace`, which alone leaves the blank machine without docker and curl. */
+  replaceHost(host: LabHost): Promise<void>;
   down(): Promise<void>;
 };
 
-async function addHost(
+async function installTools(host: LabHost, tools: string): Promise<void> {
+  await runCommand('cp', ['-R', `${tools}/.`, `${host.files()}/usr/local`]);
+  await host.exec(['sh', '-ec', 'mv /usr/local/localtime /etc; mkdir -p /srv/shop/data']);
+}
+
+async function startHost(
   lab: Lab,
   hostname: string,
   version: EngineVersion,
   tools: string,
-  index?: number,
 ): Promise<LabHost> {
   const host = await lab.addHost({
-    ...(index !== undefined && { index }),
     hostname,
     version,
     dockerdFlags: [...defaultDockerdFlags, `--insecure-registry=${lab.address}:${registryPort}`],
     privateFolders: ['/etc', '/opt', '/root', '/srv', '/usr/local', '/var/lib'],
   });
-  await runCommand('cp', ['-R', `${tools}/.`, `${host.files()}/usr/local`]);
-  await host.exec(['sh', '-ec', 'mv /usr/local/localtime /etc; mkdir -p /srv/shop/data']);
+  await installTools(host, tools);
   return host;
 }
 
@@ -88,15 +93,19 @@ export async function startReferenceSwarm(options: ReferenceSwarmOptions = {}): 
   const layersFolder = await prepareLayers(dir, onProgress);
   const toolsFolder = join(layersFolder, 'tools');
   const runs = createRunCounter();
+  let rows: RowCounter | undefined;
   const down = (): Promise<void> => {
+    rows?.stop();
     runs.stop();
     return lab.down();
   };
   try {
     onProgress?.('starting the hosts and the registry');
     const hosts = await Promise.all([
-      addHost(lab, 'manager', version, toolsFolder),
-      ...(isSingleNode ? [] : ['worker1', 'worker2']).map((name) => addHost(lab, name, version, toolsFolder)),
+      startHost(lab, 'manager', version, toolsFolder),
+      ...(isSingleNode ? [] : ['worker1', 'worker2']).map((name) =>
+        startHost(lab, name, version, toolsFolder),
+      ),
     ]);
     const [manager, ...workers] = hosts;
     for (const host of hosts) runs.watch(host);
@@ -113,15 +122,29 @@ export async function startReferenceSwarm(options: ReferenceSwarmOptions = {}): 
         `stacks/${name}/stack.yml`,
         name,
       ]);
-    const workload = createWorkload(manager, hosts);
+    rows = createRowCounter(manager);
+    const workload = createWorkload(manager, hosts, rows);
     await workload.waitUntilReady();
-    const replaceManager = async (): Promise<LabHost> => {
-      await manager.down();
-      const host = await addHost(lab, manager.hostname, version, toolsFolder, manager.index);
-      runs.watch(host);
-      return host;
+    return {
+      ...workload,
+      lab,
+      manager,
+      hosts,
+      workstation,
+      countRuns: runs.count,
+      async addHost(hostname) {
+        const host = await startHost(lab, hostname, version, toolsFolder);
+        hosts.push(host);
+        runs.watch(host);
+        return host;
+      },
+      async replaceHost(host) {
+        await rows?.read();
+        await host.replace();
+        await installTools(host, toolsFolder);
+      },
+      down,
     };
-    return { ...workload, lab, manager, hosts, workstation, countRuns: runs.count, replaceManager, down };
   } catch (error) {
     await down();
     throw error;

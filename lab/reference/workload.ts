@@ -1,8 +1,8 @@
 // Observes and drives the services of the reference swarm through its engines, without Skep.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { callEngine } from '../engines/engine-http.ts';
 import type { LabHost } from '../engines/host.ts';
+import type { RowCounter } from './row-counter.ts';
 import { waitFor } from './wait-for.ts';
 
 type TaskContainer = {
@@ -13,7 +13,10 @@ type TaskContainer = {
   image: string;
 };
 
-/** The writer's rows are numbered from 1 to `acknowledged`. `lost` has those that the database lacks. */
+/**
+ * The writer's rows are numbered from 1 to `acknowledged`. `lost` has those that the database lacks, or that a
+ * writer on a blank machine wrote again.
+ */
 type RowReport = { acknowledged: number; lost: number[] };
 
 export type Workload = {
@@ -46,7 +49,9 @@ async function listHostContainers(host: LabHost): Promise<TaskContainer[]> {
   });
 }
 
-export function createWorkload(manager: LabHost, hosts: readonly LabHost[]): Workload {
+export function createWorkload(manager: LabHost, hosts: readonly LabHost[], rows: RowCounter): Workload {
+  // Spare machines are added to `hosts` later.
+  const nodeCount = hosts.length;
   const listTasks = (service: string): Promise<EngineTask[]> =>
     readEngine(manager, `/tasks?filters=${encodeURIComponent(JSON.stringify({ service: [service] }))}`);
 
@@ -58,19 +63,18 @@ export function createWorkload(manager: LabHost, hosts: readonly LabHost[]): Wor
     return containers.filter((container) => service === undefined || container.service === service);
   }
 
-  async function readAcknowledged(): Promise<number> {
-    const path = `${manager.files()}/var/lib/docker/volumes/shop_writer_state/_data/acknowledged`;
-    return Number(await readFile(path, 'utf8'));
-  }
-
-  async function readStoredRows(): Promise<Set<number>> {
+  /** Returns when each row was written, by its number. */
+  async function readStoredRows(): Promise<Map<number, number>> {
     const [db] = await listContainers('shop_db');
     assert(db, 'shop_db has no container');
     const query = (sql: string): Promise<string> =>
       db.host.exec(['docker', 'exec', db.id, 'psql', '-U', 'postgres', '-Atc', sql]);
     // A database that started on an empty volume has no table.
-    if ((await query("SELECT to_regclass('orders')")).trim() === '') return new Set();
-    return new Set((await query('SELECT number FROM orders')).split('\n').map(Number));
+    if ((await query("SELECT to_regclass('orders')")).trim() === '') return new Map();
+    const lines = (
+      await query('SELECT number, floor(extract(epoch FROM written_at) * 1000) FROM orders')
+    ).split('\n');
+    return new Map(lines.map((line) => line.split('|').map(Number) as [number, number]));
   }
 
   const waitForTasks = (service: string, state: string, count = 1): Promise<void> =>
@@ -93,20 +97,23 @@ export function createWorkload(manager: LabHost, hosts: readonly LabHost[]): Wor
       });
     },
     async checkRows() {
-      const acknowledged = await readAcknowledged();
+      await rows.read();
+      const times = rows.listAcknowledgedTimes();
       const stored = await waitFor('the database', readStoredRows);
-      const numbers = Array.from({ length: acknowledged }, (_, index) => index + 1);
-      return { acknowledged, lost: numbers.filter((number) => !stored.has(number)) };
+      const lost = times.flatMap((acknowledgedAt, index) =>
+        (stored.get(index + 1) ?? Number.POSITIVE_INFINITY) <= acknowledgedAt ? [] : index + 1,
+      );
+      return { acknowledged: times.length, lost };
     },
     async waitUntilReady() {
       await waitForTasks('shop_db', 'running');
       await waitForTasks('shop_app', 'running', 2);
-      await waitForTasks('ops_monitor', 'running', hosts.length);
+      await waitForTasks('ops_monitor', 'running', nodeCount);
       await waitForTasks('shop_migrate', 'complete');
       await waitForTasks('ops_cleanup', 'complete');
       await waitFor('the proxy', fetchPage);
-      const before = await readAcknowledged().catch(() => 0);
-      await waitFor('the writer', async () => assert((await readAcknowledged()) > before, 'no new row'));
+      const before = await rows.read();
+      await waitFor('the writer', async () => assert((await rows.read()) > before, 'no new row'));
     },
   };
 }

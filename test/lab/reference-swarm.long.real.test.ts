@@ -60,6 +60,35 @@ describe.skipIf(engines.kind !== 'real')(`npm run reference-swarm (${enginesLabe
     await expect(second('lab rows >&2')).rejects.toThrow(', 1 lost');
   });
 
+  it('adds a spare machine, renames it and gives it the swarm state of another', async () => {
+    expect(await second('lab add spare && lab rename spare copy && copy uname -n')).toBe(
+      'spare 10.88.0.2\ncopy\ncopy\n',
+    );
+    await expect(second('lab add copy >&2')).rejects.toThrow('unused name');
+    await second('lab clone manager copy');
+    const certificate = 'cat /var/lib/docker/swarm/certificates/swarm-node.crt';
+    expect(await second(`copy ${certificate}`)).toBe(await second(`manager ${certificate}`));
+  });
+
+  it(
+    'replaces a machine with a blank one, and counts its rows as lost when they are written again',
+    async () => {
+      const count = Number.parseInt(await first('lab rows'), 10);
+      await first('lab replace manager');
+      expect(await first('manager ls /srv && manager docker images -q && manager docker volume ls -q')).toBe(
+        'shop\n',
+      );
+      await first(
+        `workstation sh -ec 'docker swarm init; docker network create -d overlay public; docker stack deploy -c stacks/shop/stack.yml shop'`,
+      );
+      const state = 'manager cat /var/lib/docker/volumes/shop_writer_state/_data/acknowledged';
+      await until(async () => Number(await first(state)) > count + 2, 'the rows are written again', 240_000);
+      const summary = await first('lab rows || true');
+      expect(Number(/(\d+) lost/.exec(summary)?.[1]), summary).toBeGreaterThanOrEqual(count);
+    },
+    startTimeoutMs,
+  );
+
   it('removes its files at Ctrl-C', async () => {
     const countFolders = (): number =>
       programs.filter(({ name }) => existsSync(`${getLabFolder()}/labs/${name}`)).length;

@@ -107,7 +107,8 @@ describe.skipIf(engines.kind !== 'real')(
     it('takes six commands, and one for the secret', async () => {
       const { swarm } = installation;
       lostAt = Date.now();
-      manager = await swarm.replaceManager();
+      ({ manager } = swarm);
+      await swarm.replaceHost(manager);
       rowsBefore = await readRows();
       const advice = await until(
         async () => {
