@@ -3,6 +3,9 @@
 export const plural = (count: number, singular: string, pluralForm = `${singular}s`): string =>
   `${count} ${count === 1 ? singular : pluralForm}`;
 
+/** Only for text that begins with a fixed word, because a name must keep its case. */
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
 /** Formats `RUNNING` as `running` and `NO_LEADER` as `no leader`. */
 export const formatEnum = (value: string): string => value.toLowerCase().replaceAll('_', ' ');
 

@@ -1,6 +1,7 @@
 // `skep problems`: lists each problem with its cause and next step. Exits with 0 only if there is nothing
 // worse than a note.
 import type { Command } from 'commander';
+import { capitalize } from '../../shared/wording.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import {
   ProblemChangedDocument,
@@ -13,8 +14,6 @@ import { formatTable, formatTimeAgo } from '../output/print.ts';
 import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
-
-const upperFirst = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());
 
 /**
  * Formats one row per problem, followed by its cause and next step. The command is on its own line so that it
@@ -35,7 +34,7 @@ const formatProblems = (all: readonly ProblemFieldsFragment[]): string => {
   const details = problems.map(
     ({ cause, nextStep, alternativeStep: other, symptoms, isPlanned, silencedUntil }) =>
       [
-        `${upperFirst(cause)}.`,
+        `${capitalize(cause)}.`,
         ...(isPlanned ? ['This is part of a running maintenance.'] : []),
         ...(silencedUntil ? [`Silenced until ${silencedUntil}.`] : []),
         ...(symptoms.length > 0 ? ['As a result:'] : []),

@@ -1,5 +1,6 @@
 // Prints tables in Docker's plain style, and JSON for scripts.
 
+import { capitalize as capitalizeText, formatEnum } from '../../shared/wording.ts';
 import type { Session } from '../session.ts';
 import { formatJson } from './format-json.ts';
 import { toSingleLine } from './printable.ts';
@@ -49,11 +50,7 @@ export const printList = <Row>(
 };
 
 /** Formats an enum value as Docker's tables do: `READY` becomes `Ready`. */
-export const capitalize = (word: string): string =>
-  word
-    .toLowerCase()
-    .replaceAll('_', ' ')
-    .replace(/^./, (letter) => letter.toUpperCase());
+export const capitalize = (word: string): string => capitalizeText(formatEnum(word));
 
 /** Formats a relative time such as `5 minutes ago`, in the units that Docker uses. */
 export const formatTimeAgo = (time: string | null | undefined): string => {

@@ -1,14 +1,12 @@
 // Renders the reference of `skep`, with one page for each top-level command.
 import { type Command, Help, type Option } from 'commander';
+import { formatCommandPath } from '../../cli/suggest-command.ts';
 import { escapeText, formatPage, formatTable, joinBlocks, type Pages } from './markdown.ts';
 
 const help = new Help();
 
 /** The groups of options that the index lists once. They are headings of `--help`. */
 const sharedGroups = ['Options for changes:', 'Server:'];
-
-const getPath = (command: Command): string =>
-  command.parent ? `${getPath(command.parent)} ${command.name()}` : command.name();
 
 /** Leaves out hidden commands, and the `help` that Commander adds to every group. */
 const listChildren = (command: Command): Command[] =>
@@ -44,7 +42,7 @@ const formatCommand = (command: Command): string => {
     .map((group) => formatGroupTitle(group).toLowerCase())
     .map((title) => `[${title}](../commands.md#${title.replaceAll(' ', '-')})`);
   const aliases = command.aliases().map((alias) => `\`${alias}\``);
-  const usage = joinBlocks([`${getPath(command)} ${command.usage()}`, readExamples(command)]);
+  const usage = joinBlocks([`${formatCommandPath(command)} ${command.usage()}`, readExamples(command)]);
   return joinBlocks([
     `${escapeText(command.description()).replace(/\.$/, '')}.`,
     `\`\`\`text\n${usage}\n\`\`\``,
@@ -55,11 +53,11 @@ const formatCommand = (command: Command): string => {
 };
 
 const renderCommandPage = (command: Command): string =>
-  formatPage(getPath(command), [
+  formatPage(formatCommandPath(command), [
     formatCommand(command),
     ...listChildren(command)
       .flatMap(listWithDescendants)
-      .map((child) => joinBlocks([`## ${getPath(child)}`, formatCommand(child)])),
+      .map((child) => joinBlocks([`## ${formatCommandPath(child)}`, formatCommand(child)])),
   ]);
 
 const formatSharedGroup = (program: Command, group: string): string => {
@@ -77,7 +75,7 @@ export const renderCommandReference = (program: Command): Pages => {
       formatTable(
         ['command', 'purpose'],
         commands.map((command) => [
-          `[${getPath(command)}](commands/${command.name()}.md)`,
+          `[${formatCommandPath(command)}](commands/${command.name()}.md)`,
           escapeText(help.subcommandDescription(command)),
         ]),
       ),

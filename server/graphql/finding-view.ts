@@ -5,7 +5,7 @@ import { formatNextStep } from '../platform/next-step.ts';
 import { isInStacks } from '../swarm/clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../swarm/clusters/object-rules/visible-names.ts';
 import type { Context } from './context.ts';
-import { hiddenObjectName, namePattern } from './hide-other-stacks.ts';
+import { hiddenObjectName, listStackPrefixes, namePattern } from './hide-other-stacks.ts';
 
 type Reader = Pick<Context, 'principals' | 'requester' | 'clusters' | 'state'>;
 
@@ -14,7 +14,7 @@ export type FindingSource = FindingDetails & { message: string; hint?: string | 
 
 /** A service that does not exist, or no longer does, is judged by the prefixes of its name. */
 const hasPrefixIn = (scope: StackScope, name: string): boolean =>
-  scope === null || [...name.matchAll(/_/g)].some(({ index }) => isInStackScope(scope, name.slice(0, index)));
+  scope === null || listStackPrefixes(name).some((stack) => isInStackScope(scope, stack));
 
 const isSubjectVisible = (
   { principals, requester: { actor }, clusters, state }: Reader,

@@ -22,6 +22,10 @@ export const namePattern = /\w+(?:[.-]+\w+)*/g;
 
 export const hiddenObjectName = '[of another stack]';
 
+/** Returns the stacks to which an object may belong by its name, the shortest first. */
+export const listStackPrefixes = (name: string): string[] =>
+  [...name.matchAll(/_/g)].map(({ index }) => name.slice(0, index));
+
 const mapMessages = (value: unknown, map: (message: string) => string): unknown => {
   if (Array.isArray(value)) return value.map((item) => mapMessages(item, map));
   if (value === null || typeof value !== 'object') return value;
@@ -61,9 +65,7 @@ export const hideOtherStacks = <Value>(
   const hideName = (name: string): string => {
     const isVisible = isVisibleByName.get(name);
     if (isVisible !== undefined) return isVisible ? name : hiddenServiceName;
-    const owner = [...name.matchAll(/_/g)]
-      .map(({ index }) => name.slice(0, index))
-      .findLast((prefix) => stackNames.has(prefix));
+    const owner = listStackPrefixes(name).findLast((prefix) => stackNames.has(prefix));
     return owner === undefined || isInStackScope(stacks, owner) ? name : hiddenObjectName;
   };
   return mapMessages(value, (message) => message.replace(namePattern, hideName)) as Value;

@@ -1,6 +1,7 @@
 // Turns the changes of one object, from a plan or an audit record, into lines such as `Ports: 80:80 → 8080:80`.
 import { isObject } from '../json.ts';
 import { shortenDigest } from '../short-digest.ts';
+import { capitalize } from '../wording.ts';
 import { formatJson, formatSpecValue, isCommandField } from './spec-values.ts';
 
 export type Change = { path: string; old: unknown; new: unknown };
@@ -27,9 +28,7 @@ const fieldNames: readonly (readonly [path: RegExp, name: string])[] = [
 ];
 
 const toFieldName = (path: string): string =>
-  fieldNames
-    .reduce((name, [pattern, replacement]) => name.replace(pattern, replacement), path)
-    .replace(/^./, (letter) => letter.toUpperCase());
+  capitalize(fieldNames.reduce((name, [pattern, replacement]) => name.replace(pattern, replacement), path));
 
 /** These are the masks of shared/redact.ts, which is too large for the console's first load. */
 const isMasked = (value: unknown): boolean => value === 'hidden' || value === '[redacted]';

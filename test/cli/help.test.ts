@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { describe, expect, it, vi } from 'vitest';
 import { createProgram } from '../../cli/program.ts';
-import { commandAlternatives, findSubcommand } from '../../cli/suggest-command.ts';
+import { commandAlternatives, findSubcommand, formatCommandPath } from '../../cli/suggest-command.ts';
 
 const program = createProgram({
   exit: { status: 'succeeded' },
@@ -10,8 +10,6 @@ const program = createProgram({
   env: {},
 });
 
-const pathOf = (command: Command): string =>
-  command.parent ? `${pathOf(command.parent)} ${command.name()}` : command.name();
 const commandsOf = (command: Command): Command[] => [command, ...command.commands.flatMap(commandsOf)];
 const all = commandsOf(program);
 const leaves = all.filter((command) => command.commands.length === 0 || command.name() === 'audit');
@@ -40,7 +38,7 @@ describe('help', () => {
     expect(leaves.length).toBeGreaterThan(85);
   });
 
-  it.each(all.map((command) => [pathOf(command), command] as const))('%s', (path, command) => {
+  it.each(all.map((command) => [formatCommandPath(command), command] as const))('%s', (path, command) => {
     const help = helpOf(command);
     expect(help).toContain(`Usage: ${path}`);
     expect(command.description()).not.toBe('');
@@ -52,9 +50,10 @@ describe('help', () => {
     for (const example of examples) {
       const words = [...example.matchAll(/(?:'[^']*'|[^\s'])+/g)].map(([word]) => word.replaceAll("'", ''));
       const named = all.find(
-        (each) => pathOf(each) === `skep ${words.slice(0, 2).join(' ')}` && each.commands.length === 0,
+        (each) =>
+          formatCommandPath(each) === `skep ${words.slice(0, 2).join(' ')}` && each.commands.length === 0,
       );
-      const exampleCommand = named ?? all.find((each) => pathOf(each) === `skep ${words[0]}`);
+      const exampleCommand = named ?? all.find((each) => formatCommandPath(each) === `skep ${words[0]}`);
       expect(exampleCommand, example).toBeDefined();
       for (const flag of words.filter((word) => /^--?[a-z]/.test(word)))
         if (!example.includes('|'))

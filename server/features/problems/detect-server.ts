@@ -1,7 +1,7 @@
 // Detects problems of the server itself and of the agents that it rejected.
 
+import { capitalize } from '../../../shared/wording.ts';
 import type { RejectedAgent } from '../../hosts/agents/rejected-agents.ts';
-import { capitalize } from '../../platform/capitalize.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { Finding } from './problem.ts';
 

@@ -1,8 +1,8 @@
 // Detects stacks whose sync failed or waits. What a bad commit does to its services is listed under that problem.
 
 import { shortenCommitId } from '../../../shared/git-wording.ts';
+import { capitalize } from '../../../shared/wording.ts';
 import type { Operation } from '../../operations/operation.ts';
-import { capitalize } from '../../platform/capitalize.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
 import { formatSyncCommand } from '../git/follow/blockers.ts';

@@ -2,6 +2,7 @@
 // rebuild has left to the user. A record outlives the lost cluster until that work is done.
 import type { Database } from '../../platform/database/database.ts';
 import { writeSetting } from '../../platform/database/metadata.ts';
+import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
 
 /** A way in which the new cluster differs from the lost one. `flags` are those that a skipped service needs. */
 export type FollowUp =
@@ -45,7 +46,7 @@ export const openRebuildRecords = async (db: Database) => {
     records.set(from, { ...JSON.parse(value), from });
   }
   const listeners: (() => void)[] = [];
-  let lastWrite: Promise<unknown> = Promise.resolve();
+  const runExclusive = createKeyedMutex();
 
   const write = async (from: string, record: RebuildRecord | null): Promise<void> => {
     if (record === (records.get(from) ?? null)) return;
@@ -66,11 +67,8 @@ export const openRebuildRecords = async (db: Database) => {
      * Changes run one after another, because a rebuild and the search for problems both make them.
      * @param change returns the new record, or null to delete it.
      */
-    update: (from: string, change: (before: RebuildRecord | null) => RebuildRecord | null): Promise<void> => {
-      const result = lastWrite.then(() => write(from, change(records.get(from) ?? null)));
-      lastWrite = result.catch(() => undefined);
-      return result;
-    },
+    update: (from: string, change: (before: RebuildRecord | null) => RebuildRecord | null): Promise<void> =>
+      runExclusive(from, () => write(from, change(records.get(from) ?? null))),
     onChange: (listener: () => void): void => void listeners.push(listener),
   };
 };

@@ -8,6 +8,7 @@ import { hasSwarmError, type ObservedManager } from '../../swarm/clusters/health
 import { classifyMounts, hasLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { getFixedSettings } from './fixed-settings.ts';
 import type { LostState } from './lost-state.ts';
+import { formatRebuildCommand, type RebuildCommandOptions } from './rebuild-command.ts';
 import { listNeededFiles, toRescuePath } from './rescue-steps.ts';
 
 /** These settings cannot be changed later. */
@@ -46,19 +47,27 @@ const listServicesWithLostData = ({ services }: LostState, lostNodeIds: readonly
     .map(({ name }) => name);
 
 /** If data was lost, the command that keeps a restored copy comes before the one that starts without it. */
-const listFinalSteps = (command: string, newName: string, withLostData: readonly string[]): NextStep[] => {
+const listFinalSteps = (
+  name: string,
+  newName: string,
+  options: RebuildCommandOptions,
+  withLostData: string[],
+): NextStep[] => {
+  const toCommand = (more: RebuildCommandOptions = {}): string =>
+    formatRebuildCommand(name, newName, { ...options, ...more });
   const effect =
     'This moves the remaining hosts, which restarts all tasks. With --dry-run, it only lists its steps';
-  if (withLostData.length === 0) return [nextStep(`Rebuild the cluster in ${newName}. ${effect}`, command)];
+  if (withLostData.length === 0)
+    return [nextStep(`Rebuild the cluster in ${newName}. ${effect}`, toCommand())];
   const names = formatNames(withLostData, 50);
   return [
     nextStep(
       `The data of ${names} was on a lost machine. Restore it on a host, and rebuild the cluster in ${newName}. ${effect}`,
-      [command, ...withLostData.map((name) => sh`--place ${`${name}=HOST`}`)].join(' '),
+      toCommand({ placements: withLostData.map((service) => ({ service, node: 'HOST' })) }),
     ),
     nextStep(
       `Only if you have no copy of that data, run this instead. It starts ${names} empty`,
-      [command, ...withLostData.map((name) => sh`--start-empty ${name}`)].join(' '),
+      toCommand({ startEmpty: withLostData }),
     ),
   ];
 };
@@ -121,13 +130,10 @@ export const listRebuildSteps = (
     lost,
     silent.map(({ node }) => node.id),
   );
-  const rebuild = [
-    sh`skep cluster rebuild ${name} --into ${newName} --confirm ${name}`,
-    ...silent.map(({ node }) => sh`--powered-off ${node.hostname}`),
-    ...listNeededFiles(lost).map(
-      (file) => sh`--${file.kind.toLowerCase()} ${`${file.name}=${toRescuePath(file)}`}`,
-    ),
-  ];
+  const options = {
+    poweredOff: silent.map(({ node }) => node.hostname),
+    files: listNeededFiles(lost).map((file) => ({ ...file, path: toRescuePath(file) })),
+  };
   const silentNames = formatNames(silent.map((manager) => manager.name));
   return [
     ...(silent.length > 0
@@ -141,6 +147,6 @@ export const listRebuildSteps = (
     ...(remaining || exists ? [] : listReplacementSteps(first, lost)),
     ...(leaveStep ? [leaveStep] : []),
     ...(exists ? [] : [nextStep('Create the new swarm', init.join(' '))]),
-    ...listFinalSteps(rebuild.join(' '), newName, withLostData),
+    ...listFinalSteps(name, newName, options, withLostData),
   ];
 };

@@ -5,6 +5,7 @@ import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
 import { diffConstraints, type FollowUpDeps, type PlacementFollowUp } from './open-follow-ups.ts';
+import { formatRebuildCommand } from './rebuild-command.ts';
 import type { FollowUp, RebuildRecord } from './rebuild-records.ts';
 
 export type RemainingWorkDeps = FollowUpDeps & { repositories: Pick<RepositoryService, 'get'> };
@@ -26,16 +27,11 @@ type Context = RemainingWorkDeps & {
 };
 
 /** @param unskipped a service that the command no longer skips. */
-const formatRebuildCommand = ({ record, into }: Context, from: Cluster, unskipped?: string): string => {
-  const { poweredOff = [], skip = [], startEmpty = [], placements = [] } = record.options ?? {};
-  return [
-    sh`skep cluster rebuild ${from.name} --into ${into.name} --confirm ${from.name}`,
-    ...poweredOff.map((name) => sh`--powered-off ${name}`),
-    ...skip.filter((name) => name !== unskipped).map((name) => sh`--skip ${name}`),
-    ...startEmpty.map((name) => sh`--start-empty ${name}`),
-    ...placements.map(({ service, node }) => sh`--place ${`${service}=${node}`}`),
-  ].join(' ');
-};
+const formatRerun = ({ record: { options }, into }: Context, from: Cluster, unskipped?: string): string =>
+  formatRebuildCommand(from.name, into.name, {
+    ...options,
+    skip: options?.skip.filter((name) => name !== unskipped) ?? [],
+  });
 
 const describeEdit = (placement: PlacementFollowUp): string => {
   const { added, removed } = diffConstraints(placement);
@@ -103,10 +99,10 @@ const describeOther = (context: Context, from: Cluster, followUp: FollowUp): Rem
           kind: 'service',
           name: followUp.service,
           what: `the service ${followUp.service} is missing in ${into.name}`,
-          cause: 'the rebuild was told to skip it',
+          cause: sh`the rebuild ran with --skip ${followUp.service}`,
           next: nextStep(
             `If you still need ${followUp.service}, run the rebuild again`,
-            [formatRebuildCommand(context, from, followUp.service), ...followUp.flags].join(' '),
+            [formatRerun(context, from, followUp.service), ...followUp.flags].join(' '),
           ),
         },
       ];
@@ -168,10 +164,7 @@ const describeUnfinished = (context: Context, from: Cluster): RemainingWork => (
   kind: 'continue',
   what: `the rebuild of ${from.name} has not finished`,
   cause: `it stopped after the hosts had left the old swarm, so ${context.into.name} may lack services`,
-  next: nextStep(
-    'Run the rebuild again. It creates only what is missing',
-    formatRebuildCommand(context, from),
-  ),
+  next: nextStep('Run the rebuild again. It creates only what is missing', formatRerun(context, from)),
 });
 
 /** Returns the work in the order in which to do it. */

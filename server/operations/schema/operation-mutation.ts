@@ -2,10 +2,10 @@
 
 import type { FieldMap, InputFieldMap, ObjectRef } from '@pothos/core';
 import type { z } from 'zod';
+import { capitalize } from '../../../shared/wording.ts';
 import { addMutationAction } from '../../audit/schema/actions.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
-import { capitalize } from '../../platform/capitalize.ts';
 import type { Mutation } from '../mutation.ts';
 import type { Operation } from '../operation.ts';
 import { GuardEnum } from './enums.ts';

@@ -1,5 +1,6 @@
 // Checks before a join that the hosts and the managers can reach each other on the ports that a swarm needs.
 
+import { capitalize } from '../../../shared/wording.ts';
 import {
   findAddressInSameSubnet,
   findOnlyAddress,
@@ -14,7 +15,6 @@ import { buildProbeLinks, defaultDataPathPort, managerPort } from '../../hosts/p
 import type { ProbeEnd, ProbeLink, ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import type { Finding } from '../../hosts/preflight/readiness.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
-import { capitalize } from '../../platform/capitalize.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type FindingDetails, hostSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';

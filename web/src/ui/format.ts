@@ -1,7 +1,7 @@
 // Formats numbers, times and enum values for display.
-import { plural } from '../../../shared/wording.ts';
+import { capitalize, plural } from '../../../shared/wording.ts';
 
-export { formatEnum, formatList, formatNames, plural } from '../../../shared/wording.ts';
+export { capitalize, formatEnum, formatList, formatNames, plural } from '../../../shared/wording.ts';
 
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const;
 
@@ -13,9 +13,6 @@ export const formatBytes = (count: number): string => {
 
 /** CPU usage is always written in cores. A percentage is a share of a node's capacity, as it is for memory. */
 export const formatCores = (cores: number): string => `${cores.toFixed(2)} cores`;
-
-/** Only for text that begins with a fixed word. Text that can begin with a name needs `labelMessage`. */
-export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Formats `setNodeAvailability` as `Set node availability`. */
 const formatActionName = (action: string): string => {
