@@ -8,6 +8,7 @@ import { isRunning } from '../../swarm/nodes/tasks.ts';
 import { hasRun } from '../../swarm/services/inventory/homes.ts';
 import type { DataRecord } from '../../swarm/services/inventory/record.ts';
 import type { LostService } from '../recovery/lost-state.ts';
+import { findScheduledDataNode } from '../recovery/scheduled-data.ts';
 import type { RebuildContext } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
 import type { FutureNode, Machine } from './machines.ts';
@@ -58,6 +59,18 @@ const listSlotUses = (
   return toUses([...new Map(ended.map((task) => [task.slot ?? task.nodeId, task])).values()]);
 };
 
+export const findFutureNode = ({ nodes }: RebuildContext, machine: Machine): FutureNode | null =>
+  nodes.find(({ host }) => host !== null && host.id === machine.host?.id) ?? null;
+
+/** Without a known run, a missing volume on a remaining machine only means that the service has never run. */
+export const listScheduledUses = (context: RebuildContext, service: LostService): SlotUse[] => {
+  const found = findScheduledDataNode(service, context.lost.nodes);
+  return context.machines
+    .filter(({ node }) => node.id === found?.nodeId)
+    .filter((machine) => found?.hasRun || findFutureNode(context, machine) === null)
+    .map((machine) => ({ slot: 1, machine }));
+};
+
 export const listDataPlaces = (
   { dataTracker }: RebuildDeps,
   context: RebuildContext,
@@ -67,16 +80,17 @@ export const listDataPlaces = (
   const mounts = classifyMounts(spec.TaskTemplate?.ContainerSpec?.Mounts ?? [], spec.Labels).filter(
     ({ holdsData }) => holdsData,
   );
-  // Docker places each run of a scheduled service anew, so it has no node to return to.
-  if (mounts.length === 0 || service.isScheduled) return [];
+  if (mounts.length === 0) return [];
   // Records follow their host into the new cluster.
   const homes = [context.from, context.into].flatMap(
     (cluster) => dataTracker.listHomes(cluster.id).get(id) ?? [],
   );
-  return listSlotUses(context, service, homes).flatMap(({ slot, machine }) => {
-    const node = context.nodes.find(({ host }) => host !== null && host.id === machine.host?.id) ?? null;
-    return mounts.map((mount) => ({ mount, slot, machine, node }));
-  });
+  const uses = service.isScheduled
+    ? listScheduledUses(context, service)
+    : listSlotUses(context, service, homes);
+  return uses.flatMap(({ slot, machine }) =>
+    mounts.map((mount) => ({ mount, slot, machine, node: findFutureNode(context, machine) })),
+  );
 };
 
 /** Asks each host of the new cluster for the sources of all places. */

@@ -7,6 +7,7 @@ import type { FollowUp, RebuildRecord } from '../recovery/rebuild-records.ts';
 import { getReferencedIds } from '../stacks/references.ts';
 import type { DeployedService } from '../stacks/stack-state.ts';
 import type { RebuildContext } from './context.ts';
+import { findFutureNode, listScheduledUses } from './data-places.ts';
 import type { RebuildDeps } from './deps.ts';
 
 export const pauseReason = 'the cluster was rebuilt';
@@ -16,14 +17,16 @@ export const getConstraints = ({ spec }: DeployedService): string[] => [
 ];
 
 /** A deployment could start a skipped service without its data, so another rebuild creates it. */
-const listRequiredFlags = (
-  { lost, newIds }: RebuildContext,
-  { name, spec, isScheduled }: LostService,
-): string[] => {
+const listRequiredFlags = (context: RebuildContext, service: LostService): string[] => {
+  const { lost, newIds } = context;
+  const { name, spec, isScheduled } = service;
+  const needsNode =
+    !isScheduled ||
+    listScheduledUses(context, service).some(({ machine }) => !findFutureNode(context, machine));
   const mounts = classifyMounts(spec.TaskTemplate?.ContainerSpec?.Mounts ?? [], spec.Labels);
   const usedIds = getReferencedIds(spec);
   return [
-    ...(!isScheduled && hasLocalData({ mounts }) ? [sh`--place ${name}=NODE`] : []),
+    ...(needsNode && hasLocalData({ mounts }) ? [sh`--place ${name}=NODE`] : []),
     ...lost.files
       .filter(({ id, data }) => usedIds.includes(id) && data === null && !newIds.has(id))
       .map((file) => sh`--${file.kind.toLowerCase()} ${file.name}=FILE`),

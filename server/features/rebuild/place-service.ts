@@ -118,6 +118,8 @@ export const placeService = (request: Request): Placement | Failure => {
   const ambiguity = findAmbiguity(request, places);
   if (gone.length > 0 && !mayStartEmpty)
     return refuse(service, `would start without the ${formatNames(describePlaces(gone))}`);
+  // Docker places each run of a scheduled service anew, so it has no node to return to.
+  if (service.isScheduled) return { constraints, added: [], removed: [], abandoned: describePlaces(gone) };
   if (hasUnlocatedData(request) && !mayStartEmpty)
     return refuse(service, 'has local data, and Skep does not know on which node');
   if (ambiguity && !mayStartEmpty) return refuse(service, ambiguity);

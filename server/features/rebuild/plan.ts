@@ -38,7 +38,11 @@ export const planRebuild = async (
     services.map((service) => [service, listDataPlaces(deps, context, service)]),
   );
   // A paused node that has data stays active, because its service could not start otherwise.
-  const dataNodes = new Set([...placesByService.values()].flat().map(({ node }) => node));
+  const dataNodes = new Set(
+    [...placesByService].flatMap(([{ isScheduled }, places]) =>
+      isScheduled ? [] : places.map(({ node }) => node),
+    ),
+  );
   for (const node of context.nodes)
     if (
       node.availability === 'ACTIVE' &&

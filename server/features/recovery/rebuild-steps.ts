@@ -10,6 +10,7 @@ import { getFixedSettings } from './fixed-settings.ts';
 import type { LostState } from './lost-state.ts';
 import { formatRebuildCommand, type RebuildCommandOptions } from './rebuild-command.ts';
 import { listNeededFiles, toRescuePath } from './rescue-steps.ts';
+import { findScheduledDataNode } from './scheduled-data.ts';
 
 /** These settings cannot be changed later. */
 const formatInitFlags = ({ swarm }: Cluster): string[] => {
@@ -35,14 +36,16 @@ const listReplacementSteps = ({ name, host, node }: ObservedManager, { services 
   ];
 };
 
-const listServicesWithLostData = ({ services }: LostState, lostNodeIds: readonly string[]): string[] =>
+const listServicesWithLostData = ({ services, nodes }: LostState, lostNodeIds: readonly string[]): string[] =>
   services
-    .filter(({ spec, tasks, obstacle, isScheduled }) => {
+    .filter((service) => {
+      const { spec, tasks, obstacle, isScheduled } = service;
       const mounts = classifyMounts(spec.TaskTemplate?.ContainerSpec?.Mounts ?? [], spec.Labels);
-      const ranOnLostNode = tasks.some(
-        ({ nodeId, desiredState }) => desiredState !== 'SHUTDOWN' && lostNodeIds.includes(nodeId ?? ''),
-      );
-      return obstacle === null && !isScheduled && ranOnLostNode && hasLocalData({ mounts });
+      const uses = isScheduled
+        ? [findScheduledDataNode(service, nodes)]
+        : tasks.filter(({ desiredState }) => desiredState !== 'SHUTDOWN');
+      const ranOnLostNode = uses.some((use) => lostNodeIds.includes(use?.nodeId ?? ''));
+      return obstacle === null && ranOnLostNode && hasLocalData({ mounts });
     })
     .map(({ name }) => name);
 

@@ -84,7 +84,7 @@ describe('rebuildCluster, on simulated engines', () => {
     confirm: 'test',
     poweredOff: [manager.host.hostname],
     secrets: [{ name: 'blog_token', value: secretValue }],
-    startEmpty: ['cache'],
+    startEmpty: ['cache', 'dump'],
     ...input,
   });
   const findRefusal = async (input: Fields, key?: string): Promise<Fields> => {
@@ -158,6 +158,15 @@ describe('rebuildCluster, on simulated engines', () => {
         },
       },
     });
+    await createService(host, {
+      name: 'dump',
+      replicas: 0,
+      container: { Mounts: [{ Type: 'volume', Source: 'dumps', Target: '/data' }] },
+      template: {
+        Placement: { Constraints: ['node.role==manager'] },
+        RestartPolicy: { Condition: 'none', Delay: 5e9 },
+      },
+    });
     await Promise.all([
       repo.follow({ shop: {}, docs: {} }),
       fixture.deploy(...toBlog('1')).then(() => fixture.deploy(...toBlog('2'))),
@@ -191,6 +200,7 @@ describe('rebuildCluster, on simulated engines', () => {
     expect(warnings.map(({ code, message }: Fields) => `${code} ${message.split(/[;:,]/)[0]}`)).toEqual([
       'NOT_RESTORED shop_migrate is not created',
       `LOCAL_DATA cache starts without the volume cache on ${manager.host.hostname}`,
+      `LOCAL_DATA dump starts without the volume dumps on ${manager.host.hostname}`,
       `PLACEMENT_CHANGED shop_db gets the constraint node.hostname==${dataWorker.host.hostname}`,
       'SYNC_PAUSED shop follows git and is paused',
     ]);
@@ -222,7 +232,7 @@ describe('rebuildCluster, on simulated engines', () => {
   });
 
   it('refuses to start a service without its data', async () => {
-    expect(await findRefusal({ startEmpty: [] })).toMatchObject({
+    expect(await findRefusal({ startEmpty: ['dump'] })).toMatchObject({
       code: 'LOCAL_DATA',
       message: `cache would start without the volume cache on ${manager.host.hostname}`,
     });
@@ -233,6 +243,14 @@ describe('rebuildCluster, on simulated engines', () => {
     getVolumes(dataWorker).delete('shop_rows');
     expect((await findRefusal({})).message).toContain('shop_db would start without the volume shop_rows');
     getVolumes(dataWorker).set('shop_rows', { bytes: 1_000 });
+  });
+
+  it('refuses to create a scheduled service whose data was on the lost machine, and the advice knows it', async () => {
+    expect(await findRefusal({ startEmpty: ['cache'] })).toMatchObject({
+      code: 'LOCAL_DATA',
+      message: `dump would start without the volume dumps on ${manager.host.hostname}`,
+    });
+    expect((await createAdminCli(system)('cluster advice test')).out).toContain('--start-empty dump');
   });
 
   it('counts a silent worker as running, and its data as out of reach', async () => {
