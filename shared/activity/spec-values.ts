@@ -72,7 +72,8 @@ const itemFormatters = new Map<string, (item: Json) => string>([
 ]);
 
 /** In these lists, an item means nothing without the others. */
-export const isCommandField = (field: string): boolean => /^(Command|Args|Healthcheck\.Test)$/.test(field);
+export const isCommandField = (field: string): boolean =>
+  /^(Entrypoint|Command|Healthcheck\.Test)$/.test(field);
 
 const quoteArgument = (word: string): string => (/^[^\s'"\\]+$/.test(word) ? word : JSON.stringify(word));
 

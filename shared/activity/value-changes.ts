@@ -17,6 +17,8 @@ export type ValueChange = {
 const fieldNames: readonly (readonly [path: RegExp, name: string])[] = [
   [/^TaskTemplate\.ContainerSpec\.Labels/, 'ContainerLabels'],
   [/^TaskTemplate\.(ContainerSpec\.)?/, ''],
+  [/^command$/i, 'Entrypoint'],
+  [/^args$/i, 'Command'],
   [/^EndpointSpec\.Ports$/, 'Ports'],
   [/^networkNames$/, 'Networks'],
   [/^Placement\.Constraints$/, 'Constraints'],

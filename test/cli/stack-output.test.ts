@@ -34,6 +34,6 @@ it('names only the secrets that differ', () => {
     ],
   });
   expect(page).toContain(
-    'Secrets: shop_pw (target=pw) → shop_pw-v2 (target=pw); Configs: added shop_site; Args: a b → b a; 1 task to restart; 2 tasks to end',
+    'Secrets: shop_pw (target=pw) → shop_pw-v2 (target=pw); Configs: added shop_site; Command: a b → b a; 1 task to restart; 2 tasks to end',
   );
 });

@@ -44,7 +44,8 @@ describe('a changed value', () => {
       [{ target: 53, published: null, protocol: 'udp', mode: 'host' }],
       'Ports: added 53/udp (mode=host)',
     ],
-    ['Args', ['sh', 'a b'], ['sh', 'a', 'b'], 'Args: sh "a b" → sh a b'],
+    ['Args', ['sh', 'a b'], ['sh', 'a', 'b'], 'Command: sh "a b" → sh a b'],
+    ['command', ['sleep', '1d'], ['sh'], 'Entrypoint: sleep 1d → sh'],
     ['constraints', ['a', 'b'], ['b', 'a'], 'Constraints: a, b → b, a'],
     ['Resources.Limits.MemoryBytes', 2 ** 28, 2 ** 30, 'Memory limit: 256 MiB → 1 GiB'],
     ['resources.memoryLimitBytes', 2 ** 30, 2 ** 30 + 1, 'Memory limit: 1073741824 → 1073741825'],
@@ -105,9 +106,9 @@ describe('the sentence of a record', () => {
       change('db.Replicas', 1, 2),
     ]);
     expect(describeRecord(record)).toBe(
-      'deployed shop (web web:1.4.0 → web:1.5.0, args changed; db replicas 1 → 2; 1 more)',
+      'deployed shop (web web:1.4.0 → web:1.5.0, command changed; db replicas 1 → 2; 1 more)',
     );
-    expect(describeRecord(record, 'full')).toContain(`args a → ${long}, variable MODE changed;`);
+    expect(describeRecord(record, 'full')).toContain(`command a → ${long}, variable MODE changed;`);
   });
 
   it('says what was rolled back, and what was not', () => {

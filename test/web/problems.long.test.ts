@@ -89,7 +89,7 @@ describe.skipIf(browserSkipReason)(`problems (SIMULATED engines)${browserSkipRea
     await page.getByText('networks front added').waitFor();
     await page
       .locator('summary', { hasText: /Tried to \w+ tasks/ })
-      .getByText('command sleep 1d → sh')
+      .getByText('entrypoint sleep 1d → sh')
       .waitFor();
   });
 

@@ -1,9 +1,7 @@
-// Names the changed fields of a service by their keys in a stack file: `command` for Docker's `Args`.
+// Names the changed fields of a service by their keys in a stack file: `working_dir` for Docker's `Dir`.
 
 /** The first match applies. The names on the left are those of `toValueChanges`. */
 const fileKeys: readonly (readonly [field: string, key: string])[] = [
-  ['Command', 'entrypoint'],
-  ['Args', 'command'],
   ['Dir', 'working_dir'],
   ['TTY', 'tty'],
   ['OpenStdin', 'stdin_open'],
@@ -35,7 +33,7 @@ const fileKeys: readonly (readonly [field: string, key: string])[] = [
 
 /** A stack file writes these as Docker does, but in snake case. */
 const serviceFields =
-  /^(Image|Hostname|User|Init|Isolation|ReadOnly|StopSignal|StopGracePeriod|Healthcheck|Ports|Networks|Secrets|Configs|Ulimits)(\.|$)/;
+  /^(Image|Entrypoint|Command|Hostname|User|Init|Isolation|ReadOnly|StopSignal|StopGracePeriod|Healthcheck|Ports|Networks|Secrets|Configs|Ulimits)(\.|$)/;
 const deployFields = /^(Resources|RestartPolicy|UpdateConfig|RollbackConfig)(\.|$)/;
 
 const toSnakeCase = (field: string): string => field.replace(/([a-z])([A-Z])/g, '$1_$2').toLowerCase();
