@@ -58,12 +58,16 @@ export const validateOperation = (
     }
   });
 
-/** Merges guards of the same name into one. */
+/** Merges guards of the same name. Those without subjects stay apart, because clients may show only the subjects. */
 export const mergeGuards = (guards: readonly Guard[]): Guard[] =>
-  [...new Set(guards.map(({ guard }) => guard))].map((guard) => ({
-    guard,
-    ...mergeFindings(guards.filter((other) => other.guard === guard)),
-  }));
+  [...new Set(guards.map(({ guard }) => guard))].flatMap((guard) =>
+    [true, false]
+      .map((hasSubjects) =>
+        guards.filter((other) => other.guard === guard && Boolean(other.subjects?.length) === hasSubjects),
+      )
+      .filter((group) => group.length > 0)
+      .map((group) => ({ guard, ...mergeFindings(group) })),
+  );
 
 /** The failure for a requester who lost the permission while the operation was queued. */
 export const permissionLost = (): Failure =>

@@ -1,5 +1,7 @@
 // A dialog states each risk once, and never drops one.
 import { expect, it } from 'vitest';
+import { mergeGuards } from '../../server/operations/validation.ts';
+import { serviceSubject } from '../../server/platform/finding.ts';
 import { maxSubjects } from '../../shared/max-subjects.ts';
 import { groupFindings, listFindings } from '../../web/src/actions/group-findings.ts';
 import type { FindingSubject } from '../../web/src/ui/finding.ts';
@@ -59,4 +61,31 @@ it('keeps the title of a finding that may be about more services than it lists',
     }),
   );
   expect(general.map(({ title }) => title)).toEqual(['db0 and 79 more also stay down']);
+});
+
+it('states the loss of fault tolerance once', () => {
+  const { general } = groupFindings(
+    listFindings({
+      guards: [{ guard: 'NO_FAULT_TOLERANCE', ...finding('no manager may fail') }],
+      warnings: [{ code: 'EVEN_MANAGERS', ...finding('2 managers cannot lose any') }],
+    }),
+  );
+  expect(general.map(({ code }) => code)).toEqual(['NO_FAULT_TOLERANCE']);
+});
+
+it('shows a safety check without subjects beside one of the same name, as the steps of an undo have them', () => {
+  const guards = mergeGuards([
+    {
+      guard: 'CHANGED_SINCE',
+      message: 'db was changed',
+      subjects: [serviceSubject({ serviceId: null, name: 'db' }, 'was changed')],
+    },
+    { guard: 'CHANGED_SINCE', message: 'web was changed outside the stack file' },
+  ]).map(({ guard, message, subjects = [] }) => ({
+    guard,
+    ...finding(message, ...subjects.map(({ name, detail = '' }) => service(name, detail))),
+  }));
+  const { services, general } = groupFindings(listFindings({ guards, warnings: [] }));
+  expect([...services.keys()]).toEqual(['db']);
+  expect(general.map(({ title }) => title)).toEqual(['web was changed outside the stack file']);
 });

@@ -116,6 +116,9 @@ describe.skipIf(browserSkipReason)(
       dialog = await chooseAction(page, `Actions for ${names[1]}`, 'Demote');
       await dialog.locator('[data-code=NO_FAULT_TOLERANCE]').waitFor();
       await dialog.getByText(`Better: promote ${names[3]} first`).waitFor();
+      expect(
+        (await dialog.innerText()).match(/no manager may fail|failures tolerated|cannot lose any/g),
+      ).toEqual(['no manager may fail']);
       await confirmAction(dialog, 'Demote', 'do we need three?');
       await dialog.getByText('Confirm the warnings first.').waitFor();
       await dialog.getByLabel('Reason').fill('');

@@ -7,7 +7,7 @@ import { FailureText } from '../ui/failure-text.tsx';
 import { NextStepRow } from '../ui/next-steps.tsx';
 import { listOtherFailedTargets } from './failed-targets.ts';
 import { FindingList } from './finding-list.tsx';
-import { groupFindings, listFindings } from './group-findings.ts';
+import { groupFindings, listFindings, losesFaultTolerance } from './group-findings.ts';
 import { RemedyButton, type RemedyProps } from './remedy-button.tsx';
 
 /** A safer alternative that achieves the same goal. */
@@ -47,9 +47,10 @@ export const DryRunResult = ({
   remedyProps: RemedyProps;
 }) => {
   const { impact, guards, state, failure, cluster } = dryRun;
-  const { services, general, safeSteps } = groupFindings(listFindings(dryRun));
+  const allFindings = listFindings(dryRun);
+  const { services, general, safeSteps } = groupFindings(allFindings);
   const otherSteps = alternative?.replaces ? [] : safeSteps;
-  const summary = impact && summarizeImpact(impact);
+  const summary = impact && summarizeImpact(impact, { showsTolerance: !losesFaultTolerance(allFindings) });
   return (
     <>
       {state !== 'SUCCEEDED' && guards.length === 0 && (

@@ -85,10 +85,15 @@ const isSharedNote = ({ code, isRisk, subjects }: CodedFinding): boolean =>
   subjects.length > 1 &&
   subjects.every(({ detail, nextStep }) => detail && detail === subjects[0]?.detail && !nextStep);
 
+/** A dialog leaves out its other statements about the loss of managers if this safety check has failed. */
+export const losesFaultTolerance = (findings: readonly CodedFinding[]): boolean =>
+  findings.some(({ code }) => code === 'NO_FAULT_TOLERANCE');
+
 export const groupFindings = (findings: readonly CodedFinding[]): FindingGroups => {
   const services = new Map<string, ServiceFindings>();
   const general: CodedFinding[] = [];
   for (const finding of findings) {
+    if (finding.code === 'EVEN_MANAGERS' && losesFaultTolerance(findings)) continue;
     const rows = isSharedNote(finding) ? [] : finding.subjects.filter(isServiceRow);
     const others = finding.subjects.filter((subject) => !rows.includes(subject));
     for (const subject of rows) addToService(services, finding, subject);

@@ -8,12 +8,15 @@ const describeChange = (label: string, before: number | null, after: number | nu
 const describeCount = (count: number, noun: string, one: string, many: string): string | false =>
   count > 0 && `${plural(count, noun)} ${count === 1 ? one : many}.`;
 
-export const summarizeImpact = (impact: NonNullable<LiveOperation['impact']>): string => {
+export const summarizeImpact = (
+  impact: NonNullable<LiveOperation['impact']>,
+  { showsTolerance }: { showsTolerance: boolean },
+): string => {
   const { managersBefore, managersAfter, toleratesBefore, toleratesAfter } = impact;
   const { tasksMoving, servicesWithGap, unplaceable, standaloneContainers } = impact;
   return [
     describeChange('Managers', managersBefore, managersAfter),
-    describeChange('Manager failures tolerated', toleratesBefore, toleratesAfter),
+    showsTolerance && describeChange('Manager failures tolerated', toleratesBefore, toleratesAfter),
     describeCount(tasksMoving ?? 0, 'task', 'moves', 'move'),
     describeCount(unplaceable?.length ?? 0, 'service', 'fits nowhere else', 'fit nowhere else'),
     servicesWithGap &&
