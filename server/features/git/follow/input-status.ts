@@ -25,7 +25,11 @@ const toIssue = (kind: SyncIssue['kind'], message: string, hint: string, command
 });
 
 /** Separates what anyone who can push may do from what needs the permission to follow. */
-const listObstacleSteps = (deps: Deps, source: GitSource, { status }: BlockedInputs): NextStep[] => {
+export const listObstacleSteps = (
+  deps: Pick<Deps, 'repositories'>,
+  source: GitSource,
+  { status, isStackFile }: BlockedInputs,
+): NextStep[] => {
   const follow = (text: string, flags: string): NextStep =>
     nextStep(text, formatFollowCommand(deps, source, flags));
   switch (status) {
@@ -33,6 +37,19 @@ const listObstacleSteps = (deps: Deps, source: GitSource, { status }: BlockedInp
       return [
         nextStep(`Commit a default such as \${NAME:-}, or write $$ for a dollar sign`),
         follow('Or store the values', '--variables-file FILE'),
+      ];
+    case 'UNCONFIRMED_VARIABLES':
+      return [nextStep('Review the commit, then confirm', formatFollowCommand(deps, source))];
+    case 'MISSING_FILE':
+    case 'UNSUPPORTED_FILE':
+      return [
+        nextStep('Commit the file'),
+        isStackFile
+          ? nextStep(
+              'Or follow another file',
+              formatFollowCommand(deps, { ...source, options: null }, '-c PATH'),
+            )
+          : follow('Or give Skep the file once', '--local-file PATH=FILE'),
       ];
     case 'ENCRYPTED_FILE':
       return [follow('Give Skep the output of sops --decrypt once', '--local-file PATH=FILE')];

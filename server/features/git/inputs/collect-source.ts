@@ -26,7 +26,7 @@ const createFileError = (file: string, message: string): StackFileError =>
 /** @throws StackFileError */
 const readStackFiles = (paths: readonly string[], files: CommitFiles): SourceFile[] =>
   paths.flatMap((name) => {
-    const bytes = files.readCommitted(name, 'restore the file, or name another with skep stack follow');
+    const bytes = files.readCommitted(name, { isStackFile: true });
     const text = bytes && decodeText(bytes);
     if (bytes && text === null) throw createFileError(name, 'is not UTF-8 text');
     return text === null ? [] : [{ name, text }];

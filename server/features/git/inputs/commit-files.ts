@@ -12,6 +12,7 @@ import { type LocalFile, normalizeRepositoryPath } from './source-options.ts';
 const virtualRoot = '/repository';
 
 const localFileHint = 'commit the file, or give it once: add --local-file PATH=FILE to skep stack follow';
+const stackFileHint = 'restore the file, or name another with skep stack follow';
 const sopsHint =
   'Skep does not decrypt files; give the output of sops --decrypt once: add --local-file PATH=FILE to skep stack follow';
 
@@ -74,15 +75,16 @@ export const createCommitFiles = ({ options, entries }: CollectRequest) => {
       : bytes;
 
   /** Returns null if the file has not been read yet, or has an obstacle. */
-  const readCommitted = (location: string, hint: string): Uint8Array | null => {
+  const readCommitted = (location: string, { isStackFile = false } = {}): Uint8Array | null => {
+    const remedy = isStackFile ? { hint: stackFileHint, isStackFile } : { hint: localFileHint };
     const entry = getEntry(location);
     if (entry === null) return null;
     if (entry.kind === 'file') return refuseEncrypted(location, entry.bytes);
     if (entry.kind === 'unsupported')
-      return refuse(location, { status: 'UNSUPPORTED_FILE', message: entry.message, hint });
+      return refuse(location, { status: 'UNSUPPORTED_FILE', message: entry.message, ...remedy });
     const reason = isOutside(location) ? 'is outside the repository' : 'is not in the commit';
     const message = `${location} ${entry.kind === 'folder' ? 'is a folder' : reason}`;
-    return refuse(location, { status: 'MISSING_FILE', message, hint });
+    return refuse(location, { status: 'MISSING_FILE', message, ...remedy });
   };
 
   /**
@@ -91,7 +93,7 @@ export const createCommitFiles = ({ options, entries }: CollectRequest) => {
    */
   const readFile = (location: string, isEnvFile = false): Uint8Array => {
     const local = findLocalFile(location);
-    if (!local) return readCommitted(location, localFileHint) ?? ignoredFile;
+    if (!local) return readCommitted(location) ?? ignoredFile;
     // The names and errors of an env file are shown, which would reveal any other file.
     if (isEnvFile && (local.kind ?? 'ENV_FILE') !== 'ENV_FILE')
       throw new Error('was not given as an env file; give it again with --local-file');

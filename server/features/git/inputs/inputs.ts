@@ -45,7 +45,7 @@ type ObstacleStatus =
   | 'INVALID_FILE';
 
 /** The texts contain no stored values. */
-export type Obstacle = { status: ObstacleStatus; message: string; hint: string };
+export type Obstacle = { status: ObstacleStatus; message: string; hint: string; isStackFile?: boolean };
 export type BlockedInputs = CommonInputs & Obstacle;
 
 /** Plain JSON that lets `isUnchanged` skip a stack without reading a file. Like `hash`, it is not for display. */

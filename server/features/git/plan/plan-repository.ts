@@ -1,10 +1,13 @@
 // Shows what a branch would change in the stacks that follow a repository. The branch is untrusted.
 import { isShortCommitId } from '../../../../shared/git-wording.ts';
+import { findWhomToAsk } from '../../../access/step-access.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
+import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { type ObjectName, orderStacks } from '../../stacks/order.ts';
 import { readClusterState } from '../../stacks/plan/plan-stack.ts';
 import { formatFollowCommand } from '../follow/blockers.ts';
+import { listObstacleSteps } from '../follow/input-status.ts';
 import { type RightsDeps, toSourceActor } from '../follow/rights.ts';
 import type { GitSource } from '../follow/source.ts';
 import { collectInputs, isUnchanged } from '../inputs/collect-inputs.ts';
@@ -51,6 +54,24 @@ const collectCandidate = async (
   return { source, inputs: inputs.hash === atHead.hash ? null : inputs, headInputs };
 };
 
+/** A plan has no next steps, so its hint says whom to ask if the caller may not run one of them. */
+const formatHint = (
+  { principals }: Deps,
+  caller: Actor,
+  { clusterId, stack }: GitSource,
+  { hint, steps }: { hint: string; steps: readonly NextStep[] },
+): string => {
+  const asks = steps.map((step) =>
+    findWhomToAsk(principals.getGrants(caller), step, { cluster: clusterId, stack }),
+  );
+  if (asks.every((ask) => ask === null)) return hint;
+  return steps
+    .map((step, index) =>
+      formatNextStep(asks[index] ? { ...step, text: `${step.text}. Ask ${asks[index]} to run` } : step),
+    )
+    .join('\n');
+};
+
 const planCandidate = async (
   deps: Deps,
   caller: Actor,
@@ -64,7 +85,10 @@ const planCandidate = async (
       hint: 'follow the stack again',
     });
   if (!inputs) return emptyPreview;
-  if (inputs.status !== 'READY') return toBlockedPreview(inputs);
+  if (inputs.status !== 'READY') {
+    const steps = listObstacleSteps(deps, source, inputs);
+    return toBlockedPreview({ ...inputs, hint: formatHint(deps, caller, source, { ...inputs, steps }) });
+  }
   const deployer = toSourceActor(deps, source);
   const approvals = deps.approvals.listUsable(deployer, clusterId, stack);
   // The caller may be a key for stacks, which must not learn whether an outside object exists.
@@ -83,9 +107,13 @@ const planCandidate = async (
     explainUnusable,
   });
   if (!preview.needsApproval) return preview;
+  const step = nextStep(
+    'after the merge, review and approve what it needs',
+    formatFollowCommand(deps, source, '--approve'),
+  );
   return {
     ...preview,
-    hint: `after the merge, review and approve what it needs: ${formatFollowCommand(deps, source, '--approve')}`,
+    hint: formatHint(deps, caller, source, { hint: formatNextStep(step), steps: [step] }),
   };
 };
 

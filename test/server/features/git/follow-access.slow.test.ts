@@ -96,6 +96,27 @@ describe('the rights of a followed stack', () => {
     await fixture.perform('approveStack', { stack: 'held', resources });
     await fixture.waitForCommit('held', id);
     await until(async () => (await fixture.listProblems('held')).length === 0, 'the problem ends');
+
+    for (const [files, flags] of [
+      [
+        { 'held.yml': toStackFile({ web: service('3', { env_file: 'gone.env' }) }) },
+        '-c held.yml --local-file PATH=FILE',
+      ],
+      [{ 'held.yml': null }, '-c PATH'],
+    ] as const) {
+      const missingId = await repo.push(files);
+      await fixture.waitForSource('held', { issue: { commit: { id: missingId } } });
+      expect(await readSteps('held', teamKey)).toEqual([
+        { command: null, ask: null },
+        { command: `skep stack follow held --repo held ${flags}`, ask: 'an owner' },
+      ]);
+      const { planRepository } = await fixture.system.as(teamKey)(
+        `{ planRepository(cluster: "${fixture.cluster}", repository: "held") { stacks { hint } } }`,
+      );
+      expect(planRepository.stacks[0].hint).toContain(
+        `Ask an owner to run: skep stack follow held --repo held ${flags}`,
+      );
+    }
   });
 
   it('hold a commit that leaves data behind until a user deploys it', async () => {

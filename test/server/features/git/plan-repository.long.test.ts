@@ -127,7 +127,7 @@ describe('the key of a pipeline', () => {
       expect.stringContaining('the external network bank_default is missing, or not approved'),
       expect.stringContaining('/srv/shop'),
     ]);
-    expect(plan.stack.shop.hint).toMatch(/skep stack follow shop.* --approve/);
+    expect(plan.stack.shop.hint).toMatch(/Ask an owner to run: skep stack follow shop.* --approve/);
   });
 
   it('plans a commit by the short hash that Skep prints', async () => {
