@@ -5,8 +5,8 @@ import { toSingleLine } from './printable.ts';
 
 export type Subject = SubjectDetailsFragment;
 
-/** Servers up to 0.3.0 send no `ask`. */
-export type Step = Omit<StepDetailsFragment, 'ask'> & { ask?: string | null };
+/** Servers up to 0.3.0 send neither `ask` nor `flags`. */
+export type Step = Pick<StepDetailsFragment, 'text' | 'command'> & Partial<StepDetailsFragment>;
 
 /** Servers up to 0.3.0 send only `message` and `hint`. */
 export type Finding = {
@@ -14,7 +14,7 @@ export type Finding = {
   hint?: string | null;
   title?: string;
   subjects?: readonly Subject[];
-  nextSteps?: readonly StepDetailsFragment[];
+  nextSteps?: readonly Step[];
 };
 
 /** Reads the finding from an error of the client, which has its details in `extensions`. */
@@ -35,8 +35,8 @@ export const getCause = (finding: Finding): string =>
   finding.title !== undefined && hasOwnTitle(finding) ? finding.title : translateLegacyText(finding.message);
 
 /** Returns what precedes the step's command. */
-export const formatStepText = ({ text, command, ask }: Step): string =>
-  ask ? `${text}. Ask ${ask}${command === null ? '' : ' to run'}` : text;
+export const formatStepText = ({ text, command, ask, flags }: Step): string =>
+  `${text}${flags ? ` (${flags})` : ''}${ask ? `. Ask ${ask}${command === null ? '' : ' to run'}` : ''}`;
 
 export const formatStep = (step: Step): string =>
   step.command === null ? formatStepText(step) : `${formatStepText(step)}: ${step.command}`;

@@ -7,7 +7,7 @@ const omitLayoutFields = (_key: string, value: unknown): unknown => {
   const omit = (...keys: string[]) =>
     Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)));
   if ('message' in value && 'subjects' in value) return omit('title', 'subjects', 'nextSteps');
-  return 'command' in value && 'ask' in value ? omit('ask') : value;
+  return 'command' in value && 'ask' in value ? omit('ask', 'flags') : value;
 };
 
 /** @param indent 0 gives a single line. */

@@ -23,6 +23,7 @@ const toStepExtension = (step: NextStep) => ({
   mutation: completeMutation(step, null),
   view: step.view ?? null,
   ask: step.ask ?? null,
+  ...(step.flags !== undefined && { flags: step.flags }),
 });
 
 /** Subjects and steps have the fields of the types `Subject` and `NextStep`. */

@@ -42,6 +42,12 @@ export const NextStepRef = builder.objectRef<NextStep & { place?: Place }>('Next
       nullable: true,
       description: 'A command to paste into a shell. Replace words in capitals. Null: none.',
     }),
+    flags: t.string({
+      nullable: true,
+      description:
+        'For a step without a command: the flags to add to the `skep` command that made the request.',
+      resolve: ({ flags }) => flags,
+    }),
     mutation: t.field({
       type: MutationCall,
       nullable: true,

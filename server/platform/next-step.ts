@@ -45,6 +45,8 @@ export type NextStep = {
   view?: StepView;
   /** Whom the reader has to ask, such as `an owner`. The API derives it from the command, if there is one. */
   ask?: string;
+  /** The flags with which `skep` repeats the request. The text leaves them out, because a form has fields instead. */
+  flags?: string;
 };
 
 export const nextStep = (
@@ -55,6 +57,9 @@ export const nextStep = (
   action && 'kind' in action
     ? { text, command, mutation: null, view: action }
     : { text, command, mutation: action };
+
+/** A step that repeats the request with another option. A command would lose the other options of the request. */
+export const repeatStep = (text: string, flags: string): NextStep => ({ ...nextStep(text), flags });
 
 /** A mutation in the cluster of a warning, guard or failure. The cluster is filled in when the step is read. */
 export const inOwnCluster = (name: NonNullable<NextStep['mutation']>['name'], input: Json) => ({

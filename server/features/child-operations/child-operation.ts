@@ -8,7 +8,7 @@ import type { GuardName, Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { type NextStep, nextStep } from '../../platform/next-step.ts';
+import { type NextStep, repeatStep } from '../../platform/next-step.ts';
 import type { PlannedStep } from './step.ts';
 
 /** What the parent stores before it requests a child: the mutation, and the child's id once it is known. */
@@ -152,7 +152,12 @@ export const waitForChild = async (
 const listOverrideSteps = ({ state, guards, overrides }: Operation): NextStep[] => {
   if (state !== 'REFUSED' || guards.every(({ guard }) => overrides.includes(guard))) return [];
   const names = new Set(guards.map(({ guard }) => guard.toLowerCase().replaceAll('_', '-')));
-  return [nextStep(`To do it anyway, repeat it with --override ${[...names].join(',')} and a reason`)];
+  return [
+    repeatStep(
+      'To do it anyway, repeat it with an override and a reason',
+      `--override ${[...names].join(',')} --reason '…'`,
+    ),
+  ];
 };
 
 /** Converts a child's outcome to the failure of its parent's target. Returns null if the child succeeded. */

@@ -9,7 +9,7 @@ import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure, interrupted, nameTaken, remedy } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
-import { nextStep } from '../../platform/next-step.ts';
+import { repeatStep } from '../../platform/next-step.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { Seal } from '../../platform/seal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
@@ -83,7 +83,7 @@ export const checkClusters = (
     throw new Failure(
       'FORBIDDEN',
       'your key is limited to some clusters',
-      remedy('name those in input.clusters', nextStep('Name them with --for-cluster CLUSTER')),
+      remedy('name those in input.clusters', repeatStep('Name those clusters', '--for-cluster CLUSTER')),
     );
   const missing = clusterIds?.find((id) => !clusters.find(id) || (scope !== null && !scope.includes(id)));
   if (missing !== undefined) throw new Failure('NOT_FOUND', `no cluster ${missing}`, remedies.listClusters);

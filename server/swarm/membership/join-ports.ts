@@ -17,7 +17,7 @@ import type { Finding } from '../../hosts/preflight/readiness.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type FindingDetails, hostSubject } from '../../platform/finding.ts';
-import { nextStep } from '../../platform/next-step.ts';
+import { nextStep, repeatStep } from '../../platform/next-step.ts';
 import { isReachable } from '../clusters/health/quorum.ts';
 import type { SwarmObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
@@ -177,7 +177,7 @@ export const validateJoinPorts = async ({
         target: hostId,
         title: `the ports of host ${name} were not tested`,
         subjects: [hostSubject({ id: hostId, name }, 'has several addresses')],
-        nextSteps: [nextStep('Choose one with --advertise-addr')],
+        nextSteps: [repeatStep('Choose the address to advertise', '--advertise-addr ADDRESS')],
       })),
       ...checkTakenPorts(ends, found).map(toWarning),
       ...unprobedWarnings,

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Run } from '../../../operations/action.ts';
 import { catchFailure, Failure, remedy } from '../../../platform/failure.ts';
-import { nextStep } from '../../../platform/next-step.ts';
+import { repeatStep } from '../../../platform/next-step.ts';
 import { listChanges } from './apply-update.ts';
 import { FetchError } from './fetch-error.ts';
 import type { RepositoryService } from './repositories.ts';
@@ -53,7 +53,7 @@ export const saveRepository = async (
             ? 'install it there'
             : remedy(
                 'correct it, or use skipCheck',
-                nextStep('Correct it, or save it anyway with --skip-check'),
+                repeatStep('Correct it, or save it without the check on the command line', '--skip-check'),
               );
         throw new Failure('FETCH_FAILED', `${name} was not saved: ${error.message}`, hint);
       }),

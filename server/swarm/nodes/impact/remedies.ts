@@ -1,7 +1,7 @@
 // The next steps of warnings and guards about data and drains. All functions are pure.
 import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
-import { inOwnCluster, type NextStep, nextStep } from '../../../platform/next-step.ts';
+import { inOwnCluster, type NextStep, nextStep, repeatStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { concurrentWritersLabel, disposableLabel } from './local-data.ts';
 
@@ -60,9 +60,9 @@ export const suggestMaintenance = (nodes: readonly NamedNode[]): NextStep => {
   );
 };
 
-/** The step has no command, which would lose the other options of the request. */
-export const gracefulMaintenanceStep = nextStep(
-  'Make the maintenance graceful (--graceful), which keeps services with their data',
+export const gracefulMaintenanceStep = repeatStep(
+  'Make the maintenance graceful, which keeps services with their data',
+  '--graceful',
 );
 
 /** A maintenance can keep a service with its data only if all of its tasks are on one node. */

@@ -19,7 +19,7 @@ import {
   serviceSubject,
 } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
-import { type NextStep, nextStep } from '../../../platform/next-step.ts';
+import { type NextStep, repeatStep } from '../../../platform/next-step.ts';
 import { warnAboutDataRisks } from './data-risks.ts';
 import type { DrainOptions } from './displace.ts';
 import type { ImpactAnalysis } from './impact.ts';
@@ -146,7 +146,7 @@ export const toDrainEffect = (
           subjects: listSubjects(moving, toGapSubject),
           nextSteps:
             stateless && !graceful
-              ? [nextStep('Drain gracefully (--graceful), which moves tasks by their update policy')]
+              ? [repeatStep('Drain gracefully, which moves tasks by their update policy', '--graceful')]
               : [],
         },
       ),

@@ -120,7 +120,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
     const roll = 'maintenance roll --all --override manager-outage --reason patch --dry-run';
     const listNodes = ({ out }: { out: string }) => out.match(/(?<=^Node: )\S+/gm) ?? [];
     const plain = await skep(roll);
-    expect(plain.err).toContain('(--graceful), which keeps services with their data');
+    expect(plain.err).toContain('which keeps services with their data (--graceful)');
     expect(listNodes(plain).at(-1)).toBe(manager.hostname);
     expect(listNodes(await skep(`${roll} --managers-first`)).at(0)).toBe(manager.hostname);
   });
