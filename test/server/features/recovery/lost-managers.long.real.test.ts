@@ -65,7 +65,8 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
   };
 
   beforeAll(async () => {
-    system = await startSystem({ engines, env });
+    // A clock that is shared with the engines would ignore the last test's SKEP_CLOCK_SPEED.
+    system = await startSystem({ engines, env, syncClocks: false });
     manager = at(system.members, 0);
     workers = system.members.slice(1).map(({ host }) => host);
     await Promise.all(system.members.map(({ host }) => host.importImage?.()));
