@@ -2,13 +2,17 @@
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { at } from '../support/at.ts';
-import { findViolations, getConsoleUrl, openBrowserSession, signIn } from '../support/browser.ts';
+import { getConsoleUrl, openBrowserSession, signIn } from '../support/browser.ts';
 import { confirmAction, getConsent } from '../support/console-actions.ts';
 import type { ConsoleFixture } from '../support/console-fixture.ts';
+import {
+  countOccurrences,
+  databaseRisks,
+  dialogViewport,
+  expectConciseDialog,
+} from '../support/node-dialog-checks.ts';
 import { reword, startRewordingProxy } from '../support/rewording-proxy.ts';
 import { gracefulCommand, writingCommand } from '../support/services.ts';
-
-const viewport = { width: 1360, height: 900 };
 
 const toService = (deploy: object, volumes: string[] = []) => ({
   image: 'bb:1',
@@ -29,8 +33,6 @@ const stacks = {
     volumes: { db_data: null, writer_state: null },
   },
 };
-
-const countOccurrences = (text: string, part: string): number => text.split(part).length - 1;
 
 /** The fixture needs one manager and two workers, whose agents allow bind mounts. */
 export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
@@ -56,7 +58,7 @@ export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
       return dialog;
     };
     const openSession = async (url: string, key: string): Promise<Page> => {
-      const session = await openBrowserSession(getFixture().browser, { viewport });
+      const session = await openBrowserSession(getFixture().browser, { viewport: dialogViewport });
       await signIn(session.page, url, key);
       return session.page;
     };
@@ -79,22 +81,8 @@ export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
       for (const stack of Object.keys(stacks)) await perform('removeStack', { stack });
     });
 
-    it.each([
-      ['Drain', 'shop_db_data'],
-      ['Patch', 'down until its node is back'],
-      ['Decommission', 'shop_db_data'],
-    ])('%s fits into the window, and states each risk once', async (title, databaseRisk) => {
-      const dialog = await openDialog(title);
-      await getConsent(dialog).check();
-      expect(await dialog.evaluate(({ scrollHeight, clientHeight }) => scrollHeight - clientHeight)).toBe(0);
-      expect(await dialog.getByRole('checkbox').count()).toBe(1);
-      const names = await dialog.locator('tbody b').allInnerTexts();
-      expect(names.sort()).toEqual(['ops_monitor', 'shop_app', 'shop_db']);
-      const text = await dialog.innerText();
-      for (const risk of [databaseRisk, 'bind mount /srv/shop/data', 'health check'])
-        expect(countOccurrences(text, risk), text).toBe(1);
-      expect(text).not.toContain('disposable');
-      expect(await findViolations(page)).toEqual([]);
+    it.each(databaseRisks)('%s fits into the window, and states each risk once', async (title, risk) => {
+      await expectConciseDialog(await openDialog(title), ['ops_monitor', 'shop_app', 'shop_db'], risk);
     });
 
     it('returns from the remedy of a service, and checks again', async () => {

@@ -1,25 +1,24 @@
 // The next steps of warnings and refusals, on simulated engines that run the services of the reference swarm. Each
 // caller can run each step that it gets, or is told whom to ask.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { exitCodes } from '../../../cli/exit-codes.ts';
-import { guardNames } from '../../../server/operations/operation.ts';
 import { at } from '../../support/at.ts';
-import { createPerform, type Perform } from '../../support/perform.ts';
+import {
+  type Caller,
+  collectSteps,
+  expectStepsToRun,
+  findingFields,
+  listAsks,
+  listRiskyRequests,
+  preview,
+  previewFields,
+  type Request,
+  type Subject,
+  send,
+} from '../../support/next-step-checks.ts';
+import { createPerform } from '../../support/perform.ts';
 import { gracefulCommand, writingCommand } from '../../support/services.ts';
-import { type CliRunner, createCliRunner } from '../../support/skep.ts';
+import { createCliRunner } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
-
-type Step = {
-  text: string;
-  command: string | null;
-  mutation: { name: string; input: Record<string, unknown> } | null;
-  ask: string | null;
-};
-type Subject = { kind: string; name: string; detail: string | null; nextStep: Step | null };
-type Finding = { code: string; title: string; subjects: Subject[]; nextSteps: Step[] };
-type Preview = { guards: Finding[]; warnings: Finding[]; failure: Finding | null };
-type Caller = { perform: Perform; query: ReturnType<System['as']>; skep: CliRunner };
-type Request = readonly [mutation: string, input: object];
 
 let system: System;
 let cluster: string;
@@ -28,6 +27,7 @@ let dbNode: string;
 
 const hostname = (index: number): string => at(system.members, index).host.hostname;
 const toCaller = (key: string): Caller => ({
+  cluster,
   perform: createPerform(system.server.url, key),
   query: system.as(key),
   skep: createCliRunner(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: key }),
@@ -58,18 +58,6 @@ const toShop = (changes: object = {}) =>
     ...changes,
   });
 
-const stepFields = 'text command mutation { name input } ask';
-const findingFields = `message title subjects { kind name detail nextStep { ${stepFields} } } nextSteps { ${stepFields} }`;
-const previewFields = `guards { code: guard ${findingFields} } warnings { code ${findingFields} } failure { code hint ${findingFields} }`;
-
-const send = async ({ query }: Caller, [mutation, input]: Request, selection = ''): Promise<any> => {
-  const type = `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input`;
-  const document = `mutation($input: ${type}!) { ${mutation}(input: $input) { ${selection} ${previewFields} } }`;
-  return (await query(document, { input: { cluster, ...input } }))[mutation];
-};
-const preview = (caller: Caller, [mutation, input]: Request): Promise<Preview> =>
-  send(caller, [mutation, { ...input, dryRun: true }]);
-
 beforeAll(async () => {
   system = await startSystem({ engines: { kind: 'simulated', version: '29.0', speed: 10 }, hosts: 3 });
   cluster = await system.formSwarm();
@@ -94,49 +82,9 @@ beforeAll(async () => {
 afterAll(() => system?.stop());
 
 const listRequests = (): Request[] => [
-  ...[false, true].flatMap((graceful): Request[] => [
-    ['drainNodes', { nodes: [dbNode], graceful }],
-    ['drainNodes', { nodes: [hostname(0)], graceful }],
-    ['rollMaintenance', { nodes: [dbNode, hostname(0)], graceful }],
-    ['decommissionNodes', { nodes: [dbNode], graceful }],
-  ]),
-  ['setNodeAvailability', { nodes: [0, 1, 2].map(hostname), availability: 'DRAIN' }],
-  ['promoteNodes', { nodes: [dbNode] }],
-  ['updateService', { service: 'shop_db', forceUpdate: true }],
-  ['updateService', { service: 'shop_db', forceUpdate: true, updateConfig: { order: 'START_FIRST' } }],
-  ['scaleService', { services: [{ service: 'shop_db', replicas: 3 }] }],
+  ...listRiskyRequests({ dbNode, manager: hostname(0), nodes: [0, 1, 2].map(hostname) }),
   ['deployStack', toShop({ db: toService('node.role==manager', { volumes: ['db_data:/data'] }) })],
 ];
-
-const collectSteps = async (caller: Caller): Promise<Step[]> => {
-  const steps: Step[] = [];
-  for (const request of listRequests()) {
-    // Without the permission for the mutation, a request ends with an error instead of an operation.
-    const result = await preview(caller, request).catch((error: Error) => {
-      expect(error.message).toMatch(/FORBIDDEN/);
-      return null;
-    });
-    for (const finding of result ? [...result.guards, ...result.warnings, result.failure ?? []].flat() : [])
-      steps.push(...finding.nextSteps, ...finding.subjects.flatMap(({ nextStep }) => nextStep ?? []));
-  }
-  return [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()];
-};
-
-const isGuardCode = (code: string): boolean =>
-  code === 'WOULD_LOSE_QUORUM' || guardNames.some((name) => name === code);
-
-/** A safety check may refuse a step, because the caller can override that. */
-const expectToRun = async ({ skep, perform }: Caller, { command, mutation }: Step): Promise<void> => {
-  if (command?.startsWith('skep ')) {
-    const isChange = !/^skep \w+ ls\b/.test(command);
-    const { code, out, err } = await skep(`${command.slice(5)} --format json${isChange ? ' --dry-run' : ''}`);
-    if (code === exitCodes.refused.code) expect(JSON.parse(out).failure.code, command).toSatisfy(isGuardCode);
-    else expect(code, `${command}: ${err}`).toBe(0);
-  }
-  if (!mutation) return;
-  const { failure } = await perform(mutation.name, { ...mutation.input, dryRun: true });
-  if (failure) expect(failure.code, `${mutation.name}: ${failure.message}`).toSatisfy(isGuardCode);
-};
 
 it.each([
   ['owner', /^skep maintenance roll/, []],
@@ -145,16 +93,10 @@ it.each([
 ] as const)(
   'gives the %s only steps that it can run, or says whom to ask',
   async (name, expectedCommand, expectedAsks) => {
-    const steps = await collectSteps(callers[name]);
+    const steps = await collectSteps(callers[name], listRequests());
     expect(steps.map(({ command }) => command)).toContainEqual(expect.stringMatching(expectedCommand));
-    expect([...new Set(steps.flatMap(({ ask }) => ask ?? []))]).toEqual(expectedAsks);
-    for (const step of steps) {
-      if (step.ask !== null && step.command !== null) {
-        const { code, out, err } = await callers[name].skep(`${step.command.slice(5)} --dry-run`);
-        expect(code, `${step.command}: ${out}${err}`).toBe(exitCodes.denied.code);
-      }
-      await expectToRun(step.ask === null ? callers[name] : callers.owner, step);
-    }
+    expect(listAsks(steps)).toEqual(expectedAsks);
+    await expectStepsToRun(steps, callers[name], callers.owner);
   },
   180_000,
 );

@@ -1,0 +1,34 @@
+// Checks the dialogs that take the node of the reference swarm's database out of service.
+import type { Locator } from 'playwright-core';
+import { expect } from 'vitest';
+import { findViolations } from './browser.ts';
+import { getConsent } from './console-actions.ts';
+
+export const dialogViewport = { width: 1360, height: 900 };
+
+/** The title of each dialog, and what it says about the database. */
+export const databaseRisks = [
+  ['Drain', 'shop_db_data'],
+  ['Patch', 'down until its node is back'],
+  ['Decommission', 'shop_db_data'],
+] as const;
+
+export const countOccurrences = (text: string, part: string): number => text.split(part).length - 1;
+
+/** Expects a dialog that needs no scrolling, and has one checkbox, one row for each service, and each risk once. */
+export const expectConciseDialog = async (
+  dialog: Locator,
+  services: readonly string[],
+  databaseRisk: string,
+): Promise<void> => {
+  await getConsent(dialog).check();
+  expect(await dialog.evaluate(({ scrollHeight, clientHeight }) => scrollHeight - clientHeight)).toBe(0);
+  expect(await dialog.getByRole('checkbox').count()).toBe(1);
+  const names = await dialog.locator('tbody b').allInnerTexts();
+  expect(names.sort()).toEqual(services);
+  const text = await dialog.innerText();
+  for (const risk of [databaseRisk, 'bind mount /srv/shop/data', 'health check'])
+    expect(countOccurrences(text, risk), text).toBe(1);
+  expect(text).not.toContain('disposable');
+  expect(await findViolations(dialog.page())).toEqual([]);
+};
