@@ -286,8 +286,11 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
     async (session, _, options) => {
       const hosts = await resolveHostsOrSelected(session, options.host);
       const input = { hosts: hosts.map(({ id }) => id), force: options.force };
-      return runAction(session, LeaveSwarmDocument, input, options, () =>
-        hosts.map(({ name }) => (hosts.length > 1 ? `${name} left the swarm.` : 'Node left the swarm.')),
+      return runAction(session, LeaveSwarmDocument, input, options, (operation) =>
+        hosts.map(({ id, name }) => {
+          const nodeStays = ['NODE_COPIED', 'DATA_STAYS'].some((code) => hasWarning(operation, code, id));
+          return hosts.length > 1 || nodeStays ? `${name} left the swarm.` : 'Node left the swarm.';
+        }),
       );
     },
   );

@@ -43,7 +43,8 @@ export const accessCluster = async (
     const { membership } = engine;
     if (!membership) throw new ApiError(503, ERROR_MESSAGES.notInSwarm);
     if (membership.state === 'locked') throw new ApiError(503, ERROR_MESSAGES.locked);
-    if (membership.stranded) throw grpcError('Unknown', ERROR_MESSAGES.noLeader);
+    if (membership.stranded || membership.isLeaderlessCopy)
+      throw grpcError('Unknown', ERROR_MESSAGES.noLeader);
     if (!membership.controlAvailable) {
       throw new ApiError(
         503,

@@ -32,8 +32,10 @@ export const copySwarmState = (world: World, engine: Engine, originalIndex: numb
   if (!original || original === engine) throw new Error(`${engine.hostname} needs another host to copy`);
   eraseSwarmState(world, engine);
   if (!original.membership) return;
-  const { nodeId } = original.membership;
-  engine.membership = { ...original.membership };
+  const { nodeId, role, cluster } = original.membership;
+  const isLeaderlessCopy = role === 'manager' && cluster.members.size > 1;
+  engine.membership = { ...original.membership, isLeaderlessCopy };
+  if (isLeaderlessCopy) return;
   world.enginesByNodeId.set(nodeId, [...(world.enginesByNodeId.get(nodeId) ?? []), engine]);
 };
 

@@ -190,6 +190,8 @@ export type Membership = {
    * not promote it.
    */
   superseded: boolean;
+  /** True for the copy of one of several managers. Raft messages go to the original, so it never has a leader. */
+  isLeaderlessCopy?: boolean;
   listenAddr: string;
   /** Cluster requests fail until this model time, while a demoted leader's control socket is replaced. */
   handoverUntilMs: number;

@@ -87,10 +87,13 @@ export const createHostIndex = (initialHosts: readonly Host[]) => {
     findByKey: (publicKey: string): Host | null => findFirst(publicKeys, publicKey),
     /** Revoked hosts have no engine. */
     findByEngine: (engineId: string): Host | null => findFirst(engines, engineId),
-    /** Prefers the connected host, because two hosts can report the same node after a machine was copied. */
+    /** Lists all hosts whose latest report names the node. There are several after a machine was copied. */
+    listByNode: (nodeId: string): readonly Host[] => findAll(nodes, nodeId),
+    /** Of several hosts, prefers a connected one. The copy of a manager comes after it, because it has no leader. */
     findByNode: (nodeId: string): Host | null => {
       const matches = findAll(nodes, nodeId);
-      return matches.find(({ status }) => status === 'CONNECTED') ?? matches[0] ?? null;
+      const connected = matches.filter(({ status }) => status === 'CONNECTED');
+      return connected.find(({ report }) => !report?.swarm?.error) ?? connected[0] ?? matches[0] ?? null;
     },
     /** Finds a host by its last known membership. Revoked hosts have none. */
     findByMembership: (nodeId: string): Host | null => findFirst(memberships, nodeId),

@@ -11,6 +11,7 @@ import type { Emit } from '../platform/events/event.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
 import { remedies } from '../platform/remedies.ts';
+import { formatCopyReset } from './copies.ts';
 import { type Host, type Quarantine, toHostScalars } from './host.ts';
 import { type HostHistory, loadHostHistories, sortFormerHosts } from './host-history.ts';
 import { createHostIndex } from './host-index.ts';
@@ -29,15 +30,14 @@ const parseQuarantine = (json: string): Quarantine => {
   return { ...parsed, at: new Date(parsed.at) };
 };
 
-// Since Docker 23 the id is in engine-id, and is taken from the older key.json where that is missing (moby daemon/id.go).
-const copiedEngineHint =
-  'this machine is a copy, give its engine a new id: stop Docker, delete /var/lib/docker/engine-id and /etc/docker/key.json, then start Docker and the agent';
-
 /** A host that is still connected is another machine. Otherwise its agent was probably reinstalled. */
-const engineClaimedHint = ({ name, status }: Host): string =>
-  status === 'CONNECTED'
-    ? `if ${copiedEngineHint}`
-    : `if you reinstalled its agent, run ${sh`skep host revoke ${name} && skep host forget ${name}`} to remove the earlier host and free its name. If ${copiedEngineHint}`;
+const engineClaimedHint = (owner: Host): string => {
+  const { name, status } = owner;
+  const copyHint = `this machine is a copy of ${name}, ${formatCopyReset(owner)}. Then start Docker and the agent`;
+  return status === 'CONNECTED'
+    ? `if ${copyHint}`
+    : `if you reinstalled its agent, run ${sh`skep host revoke ${name} && skep host forget ${name}`} to remove the earlier host and free its name. If ${copyHint}`;
+};
 
 const fromRow = (
   { reportJson, quarantineJson, membershipId, clusterId, renamesJson, ...row }: Row,
@@ -261,6 +261,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
      * Finds the host whose engine is this node, preferring a connected one. It is matched by NodeID alone.
      */
     findByNode: hosts.findByNode,
+    listByNode: hosts.listByNode,
     /** Falls back to the last known membership if the engine does not currently report its node id. */
     findByMember: (nodeId: string): Host | null => hosts.findByNode(nodeId) ?? hosts.findByMembership(nodeId),
     /** Those whose engines say that they are managers. */

@@ -54,6 +54,7 @@ export const failureCodes = {
   NODE_NOT_READY: 'Only a Ready node can become a manager.',
   NODE_IS_MANAGER: 'Demote the manager before you remove it.',
   NODE_NOT_DOWN: 'The node is still up. Let its host leave the swarm, or use force.',
+  NODE_COPIED: 'Several hosts report this node. Take the copy out first: `skep swarm leave --host COPY`.',
   NODE_NOT_FOUND: 'The cluster no longer has this node.',
   SERVICE_NOT_FOUND: 'The cluster no longer has this service.',
   NO_PREVIOUS_SPEC: 'There is no earlier version to roll back to, or something it needs is gone.',

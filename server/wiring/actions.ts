@@ -100,7 +100,7 @@ import type { ClusterDiscovery } from '../swarm/clusters/observe/discover.ts';
 import { removeTemporaryChangesAction } from '../swarm/drain/clean-up.ts';
 import { decommissionNodesAction } from '../swarm/drain/decommission.ts';
 import { drainNodesAction } from '../swarm/drain/drain.ts';
-import { warnAboutNodeRemoval } from '../swarm/drain/removal-warnings.ts';
+import { describeStoredData, warnAboutNodeRemoval } from '../swarm/drain/removal-warnings.ts';
 import type { MembershipDeps } from '../swarm/membership/deps.ts';
 import { dissolveClusterAction } from '../swarm/membership/dissolve.ts';
 import { joinHostsAction } from '../swarm/membership/join.ts';
@@ -111,6 +111,7 @@ import { unlockHostsAction } from '../swarm/membership/unlock.ts';
 import { createNetworkAction } from '../swarm/networks/create.ts';
 import { removeNetworkAction } from '../swarm/networks/remove.ts';
 import { setNodeAvailabilityAction } from '../swarm/nodes/availability.ts';
+import { withCopyCheck } from '../swarm/nodes/copied-nodes.ts';
 import type { DrainGuards } from '../swarm/nodes/drain-guards.ts';
 import { updateNodeLabelsAction } from '../swarm/nodes/labels.ts';
 import type { FindNodes } from '../swarm/nodes/reference.ts';
@@ -200,19 +201,22 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     updateClusterAction(deps),
     rotateUnlockKeyAction(deps),
     rotateCaAction(deps),
-    promoteNodesAction(deps),
-    demoteNodesAction(deps),
-    setNodeAvailabilityAction(deps),
-    drainNodesAction(deps),
-    updateNodeLabelsAction(deps),
-    joinHostsAction(deps),
-    leaveSwarmAction(deps, warnAboutNodeRemoval.bind(null, deps)),
+    withCopyCheck(deps, promoteNodesAction(deps)),
+    withCopyCheck(deps, demoteNodesAction(deps)),
+    withCopyCheck(deps, setNodeAvailabilityAction(deps)),
+    withCopyCheck(deps, drainNodesAction(deps)),
+    withCopyCheck(deps, updateNodeLabelsAction(deps)),
+    withCopyCheck(deps, joinHostsAction(deps)),
+    leaveSwarmAction(
+      { ...deps, describeStoredData: describeStoredData.bind(null, deps.dataTracker) },
+      warnAboutNodeRemoval.bind(null, deps),
+    ),
     recoverClusterAction(deps),
     dissolveClusterAction(deps),
     rebuildClusterAction(deps),
-    removeNodesAction(deps, warnAboutNodeRemoval.bind(null, deps)),
+    withCopyCheck(deps, removeNodesAction(deps, warnAboutNodeRemoval.bind(null, deps))),
     unlockHostsAction(deps),
-    decommissionNodesAction(deps),
+    withCopyCheck(deps, decommissionNodesAction(deps)),
     removeTemporaryChangesAction(deps),
     createSecretOrConfigAction(deps, 'SECRET'),
     withRollbackWarning(deps, removeSecretOrConfigAction(deps, 'SECRET')),
@@ -246,7 +250,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     applyFleetAction(deps),
     forgetFleetAction(deps),
     undoOperationAction(deps),
-    rollMaintenanceAction(deps),
+    withCopyCheck(deps, rollMaintenanceAction(deps)),
     proceedMaintenanceAction(deps),
     pauseMaintenanceAction(deps),
     resumeMaintenanceAction(deps),

@@ -15,6 +15,7 @@ import { startIdleStopwatch } from '../support/idle-time.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { createCliRunner } from '../support/skep.ts';
 import { until } from '../support/until.ts';
+import { waitForProblem } from '../support/wait-for-problem.ts';
 
 let folder: string;
 let server: SecureApp;
@@ -110,6 +111,23 @@ describe('the same key on two connections', () => {
     expect((await hostOf(key)).quarantine).toMatchObject({
       reason: 'KEY_USED_TWICE',
       message: expect.stringContaining('copied while running'),
+    });
+  });
+
+  test('the copy of a swarm member is an error, and its step removes the swarm state', async () => {
+    const key = await enrol();
+    const original = await connect(key);
+    await original.attach({ bootId: 'boot-1' });
+    await original.request('report', reportOf('engine-1', { localState: 'ACTIVE', nodeId: 'node-1' }));
+    const reset = 'If it was node-1, also delete /var/lib/docker/swarm';
+    await expect(
+      enrolFakeAgent(url, createAgentKey(), await server.createEnrolment(), { engineId: 'engine-1' }),
+    ).rejects.toThrow('ENGINE_CLAIMED');
+    expect((await waitForProblem(server, 'HOST_REJECTED')).nextStep.text).toContain(reset);
+    await expect((await connect(key)).attach({ bootId: 'boot-2' })).rejects.toThrow('HOST_QUARANTINED');
+    expect(await waitForProblem(server, 'HOST_QUARANTINED')).toMatchObject({
+      severity: 'ERROR',
+      nextStep: { text: expect.stringContaining(reset) },
     });
   });
 

@@ -8,6 +8,7 @@ import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import { assertNotCopied } from '../../swarm/nodes/copied-nodes.ts';
 import { inRequestOrder } from '../../swarm/nodes/plan.ts';
 import { explainSharedServices } from './await-services.ts';
 import { explainBlockedMoves } from './concurrent-moves.ts';
@@ -116,6 +117,7 @@ const reserveNode = async (
     const { nodes } = await deps.change.readForChange(clusterId);
     const node = nodes.find(({ id }) => id === next.id);
     if (!node) throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`);
+    assertNotCopied(deps, node.id);
     const reason =
       isManagerNode(node) === isManager
         ? checkNodeCanStart(deps, run, plan, nodes, node)

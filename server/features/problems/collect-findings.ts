@@ -35,6 +35,7 @@ import { detectFailoverProblems } from './detect-failover.ts';
 import { createFlappingDetector } from './detect-flapping.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
 import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
+import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
 import { detectUnfinishedRebuilds } from './detect-rebuilds.ts';
@@ -135,6 +136,7 @@ export const createFindingCollector = (
       if (cluster.readError) continue;
       await mapInSlices([...cluster.nodes.values()], (node) =>
         findings.push(
+          ...detectCopiedNode(cluster, node, hosts, connectionGraceMs),
           ...detectNodeProblems(cluster, node, hosts, connectionGraceMs, (diagnosis) =>
             addCutOffWriters(sources, cluster.id, node, diagnosis),
           ),
@@ -174,6 +176,7 @@ export const createFindingCollector = (
       };
       findings.push(
         ...detectHostProblems(host, hostUsage, connectionGraceMs),
+        ...detectOrphanedHost(host, clusters, connectionGraceMs),
         ...detectFailoverProblems(host, agentUrls),
         ...disks.detect(host),
       );
@@ -204,6 +207,7 @@ export const createFindingCollector = (
     if (kind === 'SYNC_FAILED') return isSyncUndecided(sources.gitSources.get(subject.id));
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
+    if (kind === 'NODE_COPIED' && isSettling) return true;
     if (subject.kind === 'HOST') return kind !== 'AGENT_SILENT' && isSettling;
     const cluster = clusterId === null ? null : clusters.find(clusterId);
     if (!cluster || cluster.dissolvedAt) return false;

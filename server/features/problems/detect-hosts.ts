@@ -2,8 +2,9 @@
 
 import type { UnreadableDisk } from '../../../protocol/usage.ts';
 import { sh } from '../../../shared/shell-quote.ts';
+import { formatAgentCopyReset } from '../../hosts/copies.ts';
 import { getEngineError } from '../../hosts/engine-error.ts';
-import { getHostClusterId, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, getHostNodeId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
@@ -234,14 +235,19 @@ export const detectHostProblems = (
       {
         ...base,
         kind: 'HOST_QUARANTINED',
-        severity: 'WARNING',
+        // Two machines with one key are usually copies, which both run the tasks of the node.
+        severity: quarantine?.reason === 'KEY_USED_TWICE' && getHostNodeId(host) ? 'ERROR' : 'WARNING',
         what: `${name} is in quarantine`,
         since: quarantine?.at ?? null,
         cause: quarantine?.message ?? 'another machine may have the key of its agent',
-        next: nextStep('If its key was copied, stop the copy and release it', sh`skep host release ${name}`, {
-          name: 'releaseHost',
-          input: { id },
-        }),
+        next: nextStep(
+          `${formatAgentCopyReset(host)}. Then release the host`,
+          sh`skep host release ${name}`,
+          {
+            name: 'releaseHost',
+            input: { id },
+          },
+        ),
         ...(quarantine?.reason === 'ENGINE_CHANGED' &&
           quarantine.engineId && {
             alternative: nextStep(

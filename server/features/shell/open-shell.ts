@@ -11,6 +11,7 @@ import { catchFailure, Failure } from '../../platform/failure.ts';
 import { getApprovedAccess } from '../../swarm/approvals/approved-findings.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
+import { assertNotCopied } from '../../swarm/nodes/copied-nodes.ts';
 import { createTaskFinder, type TaskFinderDeps } from '../logs/find-tasks.ts';
 import type { RecordAccess } from '../logs/record-access.ts';
 import {
@@ -61,6 +62,7 @@ export const createOpenShell = (
     });
     if (!task?.isRunning)
       throw new Failure('NOT_FOUND', `task ${ref} does not run`, 'list tasks: skep service ps SERVICE');
+    assertNotCopied(deps, task.nodeId, 'so the task runs on each of them');
     const host = hosts.findByMember(task.nodeId);
     if (!host)
       throw new Failure('HOST_OFFLINE', `node ${task.node} has no agent`, 'add its host: skep host add');

@@ -7,11 +7,13 @@ import { getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
+import { assertNotCopied, type CopyDeps } from '../../swarm/nodes/copied-nodes.ts';
 import { checkDiskCommandAllowed } from '../usage/disk.ts';
 import type { PruneDeps } from '../usage/prune.ts';
 import { indexVolumeUsers, type VolumeUser } from './volume-users.ts';
 
-export type VolumeDeps = Pick<PruneDeps, 'hosts' | 'agentConnections' | 'commands' | 'state' | 'dataTracker'>;
+export type VolumeDeps = CopyDeps &
+  Pick<PruneDeps, 'agentConnections' | 'commands' | 'state' | 'dataTracker'>;
 
 export type Volume = {
   name: string;
@@ -99,6 +101,7 @@ export const listVolumes = async (
   await startInSlices(nodes, async (node) => {
     let isListed = false;
     try {
+      assertNotCopied(deps, node.id, 'so each of them has its own volumes');
       const host = deps.hosts.findByMember(node.id);
       if (!host)
         throw new Failure(

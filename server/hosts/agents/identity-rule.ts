@@ -9,6 +9,7 @@ import type { AuditDeps } from '../../audit/deps.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
 import { nextStep } from '../../platform/next-step.ts';
+import { formatAgentCopyReset } from '../copies.ts';
 import type { Host, Quarantine } from '../host.ts';
 import type { Hosts } from '../registry.ts';
 import type { AgentConnection, AgentConnections } from './agent-connections.ts';
@@ -35,17 +36,17 @@ export type IdentityRule = {
   checkReportedEngine(hostId: string, report: HostReport): Promise<void>;
 };
 
-const hostQuarantined = ({ name }: Host, { message }: Quarantine): Failure =>
+const hostQuarantined = (host: Host, { message }: Quarantine): Failure =>
   new Failure(
     'HOST_QUARANTINED',
-    `host ${name} is in quarantine: ${message}`,
+    `host ${host.name} is in quarantine: ${message}`,
     remedy(
-      'if a machine was copied: stop the copy’s agent, empty its state folder and enrol it again, then run releaseHost. If the key may be stolen: revoke the host and enrol it again',
+      `${formatAgentCopyReset(host)}. Then run releaseHost. If the key may be stolen: revoke the host and enrol it again`,
+      nextStep(`${formatAgentCopyReset(host)}. Then release the host`, sh`skep host release ${host.name}`),
       nextStep(
-        'If a machine was copied, stop the copy’s agent, empty its state folder and enrol it again. Then release the host',
-        sh`skep host release ${name}`,
+        'If the key may be stolen, revoke the host and enrol it again',
+        sh`skep host revoke ${host.name}`,
       ),
-      nextStep('If the key may be stolen, revoke the host and enrol it again', sh`skep host revoke ${name}`),
     ),
   );
 

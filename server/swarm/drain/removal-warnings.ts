@@ -15,6 +15,9 @@ import type { WorkloadReader } from '../nodes/workload.ts';
 import { formatRecord } from '../services/inventory/record.ts';
 import type { DataTracker } from '../services/inventory/tracker.ts';
 
+export const describeStoredData = (dataTracker: DataTracker, nodeId: string): string[] =>
+  dataTracker.listStoredData(nodeId).map(formatRecord);
+
 const warnAboutStoredData = async (
   dataTracker: DataTracker,
   clusterId: string,
@@ -22,7 +25,7 @@ const warnAboutStoredData = async (
 ): Promise<Warning[]> => {
   await dataTracker.refresh(clusterId, nodes, ({ isExempt }) => !isExempt);
   return nodes.flatMap(({ id, hostname }) => {
-    const data = dataTracker.listStoredData(id).map(formatRecord);
+    const data = describeStoredData(dataTracker, id);
     if (data.length === 0) return [];
     const title = `data stays on ${hostname}`;
     const copyStep = nextStep(

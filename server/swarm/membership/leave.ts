@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { wholeCluster } from '../../../shared/grants.ts';
 import { findHost, findHostsOfOneCluster } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
+import { listCopies } from '../../hosts/copies.ts';
 import { type Host, hostOffline } from '../../hosts/host.ts';
 import {
   defineAction,
@@ -25,6 +26,7 @@ import { isLeavingRaft, isRaftMember } from '../clusters/health/quorum.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { parseSwarmSettings } from '../clusters/settings.ts';
+import { assertNotCopied } from '../nodes/copied-nodes.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
 import {
   asRemoved,
@@ -36,16 +38,16 @@ import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
 import type { MembershipDeps } from './deps.ts';
+import { type LeaveAsCopyDeps, type LeavingMember, validateCopies } from './leave-as-copy.ts';
 import { checkForcedLeave } from './leave-by-force.ts';
 
 const inputSchema = z.object({
   hosts: z.array(z.string().min(1)).min(1, 'must name at least one host').max(1_000),
   force: optional(z.boolean(), false),
 });
-/** `members` holds each host's node id at the time of the request. */
 type Plan = {
   clusterId: string | null;
-  members: { hostId: string; nodeId: string | null }[];
+  members: LeavingMember[];
   force: boolean;
 };
 
@@ -145,7 +147,7 @@ const leaveHostByForce = async (
 export const leaveSwarmMutation = defineMutation('leaveSwarm', 'host:leave', inputSchema);
 
 export const leaveSwarmAction = (
-  deps: MembershipDeps & NodeEffectDeps,
+  deps: LeaveAsCopyDeps & NodeEffectDeps,
   warnAboutRemoval: WarnAboutRemoval,
 ) => {
   const { clusters, hosts, agentConnections, read } = deps;
@@ -161,19 +163,28 @@ export const leaveSwarmAction = (
     return { ...roles, guards: [...roles.guards, ...availabilityGuards] };
   };
 
-  const validate = async ({ clusterId, members, force }: Plan): Promise<ValidationWithEffect> => {
-    for (const { hostId, nodeId } of members) {
+  const validate = async ({ clusterId, members: allMembers, force }: Plan): Promise<ValidationWithEffect> => {
+    for (const { hostId, nodeId } of allMembers) {
       const host = findHost(hosts, hostId, null);
       if (!agentConnections.get(hostId)) throw hostOffline(host);
       checkMembership(host, nodeId);
     }
-    const nonMemberWarnings = members
-      .filter(({ nodeId }) => nodeId === null)
-      .map(({ hostId }) => ({ code: 'NOT_IN_SWARM', message: 'the host is not in a swarm', target: hostId }));
-    if (force) checkForcedLeave(deps, clusterId, members);
+    const hostWarnings = [
+      ...(await validateCopies(deps, clusterId, allMembers)),
+      ...allMembers
+        .filter(({ nodeId }) => nodeId === null)
+        .map(({ hostId }) => ({
+          code: 'NOT_IN_SWARM',
+          message: 'the host is not in a swarm',
+          target: hostId,
+        })),
+    ];
+    const members = allMembers.filter(({ sharesNode }) => !sharesNode);
+    if (force && members.length > 0) checkForcedLeave(deps, clusterId, members);
     const cluster = clusterId === null ? null : clusters.find(clusterId);
     // No working manager knows the tasks of a host that may leave by force.
-    if (force || !cluster) return { warnings: nonMemberWarnings, effect: { analysis: null, warnings: [] } };
+    if (force || !cluster || members.length === 0)
+      return { warnings: hostWarnings, effect: { analysis: null, warnings: [] } };
     checkWritable(cluster);
     const ids = new Set(members.map(({ nodeId }) => nodeId));
     const { nodes } = await deps.change.readForRoles(cluster.id);
@@ -181,7 +192,7 @@ export const leaveSwarmAction = (
     const targets = nodes.filter(({ id }) => ids.has(id));
     const effect = await predictNodeEffect(deps, cluster.id, nodes, targets.map(asRemoved));
     const removalWarnings = await warnAboutRemoval(cluster.id, targets);
-    return { ...result, effect, warnings: [...removalWarnings, ...result.warnings, ...nonMemberWarnings] };
+    return { ...result, effect, warnings: [...removalWarnings, ...result.warnings, ...hostWarnings] };
   };
 
   return defineAction({
@@ -198,7 +209,10 @@ export const leaveSwarmAction = (
           'cluster:force',
         );
       // A pending join has no node id yet, but the host can still leave.
-      const members = found.map((host) => ({ hostId: host.id, nodeId: getCurrentNodeId(host) }));
+      const members = found.map((host): LeavingMember => {
+        const nodeId = getCurrentNodeId(host);
+        return { hostId: host.id, nodeId, sharesNode: listCopies(hosts, nodeId ?? '').includes(host) };
+      });
       return {
         clusterId,
         plan: { clusterId, members, force: requested.force },
@@ -216,11 +230,18 @@ export const leaveSwarmAction = (
         clusterId === null ||
         (await isDemotionReachable(deps, {
           clusterId,
-          nodeIds: members.flatMap(({ nodeId }) => nodeId ?? []),
+          nodeIds: members.flatMap(({ nodeId, sharesNode }) => (sharesNode ? [] : (nodeId ?? []))),
         }))),
     validate,
     execute: async (run, { clusterId, members, force }) => {
       const findMember = (target: Target) => members.find(({ hostId }) => hostId === target.id);
+      for (const target of run.operation.targets) {
+        const { hostId, nodeId, sharesNode } = findMember(target) ?? {};
+        // The engine needs force if it considers itself a manager.
+        if (hostId && nodeId && sharesNode)
+          await run.runTarget(target, () => leaveHost(deps, run, hostId, nodeId, true));
+      }
+      if (members.every(({ sharesNode }) => sharesNode)) return;
       if (force) {
         await run.forEachTarget(async (target) => {
           const { hostId, nodeId = null } = findMember(target) ?? {};
@@ -239,6 +260,7 @@ export const leaveSwarmAction = (
         const member = findMember(target);
         if (!member || member.nodeId === null) return;
         const { hostId, nodeId } = member;
+        assertNotCopied(deps, nodeId);
         const nodes = knownClusterId === null ? [] : (await deps.change.readForRoles(knownClusterId)).nodes;
         const node = nodes.find(({ id }) => id === nodeId);
         if (knownClusterId !== null && node && !findLeftNodeIds(hosts).has(nodeId)) {

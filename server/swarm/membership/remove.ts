@@ -17,6 +17,7 @@ import { isFormerManager } from '../clusters/cluster.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { assertNotCopied } from '../nodes/copied-nodes.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
 import {
   asRemoved,
@@ -43,8 +44,10 @@ const findConnectedHost = ({ hosts, agentConnections }: MembershipDeps, nodeId: 
 /**
  * Returns the host whose engine still runs as this node and can leave now, or null. The engine of a Down node
  * may be running but unable to reach the managers. A locked or failed engine does not report its node id.
+ * @throws Failure NODE_COPIED
  */
 export const findHostToLeave = (deps: MembershipDeps, nodeId: string): Host | null => {
+  assertNotCopied(deps, nodeId);
   const host = findConnectedHost(deps, nodeId);
   const swarm = host?.report?.swarm;
   if (!swarm || swarm.localState === 'INACTIVE') return null;

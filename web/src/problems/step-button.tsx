@@ -77,6 +77,8 @@ const RunStepButton = ({ origin, step, context, variant, checkPermission, onStar
     );
   // Leaving is the first half of its step. The list of nodes then offers to join the host.
   const isLeave = mutation?.name === 'leaveSwarm';
+  // The subject of a copied node has the name of the host that may stay.
+  const leavesSubject = isLeave && (mutation.input as { hosts: string[] }).hosts.includes(origin.subject.id);
   const action =
     mutation &&
     createMutationAction(
@@ -84,7 +86,10 @@ const RunStepButton = ({ origin, step, context, variant, checkPermission, onStar
       mutation,
       context && isSelfExplanatory(step)
         ? { title: text, meaning: context }
-        : { meaning: `${context ?? ''} ${text}.`.trim(), ...(isLeave && { confirm: origin.subject.name }) },
+        : {
+            meaning: `${context ?? ''} ${text}.`.trim(),
+            ...(leavesSubject && { confirm: origin.subject.name }),
+          },
     );
   if (action)
     return (

@@ -1,7 +1,9 @@
 // Publishes a read of a cluster: updates the projection, emits node and cluster events, and writes EXTERNAL
 // audit records.
+
 import { LRUCache } from 'lru-cache';
 import { externalActor, systemActor } from '../../../audit/actor.ts';
+import { getHostNodeId } from '../../../hosts/host.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
 import {
@@ -87,11 +89,13 @@ export const createClusterPublisher = ({
 
   /**
    * Whether the node has just been matched to a host. The agent can report its node id shortly after the node
-   * is first read.
+   * is first read. A node stays with its host when a copy of that machine reports it too.
    */
   const isNewlyMatched = ({ id, hostId }: ObservedNode): boolean => {
     const hostIdNow = findHostId(id);
-    return hostIdNow !== null && hostIdNow !== hostId;
+    if (hostIdNow === null || hostIdNow === hostId) return false;
+    const host = hosts.find(hostId ?? '');
+    return host?.revokedAt !== null || getHostNodeId(host) !== id;
   };
 
   /** When nodes were read individually. An entry is removed once a list that started later is published. */

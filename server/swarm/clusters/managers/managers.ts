@@ -3,6 +3,7 @@
 
 import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
 import type { Reconnects } from '../../../hosts/agents/reconnects.ts';
+import { isLeaderlessCopy } from '../../../hosts/copies.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -55,7 +56,8 @@ export const createManagers = ({
         !host.revokedAt &&
         managesCluster(cluster, host) &&
         isTrusted(cluster, host) &&
-        !isOnOtherSide(cluster, host)
+        !isOnOtherSide(cluster, host) &&
+        !isLeaderlessCopy(hosts, host)
       );
     });
     const rank = (host: Host): number => {

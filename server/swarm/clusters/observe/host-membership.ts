@@ -1,6 +1,6 @@
 // Matches hosts to nodes by NodeID alone. The match is stored with the host, so that it is still known after
 // the host drops out.
-import { type Host, hasLeftNode } from '../../../hosts/host.ts';
+import { getHostNodeId, type Host, hasLeftNode } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -31,13 +31,15 @@ export const getMembership = (host: Host, clusters: Clusters): Membership => {
  * Returns the ids of nodes whose hosts report that they have left. The managers notice only 10 to 15 seconds
  * later, from missed heartbeats.
  */
-export const findLeftNodeIds = (hosts: Pick<Hosts, 'list'>): ReadonlySet<string> =>
-  new Set(
-    hosts.list().flatMap(({ membership, report }) => {
-      const swarm = report?.swarm;
-      return membership && swarm && hasLeftNode(swarm, membership.nodeId) ? [membership.nodeId] : [];
-    }),
-  );
+export const findLeftNodeIds = (hosts: Pick<Hosts, 'list'>): ReadonlySet<string> => {
+  const left = new Set<string>();
+  for (const { membership, report } of hosts.list())
+    if (membership && report?.swarm && hasLeftNode(report.swarm, membership.nodeId))
+      left.add(membership.nodeId);
+  // After the copy of a machine has left, the original still runs the node.
+  for (const host of hosts.list()) if (host.revokedAt === null) left.delete(getHostNodeId(host) ?? '');
+  return left;
+};
 
 /** Keeps each host's stored membership in sync with the clusters and the host's reports. */
 export const trackMemberships = ({
@@ -45,9 +47,14 @@ export const trackMemberships = ({
   clusters,
   log,
 }: Pick<ClusterDeps, 'hosts' | 'clusters' | 'log'>): void => {
-  const store = (host: Host, membership: NonNullable<Host['membership']>): void => {
+  const store = (host: Host, membership: Host['membership']): void => {
     const [newest] = host.memberships;
-    if (newest?.nodeId === membership.nodeId && newest.clusterId === membership.clusterId && !newest.leftAt)
+    if (
+      membership &&
+      newest?.nodeId === membership.nodeId &&
+      newest.clusterId === membership.clusterId &&
+      !newest.leftAt
+    )
       return;
     hosts
       .change(host.id, { membership })
@@ -58,6 +65,11 @@ export const trackMemberships = ({
     if (!swarm) return;
     const cluster = swarm.nodeId ? clusters.findByNode(swarm.nodeId) : null;
     if (cluster && swarm.nodeId) store(host, { nodeId: swarm.nodeId, clusterId: cluster.id });
+    else if (host.membership && hasLeftNode(swarm, host.membership.nodeId)) {
+      // A copy that has left must not be taken for the last host of the node that its original runs.
+      const isRunElsewhere = hosts.findByNode(host.membership.nodeId)?.status === 'CONNECTED';
+      if (isRunElsewhere) store(host, null);
+    }
   };
   hosts.onChange(updateMembership);
   const processed = new WeakSet<Cluster['nodes']>();

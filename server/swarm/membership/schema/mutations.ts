@@ -68,7 +68,7 @@ operationMutation(recoverClusterMutation, {
 });
 operationMutation(leaveSwarmMutation, {
   description:
-    'Makes hosts leave their swarm (`docker swarm leave`). Managers are demoted first. Waits until the host is in no swarm and its node is Down (about 15 seconds). Guards: as for demoteNodes and setNodeAvailability. Use `force` if the cluster cannot help: it does not list the host, has no quorum, is split or dissolved, or the host was a manager before recoverCluster. `force` also requires the permission cluster:force. Codes with `force`: FORCE_NEEDLESS; LAST_MANAGER for the last host that has the cluster’s state.',
+    'Makes hosts leave their swarm (`docker swarm leave`). Managers are demoted first. Waits until the host is in no swarm and its node is Down (about 15 seconds). If another host reports the same node, only the engine leaves, and the node stays as it is. Guards: as for demoteNodes and setNodeAvailability. Use `force` if the cluster cannot help: it does not list the host, has no quorum, is split or dissolved, or the host was a manager before recoverCluster. `force` also requires the permission cluster:force. Codes with `force`: FORCE_NEEDLESS; LAST_MANAGER for the last host that has the cluster’s state.',
   fields: (t) => ({
     hosts: t.idList({ required: true, description: 'All must be in the same cluster.' }),
     force: t.boolean({ description: 'Leave without the cluster’s help. Default false.' }),

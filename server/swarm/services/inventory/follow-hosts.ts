@@ -1,4 +1,5 @@
 // Keeps the records of the inventory with their hosts when nodes, clusters and services end.
+import { listCopies } from '../../../hosts/copies.ts';
 import { getHostClusterId, getHostNodeId } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
@@ -28,7 +29,12 @@ const followHost = ({ hosts, clusters, state }: Deps, record: DataRecord): DataR
   const node = joined?.nodes.get(getHostNodeId(host) ?? '');
   // The problem of a service that runs without its data must not end because the host joins another cluster.
   const isStillMissed = updated.move !== null && joined?.id !== record.clusterId && !cluster?.readError;
-  if (!joined || !node || isStillMissed) return { ...updated, hostId: host.id };
+  const isCopy =
+    node !== undefined &&
+    node.hostId !== null &&
+    node.hostId !== host.id &&
+    listCopies(hosts, node.id).length > 0;
+  if (!joined || !node || isStillMissed || isCopy) return { ...updated, hostId: host.id };
   return { ...updated, hostId: host.id, clusterId: joined.id, nodeId: node.id, hostname: node.hostname };
 };
 

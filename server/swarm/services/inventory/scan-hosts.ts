@@ -1,4 +1,5 @@
 // Reads the volumes of hosts into the inventory, and measures which of them are empty.
+import { listCopies } from '../../../hosts/copies.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -45,7 +46,8 @@ export const createHostScanner = (deps: Deps) => {
     return null;
   };
   const findHost = (nodeId: string, command: string): Host | null => {
-    const host = hosts.findByNode(nodeId);
+    // The volumes of a copied machine must not replace the records of its original.
+    const host = listCopies(hosts, nodeId).length > 0 ? null : hosts.findByNode(nodeId);
     return host?.status === 'CONNECTED' && host.report?.allow.includes(command) ? host : null;
   };
 

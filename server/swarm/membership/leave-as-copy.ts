@@ -1,0 +1,95 @@
+// Validates the leave of a host that shares its node with another host. Only its engine leaves: the node is neither
+// demoted nor awaited as Down, because the other host goes on running it.
+
+import { sh } from '../../../shared/shell-quote.ts';
+import { isServingManager } from '../../hosts/copies.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { Failure } from '../../platform/failure.ts';
+import { hostSubject } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { nextStep } from '../../platform/next-step.ts';
+import { remedies } from '../../platform/remedies.ts';
+import type { ObservedNode } from '../clusters/cluster.ts';
+import { checkWritable } from '../clusters/find.ts';
+import { isReachable } from '../clusters/health/quorum.ts';
+import { assertNotCopied, hasRaftAddress, isNeededAsManager } from '../nodes/copied-nodes.ts';
+import type { MembershipDeps } from './deps.ts';
+
+/** `nodeId` is the host's node at the time of the request. Plans of 0.3.0 and earlier lack `sharesNode`. */
+export type LeavingMember = { hostId: string; nodeId: string | null; sharesNode?: boolean };
+
+export type LeaveAsCopyDeps = MembershipDeps & {
+  /** Names the volumes and folders with data on a node. */
+  describeStoredData(nodeId: string): string[];
+};
+
+const isConnected = ({ status }: Host): boolean => status === 'CONNECTED';
+
+/** Whether the managers reach the node on another machine. This shows a copy also while its original’s agent is away. */
+const isManagerElsewhere = (node: ObservedNode, host: Host, others: readonly Host[]): boolean =>
+  isReachable(node) &&
+  !isServingManager(host) &&
+  !hasRaftAddress(node, host) &&
+  others.some((other) => hasRaftAddress(node, other));
+
+const warnAboutCopy = (
+  { describeStoredData }: LeaveAsCopyDeps,
+  node: ObservedNode,
+  host: Host,
+  remaining: readonly Host[],
+): Warning => {
+  const remainingNames = formatNames(remaining.map(({ name }) => name));
+  const data = host.id === node.hostId ? describeStoredData(node.id) : [];
+  const title = `only ${host.name} leaves, and the node stays on ${remainingNames}`;
+  const detail =
+    data.length > 0
+      ? `reported the node first and keeps its data, which tasks on ${remainingNames} do not have: ${formatNames(data)}`
+      : 'keeps its volumes, to which the node’s tasks may have written';
+  return {
+    code: data.length > 0 ? 'DATA_STAYS' : 'NODE_COPIED',
+    message: `${title}. ${host.name} ${detail}`,
+    target: host.id,
+    title,
+    subjects: [hostSubject(host, detail)],
+    nextSteps: [nextStep('See its volumes before you erase the machine', sh`skep host df ${host.name}`)],
+  };
+};
+
+/**
+ * Sets `sharesNode` of each member, and warns about those that do.
+ * @throws Failure NODE_COPIED if no host would keep the node, or if the managers need the one that leaves.
+ */
+export const validateCopies = async (
+  deps: LeaveAsCopyDeps,
+  clusterId: string | null,
+  members: readonly LeavingMember[],
+): Promise<Warning[]> => {
+  const cluster = deps.clusters.find(clusterId ?? '');
+  const leavingIds = new Set(members.map(({ hostId }) => hostId));
+  const warnings: Warning[] = [];
+  for (const member of members) {
+    const host = deps.hosts.find(member.hostId);
+    const node = cluster?.nodes.get(member.nodeId ?? '');
+    const others = deps.hosts.listByNode(member.nodeId ?? '').filter(({ id }) => id !== member.hostId);
+    const wasShared = member.sharesNode;
+    member.sharesNode = false;
+    if (!cluster || !host || !node || others.length === 0) continue;
+    const isManager = host.report?.swarm?.controlAvailable === true;
+    // The rules for leaving by force decide which managers a broken cluster can spare.
+    if (cluster.split || cluster.dissolvedAt || (isManager && cluster.readError)) continue;
+    if (!wasShared && !others.some(isConnected) && !isManagerElsewhere(node, host, others)) continue;
+    checkWritable(cluster);
+    // During an election, the working manager reports the same error as its copy.
+    if (isManager) await deps.change.readForChange(cluster.id);
+    const remaining = others.filter(({ id }) => !leavingIds.has(id));
+    if (remaining.length === 0 || isNeededAsManager(node, host, remaining)) {
+      const reason = remaining.length === 0 ? 'one host must keep it' : `the managers need ${host.name}`;
+      assertNotCopied(deps, node.id, `and ${reason}`);
+      throw new Failure('NODE_COPIED', `node ${node.hostname} is copied, and ${reason}`, remedies.listHosts);
+    }
+    member.sharesNode = true;
+    warnings.push(warnAboutCopy(deps, node, host, remaining));
+  }
+  return warnings;
+};

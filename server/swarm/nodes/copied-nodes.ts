@@ -1,0 +1,118 @@
+// Describes a node that several machines run after one was copied, and refuses changes to it. Skep cannot know which
+// machine is the original, so it shows the facts and offers a step for each answer.
+
+import { sh } from '../../../shared/shell-quote.ts';
+import { listCandidateAddresses, stripPort } from '../../hosts/addresses.ts';
+import { isServingManager, listCopies } from '../../hosts/copies.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { AnyAction } from '../../operations/action.ts';
+import type { Target } from '../../operations/operation.ts';
+import { Failure } from '../../platform/failure.ts';
+import { hostSubject, type Subject } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { formatNextStep, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
+import type { ClusterDeps } from '../clusters/deps.ts';
+
+export type CopyDeps = Pick<ClusterDeps, 'clusters' | 'hosts'>;
+
+export type CopiedNode = {
+  /** The host on which Skep saw the node first comes first. */
+  hosts: [Host, ...Host[]];
+  title: string;
+  /** Each host with the facts that help to tell the original. */
+  subjects: Subject[];
+  nextSteps: [NextStep, ...NextStep[]];
+};
+
+/** A copy may still advertise the address of its original, so only an address of the machine itself counts. */
+const findOwnAddress = ({ report }: Host): string | undefined =>
+  report?.addresses.find(({ address }) => address === report.swarm?.nodeAddress)?.address ??
+  (report ? listCandidateAddresses(report)[0]?.address : undefined);
+
+export const hasRaftAddress = ({ managerStatus }: ObservedNode, { report }: Host): boolean =>
+  report?.addresses.some(({ address }) => address === stripPort(managerStatus?.address ?? '')) ?? false;
+
+/** Whether the managers would lose a member if this host left, while the remaining ones kept its node. */
+export const isNeededAsManager = (node: ObservedNode, host: Host, remaining: readonly Host[]): boolean =>
+  isServingManager(host) ||
+  (hasRaftAddress(node, host) && !remaining.some((other) => hasRaftAddress(node, other)));
+
+/** Returns `a and b` for two items, which is the usual case. */
+const formatPair = (items: readonly string[]): string =>
+  items.length === 2 ? items.join(' and ') : formatNames(items);
+
+const suggestKeeping = (node: ObservedNode, original: Host, hosts: readonly Host[]): NextStep[] => {
+  const copies = hosts.filter((host) => host !== original);
+  if (copies.some((copy) => isNeededAsManager(node, copy, [original]))) return [];
+  return [
+    nextStep(
+      `If ${original.name} is the original, take ${formatPair(copies.map(({ name }) => name))} out of the swarm`,
+      `skep swarm leave ${copies.map(({ name }) => sh`--host ${name}`).join(' ')}`,
+      { name: 'leaveSwarm', input: { hosts: copies.map(({ id }) => id) } },
+    ),
+  ];
+};
+
+/** Returns null unless several connected hosts report the node. */
+export const describeCopiedNode = (
+  registry: CopyDeps['hosts'],
+  cluster: Cluster,
+  node: ObservedNode,
+): CopiedNode | null => {
+  const hadNodeFirst = ({ id }: Host): boolean => id === node.hostId;
+  const [first, ...others] = listCopies(registry, node.id).sort(
+    (a, b) => Number(hadNodeFirst(b)) - Number(hadNodeFirst(a)) || (a.name < b.name ? -1 : 1),
+  );
+  if (!first) return null;
+  const hosts: CopiedNode['hosts'] = [first, ...others];
+  const listFacts = (host: Host): string[] => [
+    `has the address ${findOwnAddress(host) ?? 'unknown'}`,
+    ...(hadNodeFirst(host) ? ['reported the node first'] : []),
+    ...(isServingManager(host) ? ['works as its manager'] : []),
+  ];
+  const [step, alternative] = hosts.flatMap((host) => suggestKeeping(node, host, hosts));
+  // No host can simply leave if the only manager was copied.
+  const adviceStep = nextStep(
+    'Each leads a swarm of its own. See how to stop the wrong one',
+    sh`skep cluster advice ${cluster.name}`,
+    stepView('CLUSTER_RECOVERY'),
+  );
+  return {
+    hosts,
+    title: `${formatPair(hosts.map(({ name }) => name))} report the same node`,
+    subjects: hosts.map((host) => hostSubject(host, formatPair(listFacts(host)))),
+    nextSteps: [step ?? adviceStep, ...(alternative ? [alternative] : [])],
+  };
+};
+
+/**
+ * @param consequence continues the title, such as `so Skep does not change it`.
+ * @throws Failure NODE_COPIED
+ */
+export const assertNotCopied = (
+  { clusters, hosts }: CopyDeps,
+  nodeId: string,
+  consequence = 'so Skep does not change it',
+): void => {
+  if (listCopies(hosts, nodeId).length === 0) return;
+  const cluster = clusters.findByNode(nodeId);
+  const node = cluster?.nodes.get(nodeId);
+  const copied = cluster && node && describeCopiedNode(hosts, cluster, node);
+  if (!copied) return;
+  const { subjects, nextSteps } = copied;
+  const title = `${copied.title}, ${consequence}`;
+  const hint = nextSteps.map(formatNextStep).join('. ');
+  throw new Failure('NODE_COPIED', title, hint, { title, subjects, nextSteps });
+};
+
+/** Refuses the action for a target that is a copied node, or one of its hosts. */
+export const withCopyCheck = (deps: CopyDeps, action: AnyAction): AnyAction => {
+  const getNodeId = ({ kind, id }: Target): string | null | undefined =>
+    kind === 'NODE' ? id : deps.hosts.find(id ?? '')?.report?.swarm?.nodeId;
+  const validate: AnyAction['validate'] = async (plan, operation, transient) => {
+    for (const target of operation.targets) assertNotCopied(deps, getNodeId(target) ?? '');
+    return action.validate?.(plan, operation, transient);
+  };
+  return { ...action, validate } as AnyAction;
+};

@@ -1,0 +1,190 @@
+// A machine that was copied with its swarm state runs the node of its original, and a removed node can come back.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { checkConsoleExamples } from '../../../support/console-examples.ts';
+import { createEngineApi, readSwarmSettings } from '../../../support/engine-api.ts';
+import { createManualShell } from '../../../support/manual-shell.ts';
+import { createPerform, type Perform } from '../../../support/perform.ts';
+import { createProblemLog, type ProblemLog } from '../../../support/problem-log.ts';
+import { createService, listRunningTasks } from '../../../support/services.ts';
+import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
+import { type Member, type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+
+describe('a node that two hosts report', () => {
+  let system: System;
+  let perform: Perform;
+  let skep: CliRunner;
+  let problems: ProblemLog;
+  let cluster: string;
+  let original: Member;
+  let copy: Member;
+  let nodeId: string;
+
+  const getManagerApi = () => createEngineApi(at(system.members, 0).host);
+  const readSwarm = async ({ host }: Member) => (await createEngineApi(host).get('/info')).Swarm;
+  const readHost = async ({ hostId }: Member) =>
+    (await system.graphql('query($id: ID!) { host(id: $id) { status swarm { nodeId } } }', { id: hostId }))
+      .host;
+  const isHealthy = async (): Promise<boolean> =>
+    (await system.graphql('query($id: ID!) { cluster(id: $id) { isHealthy } }', { id: cluster })).cluster
+      .isHealthy;
+  const cloneOriginal = async (): Promise<void> => {
+    await copy.host.cloneFrom(original.host);
+    await until(async () => (await readHost(copy)).swarm?.nodeId === nodeId, 'the copy reports the node');
+  };
+  const stopAgent = async (member: Member): Promise<void> => {
+    await member.agent.stop();
+    await until(async () => (await readHost(member)).status === 'DISCONNECTED', 'the agent is away');
+  };
+  const expectOnlyCopyLeft = async (settings: unknown): Promise<void> => {
+    expect((await readSwarm(copy)).LocalNodeState).toBe('inactive');
+    expect((await readSwarm(original)).NodeID).toBe(nodeId);
+    expect(await readSwarmSettings(getManagerApi())).toEqual(settings);
+    expect((await getManagerApi().get(`/nodes/${nodeId}`)).Status.State).toBe('ready');
+  };
+
+  beforeAll(async () => {
+    system = await startSystem({
+      engines: { kind: 'simulated', version: '28.5', speed: 10 },
+      prefix: 'web-',
+    });
+    perform = createPerform(system.server.url, system.server.adminKey);
+    skep = createAdminCli(system);
+    problems = createProblemLog(system, skep);
+    cluster = await system.formSwarm();
+    original = at(system.members, 2);
+    copy = await system.enrol(await system.machines.addHost());
+    nodeId = (await readSwarm(original)).NodeID;
+    await perform('updateNodeLabels', { nodes: [nodeId], set: [{ key: 'tier', value: 'mail' }] });
+    at(system.machines.world?.engines() ?? [], 2).disk.volumes.set('mail', { bytes: 1_000 });
+    const { host: manager } = at(system.members, 0);
+    await createService(manager, {
+      name: 'mailer',
+      container: { Mounts: [{ Type: 'volume', Source: 'mail', Target: '/data' }] },
+      template: { Placement: { Constraints: ['node.labels.tier==mail'] } },
+    });
+    await until(async () => (await listRunningTasks(manager, nodeId)).length === 1, 'the task runs');
+    await until(async () => {
+      const { warnings } = await perform('leaveSwarm', { hosts: [original.hostId], dryRun: true });
+      return warnings.some(({ code }: { code: string }) => code === 'DATA_STAYS');
+    }, 'Skep knows the data');
+  });
+  afterAll(() => system?.stop());
+
+  it('is an error within a minute, which names both hosts', async () => {
+    const clonedAt = system.now();
+    await cloneOriginal();
+    expect(await problems.waitFor('NODE_COPIED')).toMatchObject({
+      severity: 'ERROR',
+      what: 'web-3 and web-4 report the same node',
+      cause: expect.stringContaining(
+        `web-3 has the address ${original.host.address} and reported the node first`,
+      ),
+      nextStep: { command: 'skep swarm leave --host web-4' },
+      alternativeStep: { command: 'skep swarm leave --host web-3' },
+    });
+    expect(system.now().getTime() - clonedAt.getTime()).toBeLessThan(60_000);
+    expect(await isHealthy()).toBe(false);
+  });
+
+  it('refuses every change that would pick one of them', async () => {
+    const settings = await readSwarmSettings(getManagerApi());
+    const nodes = [nodeId];
+    const document =
+      'skepFleet: 1\ncluster: test\nnodes:\n  - { host: web-1, role: manager }\n  - { host: web-3, role: worker, labels: { a: b } }';
+    const requests: [string, Record<string, unknown>][] = [
+      ['decommissionNodes', { nodes }],
+      ['removeNodes', { nodes, force: true }],
+      ['drainNodes', { nodes }],
+      ['setNodeAvailability', { nodes, availability: 'PAUSE' }],
+      ['updateNodeLabels', { nodes, remove: ['tier'] }],
+      ['promoteNodes', { nodes }],
+      ['demoteNodes', { nodes }],
+      ['rollMaintenance', { cluster, nodes }],
+      ['joinHosts', { cluster, hosts: [{ host: copy.hostId }] }],
+      ['leaveSwarm', { hosts: [original.hostId, copy.hostId] }],
+      ['applyFleet', { document }],
+    ];
+    for (const [mutation, input] of requests)
+      expect.soft(await perform(mutation, { ...input, waitSeconds: 5 }), mutation).toMatchObject({
+        state: 'REFUSED',
+        failure: { code: 'NODE_COPIED', message: expect.stringContaining('web-3 and web-4') },
+      });
+    expect(await readSwarmSettings(getManagerApi())).toEqual(settings);
+    expect((await skep('exec mailer.1 true')).err).toContain('web-3 and web-4 report the same node');
+    const { volumes } = await system.graphql('{ volumes { gaps { failure { code } } } }');
+    expect(volumes.gaps).toEqual([{ failure: { code: 'NODE_COPIED' } }]);
+  });
+
+  it('still knows who had the node first after that host has reconnected', async () => {
+    await stopAgent(original);
+    await until(async () => !(await problems.find('NODE_COPIED')), 'an old report is no copy');
+    await original.agent.start();
+    expect((await problems.waitFor('NODE_COPIED')).nextStep.command).toBe('skep swarm leave --host web-4');
+  });
+
+  it('says that the data stays behind if that host is chosen to leave', async () => {
+    expect((await perform('leaveSwarm', { hosts: [original.hostId], dryRun: true })).warnings).toMatchObject([
+      {
+        code: 'DATA_STAYS',
+        target: original.hostId,
+        message: expect.stringMatching(/tasks on web-4 do not have: volume mail/),
+      },
+    ]);
+  });
+
+  it('ends when the copy leaves, as the manual shows, and the original keeps the node', async () => {
+    const settings = await readSwarmSettings(getManagerApi());
+    await checkConsoleExamples('docs/copies.md', createManualShell(system));
+    await expectOnlyCopyLeft(settings);
+    await problems.waitForNone();
+    expect(await isHealthy()).toBe(true);
+    expect(await skep('host df web-4')).toMatchObject({ code: 0 });
+    // The copy has left this node, but the node has not left.
+    expect(await perform('removeNodes', { nodes: [nodeId] })).toMatchObject({
+      failure: { code: 'NODE_NOT_DOWN' },
+    });
+  });
+
+  it('lets the copy join as a node of its own, without the labels of the original', async () => {
+    expect(
+      await perform('joinHosts', { cluster, hosts: [{ host: copy.hostId }], restore: true }),
+    ).toMatchObject({ state: 'SUCCEEDED' });
+    const nodes = await getManagerApi().nodes();
+    expect(nodes['web-3']).toMatchObject({ ID: nodeId, Spec: { Labels: { tier: 'mail' } } });
+    expect(nodes['web-4'].Spec.Labels).toEqual({});
+  });
+
+  it('warns about a removed node that comes back, until it has left', async () => {
+    const { NodeID } = await readSwarm(copy);
+    await copy.host.powerOff();
+    await until(
+      async () => (await perform('removeNodes', { nodes: [NodeID] })).state === 'SUCCEEDED',
+      'it is removed',
+    );
+    await copy.host.start();
+    const { what, nextStep } = await problems.waitFor('HOST_ORPHANED');
+    expect(what).toBe('web-4 still runs a node that was removed');
+    expect(await problems.runStep(nextStep)).toMatchObject({ code: 0 });
+    await problems.waitForNone();
+  });
+
+  it('takes out the copy of a manager without a demotion, and never the manager', async () => {
+    expect(await perform('promoteNodes', { nodes: ['web-2', 'web-3'] })).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    const settings = await readSwarmSettings(getManagerApi());
+    await cloneOriginal();
+    const { nextStep, alternativeStep } = await problems.waitFor('NODE_COPIED');
+    expect([nextStep.command, alternativeStep]).toEqual(['skep swarm leave --host web-4', null]);
+    expect(await perform('leaveSwarm', { hosts: [original.hostId] })).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'NODE_COPIED', message: expect.stringContaining('the managers need web-3') },
+    });
+    // The managers' address for the node shows the copy also without the original's agent.
+    await stopAgent(original);
+    expect(await problems.runStep(nextStep)).toMatchObject({ code: 0, out: 'web-4 left the swarm.\n' });
+    await expectOnlyCopyLeft(settings);
+  });
+});
