@@ -16,6 +16,8 @@ export const recordedActions: Readonly<Record<string, string>> = {
   attachAgent: 'An agent was refused.',
   quarantineHost: 'A host’s agent was rejected as a possible copy.',
   engineChanged: 'A host’s engine got a new id and stayed the same swarm node, as in an upgrade.',
+  hostnameChanged: 'A machine got another hostname.',
+  addressChanged: 'A machine’s main address changed.',
   firstStart: 'The server created its first key.',
   backup: 'A backup of the server was made.',
   signIn: 'A user signed in, or failed to.',

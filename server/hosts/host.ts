@@ -1,5 +1,5 @@
 // The host model.
-import type { HostReport } from '../../protocol/report.ts';
+import type { HostAddress, HostReport } from '../../protocol/report.ts';
 import { Failure } from '../platform/failure.ts';
 
 /** The size limit for a report as JSON. A host with a hundred addresses needs 10,000 characters. */
@@ -54,7 +54,10 @@ export type HostMembership = {
 export type FormerHost = { id: string; name: string; replacedAt: Date };
 
 /** A change of a machine's hostname or address. `at` is in ISO 8601. */
-type HostRename = { field: 'HOSTNAME' | 'ADDRESS'; old: string; new: string; at: string };
+export type HostRename = { field: 'HOSTNAME' | 'ADDRESS'; old: string; new: string; at: string };
+
+/** A machine's hostname and main address. Null means unknown. */
+export type MachineNames = { hostname: string | null; address: HostAddress | null };
 
 export type Host = {
   id: string;
@@ -81,6 +84,8 @@ export type Host = {
   retiredAt: Date | null;
   /** Newest first. */
   renames: readonly HostRename[];
+  /** What the next report is compared with. It is set only while `report` does not tell (renames.ts). */
+  lastKnownNames?: MachineNames | undefined;
 };
 
 /** An engine that is locked or in an error state reports no node id but has not left. */

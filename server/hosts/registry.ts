@@ -45,7 +45,9 @@ const fromRow = (
 ): Host => ({
   ...row,
   ...history,
-  renames: renamesJson === null ? [] : JSON.parse(renamesJson),
+  ...(renamesJson === null
+    ? { renames: [] }
+    : (JSON.parse(renamesJson) as Pick<Host, 'renames' | 'lastKnownNames'>)),
   status: row.revokedAt
     ? 'REVOKED'
     : quarantineJson
@@ -66,6 +68,7 @@ const toColumns = ({
   memberships: ___,
   replaces: ____,
   renames,
+  lastKnownNames,
   ...rest
 }: Host): Omit<Row, 'id'> => ({
   ...rest,
@@ -73,7 +76,7 @@ const toColumns = ({
   membershipId: membership?.nodeId ?? null,
   clusterId: membership?.clusterId ?? null,
   quarantineJson: quarantine && JSON.stringify(quarantine),
-  renamesJson: renames.length > 0 ? JSON.stringify(renames) : null,
+  renamesJson: renames.length > 0 || lastKnownNames ? JSON.stringify({ renames, lastKnownNames }) : null,
 });
 
 /** The maximum number of changes per transaction. Each blocks other callers for up to a quarter of a millisecond. */

@@ -193,7 +193,13 @@ export const openSwarm = async ({
     services: readServices,
     /** The cached services and tasks. Reading them does not query an engine. */
     state: state as SwarmState,
-    explainTask: createTaskExplainer({ clusters, state, clock, findLabelLoss: createFindLabelLoss({ db }) }),
+    explainTask: createTaskExplainer({
+      clusters,
+      hosts,
+      state,
+      clock,
+      findLabelLoss: createFindLabelLoss({ db }),
+    }),
     /**
      * Registers a listener that receives the id of a cluster whose services, networks, secrets or configs
      * changed.

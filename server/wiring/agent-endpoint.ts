@@ -5,6 +5,7 @@ import type { Config } from '../config/config.ts';
 import type { Features } from '../features/open.ts';
 import { createAgentEndpoint } from '../hosts/agents/endpoint.ts';
 import { createIdentityRule } from '../hosts/agents/identity-rule.ts';
+import { createRecordReport } from '../hosts/agents/record-report.ts';
 import { createRestoreDetector } from '../hosts/agents/restore-detector.ts';
 import type { Log } from '../platform/log.ts';
 import type { Swarm } from '../swarm/open.ts';
@@ -50,6 +51,7 @@ export const wireAgentEndpoint = ({
     channels,
     witnesses,
     identityRule: createIdentityRule({ db, events, audit, hosts, agentConnections, commands, clock, log }),
+    recordReport: createRecordReport({ hosts, audit, clock }),
     denials,
     restoreDetector: createRestoreDetector({
       db,

@@ -114,6 +114,8 @@ const eventVerbs: Readonly<Record<string, Verb>> = {
   authenticate: ['connect', 'connecting', 'connected', ''],
   caRotated: ['rotate', 'rotating', 'rotated', 'the root certificate of {}'],
   engineChanged: ['accept', 'accepting', 'accepted', 'the new engine of {}'],
+  hostnameChanged: ['notice', 'noticing', 'noticed', 'a new hostname of {}'],
+  addressChanged: ['notice', 'noticing', 'noticed', 'a new address of {}'],
   clusterDiscovered: ['find', 'finding', 'found', 'the cluster {}'],
   backup: ['back up', 'backing up', 'backed up', 'the server'],
   commandsOfLostTime: ['report', 'reporting', 'reported', 'commands from before the restored backup'],

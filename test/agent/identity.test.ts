@@ -226,6 +226,68 @@ describe('the same key on two connections', () => {
   });
 });
 
+describe('a new hostname or address', () => {
+  const on = (name: string, address: string, prefixLength = 24) => ({
+    interface: name,
+    address,
+    prefixLength,
+  });
+  const first = on('eth0', '10.0.0.1');
+  const bridge = on('docker_gwbridge', '172.18.0.1');
+  const engineDown = { engine: null, swarm: null };
+
+  /** Sends a plain report and then each variant of it. Returns the recorded changes, oldest first. */
+  const report = async (...variants: object[]): Promise<string[]> => {
+    const key = await enrol();
+    const agent = await connect(key);
+    await agent.attach();
+    for (const variant of [{}, ...variants])
+      await agent.request('report', { ...reportOf('engine-1'), ...variant });
+    const { host } = await server.graphql(`{ host(id: "${key.host}") { renames { old new } } }`);
+    return host.renames.map((rename: any) => `${rename.old} → ${rename.new}`).reverse();
+  };
+
+  test('is not taken from bridges, extra addresses or an agent without its engine', async () => {
+    expect(
+      await report(
+        { addresses: [first, bridge, on('eth0', '2001:db8::1', 64)] },
+        {
+          addresses: [
+            first,
+            on('eth0', '10.0.0.100', 32),
+            on('eth0', '2001:db8::2', 64),
+            on('tun0', '10.8.0.2'),
+          ],
+        },
+        { addresses: [bridge, on('eth0', '10.0.0.100', 32), on('tun0', '10.8.0.2')] },
+        { ...engineDown, hostname: 'f00dcafe1234' },
+        {},
+      ),
+    ).toEqual([]);
+  });
+
+  test('is recorded once, also after a time without an address or an engine', async () => {
+    const moved = { hostname: 'store-9', addresses: [on('eth0', '10.0.0.2')] };
+    expect(
+      await report({ ...engineDown, addresses: [bridge] }, { ...moved, ...engineDown }, moved, moved),
+    ).toEqual(['10.0.0.1 → 10.0.0.2', 'by-hand → store-9']);
+    expect(await readRecords('hostnameChanged')).toHaveLength(1);
+    expect(await readRecords('addressChanged')).toHaveLength(1);
+  });
+
+  test('that keeps changing fills neither the host nor the audit log', async () => {
+    const renames = await report(
+      ...Array.from({ length: 25 }, (_, index) => ({ hostname: `name-${index}` })),
+    );
+    expect(renames).toHaveLength(20);
+    expect(renames.at(-1)).toBe('name-23 → name-24');
+    const { auditLog } = await server.graphql(
+      '{ auditLog(filter: { action: "hostnameChanged" }, first: 100) { edges { cursor } } }',
+    );
+    expect(auditLog.edges).toHaveLength(20);
+  });
+});
+
 describe('a new engine id on a swarm node', () => {
   const member = { localState: 'ACTIVE', nodeId: 'node-1' };
   let key: AgentKey;

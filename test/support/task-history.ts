@@ -1,4 +1,6 @@
 // Builds services and task histories as real engines report them, for tests that need no engine.
+
+import type { Hosts } from '../../server/hosts/registry.ts';
 import type { Clusters } from '../../server/swarm/clusters/registry.ts';
 import { engineTaskSchema, type Task } from '../../server/swarm/nodes/tasks.ts';
 import { createSwarmState } from '../../server/swarm/services/state.ts';
@@ -99,6 +101,7 @@ export const observeService = (options: ServiceOptions, reads: string) => {
   const clusters = { find: () => null, onForgotten: () => undefined } as unknown as Clusters;
   const explainTask = createTaskExplainer({
     clusters,
+    hosts: { onChange: () => undefined } as unknown as Hosts,
     state,
     clock: createClock(),
     findLabelLoss: async () => null,

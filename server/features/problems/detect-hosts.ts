@@ -6,6 +6,7 @@ import { formatAgentCopyReset } from '../../hosts/copies.ts';
 import { getEngineError } from '../../hosts/engine-error.ts';
 import { getHostClusterId, getHostNodeId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
+import { findLostNodeAddress } from '../../hosts/renames.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
@@ -72,9 +73,9 @@ const diagnoseDownNode = (
         stepView('NODE_DECOMMISSION'),
       ),
     };
+  const lost = findLostNodeAddress(host);
   return extendCutOff({
-    cause:
-      'its engine runs, but the managers do not hear from it. Its tasks may run there and on other nodes, too',
+    cause: `${lost ? `its address changed from ${lost.old} to ${lost.now}. Its` : 'its'} engine runs, but the managers do not hear from it. Its tasks may run there and on other nodes, too`,
     next: nextStep('Test the ports between the hosts', sh`skep preflight ${name}`, stepView('PREFLIGHT')),
   });
 };

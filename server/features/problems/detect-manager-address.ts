@@ -1,11 +1,8 @@
 // Detects a swarm's only manager that has a new address. The other nodes then look down, and the manager cannot
 // be replaced. Docker cannot change the address: even --force-new-cluster keeps advertising the old one.
-import { sh } from '../../../shared/shell-quote.ts';
-import { findAddressInSameSubnet, listCandidateAddresses } from '../../hosts/addresses.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
-import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
+import { findMovedManager } from '../../swarm/clusters/health/moved-manager.ts';
 import { type Finding, getProblemId } from './problem.ts';
 
 /** Workers retry with a growing pause, so they stay down for a while after the address is back. */
@@ -24,24 +21,18 @@ const detectMovedManager = (
   cluster: Cluster,
   hosts: Hosts,
 ): { finding: Finding; explained: string[] } | null => {
-  const nodes = [...cluster.nodes.values()];
-  const [node, ...otherManagers] = nodes.filter(({ managerStatus }) => managerStatus !== null);
-  const host = node && otherManagers.length === 0 ? hosts.findByMember(node.id) : null;
-  const change = node && findAddressChange({ node, host });
-  if (!node || !change || !host?.report) return null;
-  const workers = nodes.filter(({ id }) => id !== node.id);
+  const moved = findMovedManager(cluster, hosts);
+  if (!moved) return null;
+  const { node, host } = moved;
+  const workers = [...cluster.nodes.values()].filter(({ id }) => id !== node.id);
   const cutOff = workers.filter((worker) => isCutOff(worker, hosts));
-  const hasFailedToStart = host.report.swarm?.localState === 'ERROR';
-  const neighbor = findAddressInSameSubnet(host.report, change.old);
+  const hasFailedToStart = host.report?.swarm?.localState === 'ERROR';
   // A manager behind NAT never has its advertised address, so one node that is down proves nothing.
-  const isProven =
-    neighbor === null
-      ? cutOff.some(({ id }) => hosts.findByMember(id)) &&
-        workers.every(({ status }) => status.state !== 'READY')
-      : cutOff.length > 0 || hasFailedToStart;
+  const isProven = moved.isEvident
+    ? cutOff.length > 0 || hasFailedToStart
+    : cutOff.some(({ id }) => hosts.findByMember(id)) &&
+      workers.every(({ status }) => status.state !== 'READY');
   if (!isProven) return null;
-  const own = listCandidateAddresses(host.report).find(({ address }) => address === neighbor);
-  const addAddress = own && sh`ip address add ${`${change.old}/${own.prefixLength}`} dev ${own.interface}`;
   return {
     explained: [...cutOff.map(({ id }) => id), ...(hasFailedToStart ? [host.id, cluster.id] : [])],
     finding: {
@@ -49,20 +40,11 @@ const detectMovedManager = (
       severity: 'ERROR',
       clusterId: cluster.id,
       subject: { kind: 'NODE', id: node.id, name: node.hostname },
-      what: `the only manager, ${node.hostname}, has a new address`,
+      what: moved.title,
       since: null,
-      cause: `the other nodes expect it at ${change.old}, but its address is now ${change.now}. Docker cannot change the address of a manager`,
-      next: addAddress
-        ? nextStep(
-            `Give ${host.name} the address ${change.old} back, and make that permanent. If no other machine uses it, run there`,
-            hasFailedToStart ? `${addAddress} && systemctl restart docker` : addAddress,
-          )
-        : nextStep(`Give ${host.name} the address ${change.old} back, or forward that address to it`),
-      alternative: nextStep(
-        'If the address is gone for good, export the stacks for a new swarm',
-        sh`skep cluster advice ${cluster.name}`,
-        stepView('CLUSTER_RECOVERY'),
-      ),
+      cause: moved.cause,
+      next: moved.restoreStep,
+      alternative: moved.rebuildStep,
       graceMs: 0,
     },
   };

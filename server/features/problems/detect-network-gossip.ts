@@ -2,6 +2,7 @@
 // each engine where the tasks of overlay networks are.
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Hosts } from '../../hosts/registry.ts';
+import { findLostNodeAddress } from '../../hosts/renames.ts';
 import { formatSortedNames } from '../../platform/format-names.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -21,6 +22,8 @@ type GossipMember = {
   address: string | null;
   /** Null if the agent has no current list. */
   peers: ReadonlySet<string> | null;
+  /** Set if its host no longer has the address under which it gossips. */
+  lostAddress: { old: string; now: string } | null;
 };
 
 /** `viewer` does not list `missing`. */
@@ -41,6 +44,7 @@ const listMembers = (cluster: Cluster, hosts: Pick<Hosts, 'findByMember'>): Goss
         isManager: managerStatus !== null,
         address: isKnown ? swarm.nodeAddress : null,
         peers: isKnown && listed && host.status === 'CONNECTED' ? new Set(listed) : null,
+        lostAddress: findLostNodeAddress(host),
       },
     ];
   });
@@ -76,6 +80,21 @@ const findCutOffNodes = (gaps: readonly Gap[], allGaps: readonly Gap[]): GossipM
   return cutOff;
 };
 
+/** An engine keeps advertising the address with which it joined. */
+const explainLostAddress = ({ name, lostAddress }: GossipMember): Pick<Finding, 'cause' | 'next'>[] =>
+  lostAddress
+    ? [
+        {
+          cause: `the address of ${name} changed from ${lostAddress.old} to ${lostAddress.now}, but the other nodes still use the old one, so tasks on one side do not find those on the other`,
+          next: nextStep(
+            `Give ${name} the address ${lostAddress.old} back, or let it leave and join again. Then test the ports`,
+            sh`skep preflight ${name}`,
+            stepView('PREFLIGHT'),
+          ),
+        },
+      ]
+    : [];
+
 const toFinding = (cluster: Cluster, allGaps: readonly Gap[], lastingGaps: readonly Gap[]): Finding => {
   const isLasting = lastingGaps.length > 0;
   const gaps = isLasting ? lastingGaps : allGaps;
@@ -100,6 +119,7 @@ const toFinding = (cluster: Cluster, allGaps: readonly Gap[], lastingGaps: reado
       sh`skep preflight --cluster ${cluster.name} ${names[0] ?? ''}`,
       stepView('PREFLIGHT'),
     ),
+    ...[...cutOff].flatMap(explainLostAddress)[0],
     // Young gaps open no problem, because nodes that restart in turn always leave some. They keep one open.
     graceMs: isLasting ? 0 : Number.POSITIVE_INFINITY,
   };

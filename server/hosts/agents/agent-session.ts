@@ -40,6 +40,7 @@ import type { Channels } from './channels.ts';
 import type { Commands } from './commands.ts';
 import { createConnectionLog } from './connection-log.ts';
 import type { IdentityRule } from './identity-rule.ts';
+import type { RecordReport } from './record-report.ts';
 import type { RejectedAgents } from './rejected-agents.ts';
 import type { RestoreDetector } from './restore-detector.ts';
 import type { ServerIdentity } from './server-identity.ts';
@@ -93,6 +94,7 @@ export type AgentSessionDeps = {
   channels: Channels;
   witnesses: Witnesses;
   identityRule: IdentityRule;
+  recordReport: RecordReport;
   denials: Denials;
   restoreDetector: RestoreDetector;
   notice: (hostId: string, notice: Notice) => Promise<void>;
@@ -121,6 +123,7 @@ export const createAgentSessionFactory = ({
   channels,
   witnesses,
   identityRule,
+  recordReport,
   denials,
   restoreDetector,
   notice,
@@ -224,7 +227,7 @@ export const createAgentSessionFactory = ({
           const { hostId } = requireAttached();
           assertReportSize(input);
           await identityRule.checkReportedEngine(hostId, input);
-          await hosts.storeReport(hostId, input, clock.now());
+          await recordReport(hostId, input);
           return {};
         },
         notice: async (input) => {

@@ -38,3 +38,8 @@ export const FeatureStateEnum = builder.enumType('FeatureState', {
     },
   } satisfies Record<(typeof kernelFeatureStates)[number], { description: string }>,
 });
+
+export const HostRenameFieldEnum = builder.enumType('HostRenameField', {
+  description: 'ADDRESS: the address that the swarm uses, or the only one. More values may be added.',
+  values: ['HOSTNAME', 'ADDRESS'] as const,
+});

@@ -5,9 +5,15 @@ import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { eventCursorField, totalCountField } from '../../graphql/pagination.ts';
 import { isHostInScope } from '../actions.ts';
-import type { FormerHost, Host, Quarantine } from '../host.ts';
+import type { FormerHost, Host, HostRename, Quarantine } from '../host.ts';
 import { getKernelFeatureState, kernelFeatures, missingFeatureMessages } from '../kernel.ts';
-import { FeatureStateEnum, HostStatusEnum, LocalStateEnum, QuarantineReasonEnum } from './enums.ts';
+import {
+  FeatureStateEnum,
+  HostRenameFieldEnum,
+  HostStatusEnum,
+  LocalStateEnum,
+  QuarantineReasonEnum,
+} from './enums.ts';
 
 type Engine = NonNullable<HostReport['engine']>;
 const EngineRef = builder.objectRef<Engine>('Engine').implement({
@@ -113,6 +119,20 @@ const FormerHostRef = builder.objectRef<FormerHost>('FormerHost').implement({
   }),
 });
 
+const HostRenameRef = builder.objectRef<HostRename>('HostRename').implement({
+  description: 'A change of a machine’s hostname or address.',
+  fields: (t) => ({
+    field: t.expose('field', { type: HostRenameFieldEnum }),
+    old: t.exposeString('old'),
+    new: t.exposeString('new'),
+    at: t.field({
+      type: 'DateTime',
+      description: 'When Skep learned of it.',
+      resolve: ({ at }) => new Date(at),
+    }),
+  }),
+});
+
 export const HostRef = builder.objectRef<Host>('Host').implement({
   description:
     'A machine with one Docker Engine and one Skep agent. Identified by the agent’s key and the engine’s id.',
@@ -123,6 +143,10 @@ export const HostRef = builder.objectRef<Host>('Host').implement({
       nullable: true,
       description: 'Null before the first report.',
       resolve: ({ report }) => report?.hostname ?? null,
+    }),
+    renames: t.expose('renames', {
+      type: [HostRenameRef],
+      description: 'The last 20 changes of its hostname and address, newest first.',
     }),
     status: t.expose('status', { type: HostStatusEnum }),
     quarantine: t.expose('quarantine', {

@@ -2,6 +2,7 @@
 // functions are pure.
 
 import { countFreeSlots, findRefusals, type NodeCapacity, type Refusal } from './placement.ts';
+import { formatRename, type RenamedNode } from './renamed-node.ts';
 import type { Cause } from './task-cause.ts';
 import type { TaskRequirements } from './task-requirements.ts';
 
@@ -14,6 +15,8 @@ export type Placement = {
   room: number;
   /** How many of the service's tasks are on nodes now. */
   placed: number;
+  /** Set if a constraint names a node by a hostname that it no longer has. */
+  renamed?: RenamedNode;
 };
 
 /** @param rooms the capacity of all nodes or, for a task of a global service, of its node only. */
@@ -52,13 +55,15 @@ const groupByRefusal = ({ excluded }: Placement): { refusal: Refusal; names: str
 
 /** @param withNames whether to include some of the nodes' names. */
 export const formatExclusionReasons = (placement: Placement, withNames = false): string =>
-  groupByRefusal(placement)
-    .map(({ refusal, names }) => {
-      const listed = names.slice(0, maxNamedNodes).join(', ');
-      const more = names.length > maxNamedNodes ? ` and ${names.length - maxNamedNodes} more` : '';
-      return `${names.length} ${names.length === 1 ? refusal.text : refusal.pluralText}${withNames ? ` (${listed}${more})` : ''}`;
-    })
-    .join(', ');
+  placement.renamed
+    ? formatRename(placement.renamed)
+    : groupByRefusal(placement)
+        .map(({ refusal, names }) => {
+          const listed = names.slice(0, maxNamedNodes).join(', ');
+          const more = names.length > maxNamedNodes ? ` and ${names.length - maxNamedNodes} more` : '';
+          return `${names.length} ${names.length === 1 ? refusal.text : refusal.pluralText}${withNames ? ` (${listed}${more})` : ''}`;
+        })
+        .join(', ');
 
 /**
  * Returns a text such as `none of the 12 nodes can run it: 9 lack disk=ssd, 3 are drained`, or null if a node
@@ -69,6 +74,7 @@ export const explainUnschedulable = (placement: Placement): Pick<Cause, 'summary
   const [first] = excluded;
   if (!first || excluded.length < nodes) return null;
   const explain = (summary: string, reasons: string) => ({ summary, text: `${summary}: ${reasons}` });
+  if (placement.renamed) return explain('no node can run it', formatRename(placement.renamed));
   const details = first.refusals.map(({ detail }) => detail).join(' and ');
   if (nodes === 1) return explain('no node can run it', `${first.hostname} ${details}`);
   const [largest] = groupByRefusal(placement);

@@ -4,6 +4,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { ExcludedNode, Placement } from './explain-placement.ts';
 import type { Refusal } from './placement.ts';
+import { suggestNewHostname } from './renamed-node.ts';
 
 type ServiceRef = { cluster: string; service: string };
 
@@ -53,7 +54,7 @@ export const suggestStopFirst = ({ excluded }: Placement, serviceRef: ServiceRef
  * @param lastNodeId where the service ran last, and so where its data is.
  */
 export const suggestPlacementStep = (
-  { nodes: nodeCount, excluded, placed }: Placement,
+  { nodes: nodeCount, excluded, placed, renamed }: Placement,
   { cluster, service }: ServiceRef,
   lost: readonly string[] = [],
   lastNodeId: string | null = null,
@@ -64,6 +65,7 @@ export const suggestPlacementStep = (
       cluster,
       service,
     });
+  if (renamed) return suggestNewHostname(renamed, { cluster, service });
   const nearMisses = findNearMisses(excluded);
   const unlabelled = nearMisses.filter(({ label }) => label);
   const first = unlabelled.find(({ node }) => node.id === lastNodeId) ?? unlabelled[0];

@@ -2,6 +2,7 @@
 // node accepts it.
 
 import type { Clock } from '../../../shared/clock.ts';
+import type { Hosts } from '../../hosts/registry.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -15,6 +16,7 @@ import type { ImpactTask } from '../nodes/impact/state.ts';
 import { type FindLabelLoss, formatLabelLoss } from '../nodes/label-history.ts';
 import { computeCapacities, isEligibleNode, type NodeCapacity } from '../nodes/placement.ts';
 import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
+import { findRenamedNode } from '../nodes/renamed-node.ts';
 import { type Cause, getTaskCause } from '../nodes/task-cause.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../nodes/task-requirements.ts';
 import { isDelayed, isEnding, type Task } from '../nodes/tasks.ts';
@@ -80,12 +82,14 @@ type ClusterCache = {
 
 export const createTaskExplainer = ({
   clusters,
+  hosts,
   state,
   findLabelLoss,
   clock,
 }: {
   clock: Clock;
   clusters: Clusters;
+  hosts: Hosts;
   state: SwarmState;
   findLabelLoss: FindLabelLoss;
 }): TaskExplainer => {
@@ -93,6 +97,28 @@ export const createTaskExplainer = ({
   const getAddressUsage = createAddressUsageCache(state, clusters);
   state.onChange((clusterId) => void cacheByCluster.delete(clusterId));
   clusters.onForgotten((clusterId) => void cacheByCluster.delete(clusterId));
+  hosts.onChange(({ renames }, before) => {
+    if (before && renames !== before.renames) cacheByCluster.clear();
+  });
+
+  const findLastNodeId = (clusterId: string, serviceId: string | null | undefined): string | null =>
+    (serviceId ? state.tasks(clusterId, serviceId) : [])
+      .filter(({ containerId }) => containerId !== null)
+      .sort((a, b) => b.createdAt.localeCompare(a.createdAt))[0]?.nodeId ?? null;
+
+  const place = (
+    clusterId: string,
+    requirements: TaskRequirements,
+    serviceId: string | null,
+    capacities: readonly NodeCapacity[],
+  ): Placement => {
+    const placement = computePlacement(requirements, serviceId, capacities);
+    const nodes = placement.excluded.length === placement.nodes && clusters.find(clusterId)?.nodes;
+    const renamed =
+      nodes &&
+      findRenamedNode(hosts, nodes, requirements.constraints, () => findLastNodeId(clusterId, serviceId));
+    return renamed ? { ...placement, renamed } : placement;
+  };
 
   /** @param excludedServiceId the service whose tasks are not counted. */
   const getCurrentCapacities = (clusterId: string, excludedServiceId: string | null): NodeCapacity[] =>
@@ -138,7 +164,8 @@ export const createTaskExplainer = ({
     const key = JSON.stringify([serviceId, nodeId, requirements, stacks]);
     const found =
       placements.get(key) ??
-      computePlacement(
+      place(
+        clusterId,
         requirements,
         serviceId,
         withVisibleNames(
@@ -176,14 +203,11 @@ export const createTaskExplainer = ({
     const loss =
       label && stacks === null ? await findLabelLoss([...(clusterNodes?.values() ?? [])], label) : null;
     const lostNodeIds = loss?.nodes.map(({ id }) => id);
-    const serviceId = state.service(cluster, service)?.id;
-    const [lastRun] = (serviceId ? state.tasks(cluster, serviceId) : [])
-      .filter(({ containerId }) => containerId !== null)
-      .sort((a, b) => b.createdAt.localeCompare(a.createdAt));
+    const lastNodeId = findLastNodeId(cluster, state.service(cluster, service)?.id);
     return {
       summary: explanation.summary,
       text: `${explanation.text}${loss && label ? `. ${formatLabelLoss(loss, label)}` : ''}`,
-      next: suggestPlacementStep(found, { cluster, service }, lostNodeIds, lastRun?.nodeId),
+      next: suggestPlacementStep(found, { cluster, service }, lostNodeIds, lastNodeId),
       excluded,
       nodes,
     };
@@ -221,7 +245,8 @@ export const createTaskExplainer = ({
       const capacities = hasTasks
         ? getCurrentCapacities(clusterId, replacedServiceId)
         : getClusterCache(clusterId).capacities;
-      return computePlacement(
+      return place(
+        clusterId,
         requirements,
         replacedServiceId,
         withVisibleNames(clusterId, capacities, stacks),

@@ -43,6 +43,16 @@ const MissingKernelFeatures = ({ kernel }: { kernel: NonNullable<HostDetails['ke
   </details>
 );
 
+const RenameList = ({ renames }: Pick<HostDetails, 'renames'>) => (
+  <>
+    {renames.map(({ old, new: next, at }) => (
+      <div key={`${at} ${old}`}>
+        {old} → {next}, <Timestamp at={at} />
+      </div>
+    ))}
+  </>
+);
+
 export const LabelsSection = ({ node: { labels } }: { node: NodeDetails }) => (
   <Section title="Labels">
     {labels.length === 0 ? <p className="quiet">None.</p> : <Tags tags={labels.map(formatLabel)} />}
@@ -55,6 +65,10 @@ export const MachineSection = ({ node, host }: { node: NodeDetails | null; host:
   const manager = node?.managerStatus;
   const plugins = node?.plugins.filter(({ type }) => type === 'Volume' || type === 'Network');
   const otherAddresses = host?.addresses.filter(({ address }) => address !== node?.status.address);
+  const showRenames = (field: HostDetails['renames'][number]['field']) => {
+    const renames = host?.renames.filter((rename) => rename.field === field) ?? [];
+    return renames.length > 0 ? <RenameList renames={renames} /> : null;
+  };
   return (
     <Section title="Machine">
       <DescriptionList
@@ -62,6 +76,8 @@ export const MachineSection = ({ node, host }: { node: NodeDetails | null; host:
           Address: node?.status.address,
           [node ? 'Other addresses' : 'Addresses']:
             otherAddresses?.map(({ address, interface: name }) => `${address} (${name})`).join(', ') || null,
+          'Address changed': showRenames('ADDRESS'),
+          'Hostname changed': showRenames('HOSTNAME'),
           Engine: host?.engineFailure ?? engine?.version ?? node?.engineVersion,
           System: engine?.operatingSystem ?? node?.platform.os,
           Architecture: node?.platform.architecture ?? engine?.architecture,

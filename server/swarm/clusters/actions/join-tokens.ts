@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { GetClusterScope } from '../../../hosts/actions.ts';
+import type { Hosts } from '../../../hosts/registry.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../../operations/action-result.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
@@ -12,6 +13,7 @@ import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import type { TokenRole } from '../cluster.ts';
 import { findCluster } from '../find.ts';
+import { findMovedManager, warnAboutMovedManager } from '../health/moved-manager.ts';
 import { changeThroughManager } from '../managers/change-through-manager.ts';
 import { type ManagerDeps, queryManager } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
@@ -64,7 +66,7 @@ const recordTokenTime = (
 export const revealJoinTokenMutation = defineMutation('revealJoinToken', 'secret:reveal', tokenInputSchema);
 
 /** This also works on a cluster that is not adopted, because reading changes nothing. */
-export const revealJoinTokenAction = (deps: SpecDeps & JoinPermissionDeps) =>
+export const revealJoinTokenAction = (deps: SpecDeps & JoinPermissionDeps & { hosts: Hosts }) =>
   defineAction({
     ...revealJoinTokenMutation,
     ...tokenActionBase(deps),
@@ -74,6 +76,8 @@ export const revealJoinTokenAction = (deps: SpecDeps & JoinPermissionDeps) =>
       if (refusal) throw refusal;
       const cluster = deps.clusters.find(plan.cluster);
       if (cluster) deps.managers.requireFirst(cluster);
+      const moved = cluster && findMovedManager(cluster, deps.hosts);
+      return { warnings: moved?.isEvident ? [warnAboutMovedManager(moved)] : [] };
     },
     execute: (run, { cluster: id, role }) =>
       runSingleTarget(run, async () => {
