@@ -42,11 +42,14 @@ export const filterRows = <Row>(
   }
   return rows.filter((row) => {
     const tests = getTests(row);
-    return [...valuesByName].every(([name, values]) => {
+    // Every value is tested, so that a wrong one is reported even if another decides the match.
+    const results = [...valuesByName].map(([name, values]) => {
       const test = Object.hasOwn(tests, name) ? tests[name] : undefined;
       if (!test) throw usageError(`Unknown filter '${name}'; use ${Object.keys(tests).join(', ')}.`);
-      return name.endsWith('label') ? values.every(test) : values.some(test);
+      const matches = values.map((value) => test(value));
+      return name.endsWith('label') ? matches.every(Boolean) : matches.some(Boolean);
     });
+    return results.every(Boolean);
   });
 };
 

@@ -29,7 +29,7 @@ export const newestFields = [
 ];
 
 /** The fields of that sort that 0.3.0 lacks too. */
-export const fieldsAfter030 = ['failedDeployment', 'additionalPermissions', 'stepsAfterRebuild'];
+export const fieldsAfter030 = ['failedDeployment', 'additionalPermissions', 'stepsAfterRebuild', 'unchanged'];
 
 /** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */
 export const fragmentsAfter030 = [

@@ -250,6 +250,12 @@ export const reportResult = async <Payload>(
   return status;
 };
 
+/** Says that a command found everything as requested. Standard output stays as Docker prints it. */
+export const reportUnchanged = (session: Session, operations: readonly OperationFieldsFragment[]): void => {
+  const isUnchanged = operations.every(({ unchanged, dryRun }) => unchanged && !dryRun);
+  if (isUnchanged && !session.quiet && session.format !== 'json') session.err('Nothing changed.');
+};
+
 /** Performs an action and prints its result. */
 export const runAction = async <Input extends CommonInput, Payload extends MutationPayload>(
   session: Session,
@@ -257,5 +263,9 @@ export const runAction = async <Input extends CommonInput, Payload extends Mutat
   actionInput: Omit<Input, keyof CommonInput>,
   options: ActionOptions,
   lines?: (operation: OperationFieldsFragment, answer: Payload) => readonly string[],
-): Promise<ExitStatus> =>
-  reportResult(session, await performAction(session, document, actionInput, options), lines);
+): Promise<ExitStatus> => {
+  const result = await performAction(session, document, actionInput, options);
+  const status = await reportResult(session, result, lines);
+  reportUnchanged(session, [result.operation]);
+  return status;
+};

@@ -9,7 +9,7 @@ import {
 import { isUnknownQueryError } from '../older-server.ts';
 import { toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
-import { performAction, reportResult } from '../run-action.ts';
+import { performAction, reportResult, reportUnchanged } from '../run-action.ts';
 import type { Session } from '../session.ts';
 
 type Report = AdoptionReportFieldsFragment;
@@ -81,6 +81,7 @@ export const addClusterAdopt = (runtime: CliRuntime, cluster: Command): void => 
       const { operation, payload } = await performAction(session, AdoptClusterDocument, input, options);
       const result = { operation, payload: { ...payload, adoptionReport } };
       const status = await reportResult(session, result, () => [options.name ?? name]);
+      reportUnchanged(session, [operation]);
       // Scripts read the name of the adopted cluster from standard output.
       const print = options.dryRun ? session.out : session.err;
       if (adoptionReport && status === 'succeeded' && session.format !== 'json' && !session.quiet)

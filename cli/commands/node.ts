@@ -18,6 +18,7 @@ import {
   NodesDocument,
   type NodesQuery,
   NodeTasksDocument,
+  type OperationFieldsFragment,
   PromoteNodesDocument,
   RemoveNodesDocument,
   SetNodeAvailabilityDocument,
@@ -29,6 +30,7 @@ import {
   filterRows,
   hasLabel,
   type ListOptions,
+  matchesEnum,
   startsWith,
 } from '../list-filters.ts';
 import { fetchLastChanges } from '../node-changes.ts';
@@ -46,7 +48,7 @@ import {
   resolveNodeRefs,
   toNodesInput,
 } from '../resolve-names.ts';
-import { runAction } from '../run-action.ts';
+import { type ActionResult, performAction, reportResult, reportUnchanged, runAction } from '../run-action.ts';
 import { runInSequence } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
 import { parseEnum, parseLabel } from '../values.ts';
@@ -78,9 +80,16 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
       summary: 'List nodes',
       aliases: ['list'],
       template: true,
-      examples: ['node ls', 'node ls --filter role=manager -q', "node ls --format '{{.Hostname}}'"],
+      examples: [
+        'node ls',
+        'node ls --filter role=manager -q',
+        'node ls --filter status=down',
+        "node ls --format '{{.Hostname}}'",
+      ],
     },
-    addFilterOption('id, name, label, node.label, engine.label, membership or role=manager'),
+    addFilterOption(
+      'id, name, label, node.label, engine.label, membership, role=manager, status=down or availability=drain',
+    ),
     async (session, _, { filter }) => {
       const nodes = filterRows(await fetchNodes(session), filter, getFilterTests);
       const host = await getSelectedHost(session);
@@ -225,20 +234,33 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
       if (!availability && !labelAdd && !labelRm && !role)
         throw usageError('Nothing to change.', 'Use --availability, --label-add, --label-rm or --role');
       const input = await toNodesInput(session, names);
-      const actions = [];
+      const changes: (() => Promise<ActionResult<unknown>>)[] = [];
       if (labelAdd || labelRm)
-        actions.push(() =>
-          runAction(session, UpdateNodeLabelsDocument, { ...input, set: labelAdd, remove: labelRm }, options),
+        changes.push(() =>
+          performAction(
+            session,
+            UpdateNodeLabelsDocument,
+            { ...input, set: labelAdd, remove: labelRm },
+            options,
+          ),
         );
       if (availability)
-        actions.push(() =>
-          runAction(session, SetNodeAvailabilityDocument, { ...input, availability }, options),
+        changes.push(() =>
+          performAction(session, SetNodeAvailabilityDocument, { ...input, availability }, options),
         );
-      if (role === 'MANAGER') actions.push(() => runAction(session, PromoteNodesDocument, input, options));
-      if (role === 'WORKER') actions.push(() => runAction(session, DemoteNodesDocument, input, options));
+      if (role === 'MANAGER')
+        changes.push(() => performAction(session, PromoteNodesDocument, input, options));
+      if (role === 'WORKER') changes.push(() => performAction(session, DemoteNodesDocument, input, options));
+      const operations: OperationFieldsFragment[] = [];
+      const actions = changes.map((perform) => async () => {
+        const result = await perform();
+        operations.push(result.operation);
+        return reportResult(session, result);
+      });
       const status = await runInSequence(session, options, actions);
       if (status === 'succeeded' && !options.dryRun && session.format === 'table')
         for (const name of names) session.out(name);
+      reportUnchanged(session, operations);
       return status;
     },
   );
@@ -310,5 +332,7 @@ const getFilterTests = (node: NodeRow) => ({
   'engine.label': (text: string) => hasLabel(node.engineLabels, text),
   // Docker lists only nodes that are accepted members.
   membership: (text: string) => text === 'accepted',
-  role: (text: string) => node.role === text.toUpperCase(),
+  role: matchesEnum(node.role, ['MANAGER', 'WORKER']),
+  status: matchesEnum(node.status.state, ['READY', 'DOWN', 'DISCONNECTED', 'UNKNOWN']),
+  availability: matchesEnum(node.availability, ['ACTIVE', 'PAUSE', 'DRAIN']),
 });

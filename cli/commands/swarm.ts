@@ -23,9 +23,10 @@ import {
   UpdateClusterDocument,
 } from '../generated/documents.ts';
 import { hasWarning } from '../output/format-operation.ts';
+import { checkRepeatedInit } from '../repeated-init.ts';
 import { fetchAllHosts, resolveCluster, resolveHost, resolveHostsOrSelected } from '../resolve-names.ts';
 import { revealSecret } from '../reveal-secret.ts';
-import { performAction, reportResult, runAction } from '../run-action.ts';
+import { performAction, reportResult, reportUnchanged, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
 import { asText, parseCount, parseEnum, parseLabel } from '../values.ts';
@@ -33,7 +34,7 @@ import { addSwarmSettingsCommands } from './swarm-settings.ts';
 
 /**
  * Selects the host for `swarm init`: the named host, the one with the advertised address, or the only
- * connected one that is not in a swarm.
+ * connected one that is not in a swarm. A sole host is selected in any case, so that the command can be repeated.
  */
 const selectInitHost = async (
   session: Session,
@@ -46,7 +47,10 @@ const selectInitHost = async (
   const bareAddress = address?.replace(/^\[(.*)\](:\d+)?$/, '$1').replace(/^([^:]+):\d+$/, '$1');
   const candidates =
     bareAddress === undefined
-      ? hosts.filter(({ status, swarm }) => status === 'CONNECTED' && swarm?.localState === 'INACTIVE')
+      ? hosts.filter(
+          ({ status, swarm }) =>
+            status === 'CONNECTED' && (swarm?.localState === 'INACTIVE' || hosts.length === 1),
+        )
       : hosts.filter(({ addresses }) =>
           addresses.some((entry) => entry.address === bareAddress || entry.interface === bareAddress),
         );
@@ -136,6 +140,16 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
         autolock,
       };
       const result = await performAction(session, InitClusterDocument, input, options);
+      if (result.operation.unchanged && result.operation.cluster) {
+        const { cluster } = result.operation;
+        const nodeId = (await resolveHost(session, host.id)).swarm?.nodeId ?? '';
+        await checkRepeatedInit(session, { cluster, nodeId }, options);
+        const status = await reportResult(session, result, () => [
+          session.quiet ? nodeId : `This node (${nodeId}) is already a manager of ${cluster.name}.`,
+        ]);
+        reportUnchanged(session, [result.operation]);
+        return status;
+      }
       const node =
         result.operation.state === 'SUCCEEDED' && !options.dryRun
           ? ((await resolveHost(session, host.id)).swarm?.nodeId ?? '')
@@ -209,7 +223,7 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
         .option('--advertise-addr <address>', 'advertised address')
         .option('--listen-addr <address>', 'listen address')
         .option('--data-path-addr <address>', 'address for container traffic')
-        .addOption(repeatableParsedOption('--label-add <key[=value]>', 'label for the new nodes', parseLabel))
+        .addOption(repeatableParsedOption('--label-add <key[=value]>', 'label for the nodes', parseLabel))
         .option('--restore', 'restore the labels and availability that the host had as a node before')
         .addOption(parsedOption('--token <token>', 'not supported: agents need no token', asText)),
     async (session, [address], options) => {
@@ -233,9 +247,12 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
       return runAction(session, JoinHostsDocument, input, options, (operation) =>
         hosts.map(({ id, name }) => {
           const subject = hosts.length > 1 ? name : 'This node';
-          return hasWarning(operation, 'ALREADY_MEMBER', id)
-            ? `${subject} is already part of the swarm.`
-            : `${subject} joined a swarm as a ${(role ?? 'WORKER').toLowerCase()}.`;
+          if (!hasWarning(operation, 'ALREADY_MEMBER', id))
+            return `${subject} joined a swarm as a ${(role ?? 'WORKER').toLowerCase()}.`;
+          // Servers up to 0.3.0 never change a member, and do not report the field.
+          return operation.targets.some((target) => target.id === id && target.unchanged === false)
+            ? `${subject} was already part of the swarm, and was updated.`
+            : `${subject} is already part of the swarm.`;
         }),
       );
     },
@@ -289,7 +306,10 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
       return runAction(session, LeaveSwarmDocument, input, options, (operation) =>
         hosts.map(({ id, name }) => {
           const nodeStays = ['NODE_COPIED', 'DATA_STAYS'].some((code) => hasWarning(operation, code, id));
-          return hosts.length > 1 || nodeStays ? `${name} left the swarm.` : 'Node left the swarm.';
+          const subject = hosts.length > 1 || nodeStays ? name : 'Node';
+          return hasWarning(operation, 'NOT_IN_SWARM', id)
+            ? `${subject} is not part of a swarm.`
+            : `${subject} left the swarm.`;
         }),
       );
     },

@@ -18,6 +18,8 @@ export type Target = {
   name: string;
   state: TargetState;
   failure: FailureInfo | null;
+  /** It was already as requested (unchanged.ts). */
+  unchanged?: true;
 };
 
 export type Step = {

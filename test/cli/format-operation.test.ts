@@ -11,6 +11,7 @@ const failed: OperationFieldsFragment = {
   action: 'rollMaintenance',
   state: 'FAILED',
   dryRun: false,
+  unchanged: false,
   reason: 'patch',
   overrides: ['MANAGER_OUTAGE'],
   startedAt: '2026-01-01T00:00:00Z',
@@ -93,6 +94,7 @@ it('starts with the cause of a partial failure, also if an older server sends on
     kind: 'NODE',
     id: name,
     name,
+    unchanged: false,
     state: message === null ? ('SUCCEEDED' as const) : ('FAILED' as const),
     failure: message === null ? null : { code: 'NOT_BACK', message, hint: null },
   });

@@ -321,6 +321,9 @@ export const createCommands = ({
       await failpoint('command.beforeSend');
       return send(targetHostId, id);
     },
+    /** Whether an earlier process stored this step's command, which may then have taken effect. */
+    hasPrevious: async ({ resumed, operation: { id: operationId } }: Run, step: string): Promise<boolean> =>
+      resumed && (await db.read.command.count({ where: { operationId, step } })) > 0,
     /**
      * Lists the commands that an earlier process sent for this operation, in order, for actions that cannot
      * resend them. Missing results are requested from the agent. A command that never reached the agent

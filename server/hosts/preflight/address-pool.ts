@@ -8,8 +8,8 @@ import { type Finding, warningFinding } from './readiness.ts';
 /** The options of `docker swarm init`. Null means Docker's default. */
 export type AddressPool = { defaultAddrPool: readonly string[] | null; subnetSize: number | null };
 
-const defaultPool = '10.0.0.0/8';
-const defaultSize = 24;
+export const defaultAddressPool = '10.0.0.0/8';
+export const defaultSubnetSize = 24;
 /** 256 networks are more than most swarms ever have. */
 const likelyBits = 8;
 /** The first of these pools that no host is in is recommended. */
@@ -34,9 +34,9 @@ export const checkAddressPool = (
   hosts: readonly Host[],
   { defaultAddrPool, subnetSize }: AddressPool = { defaultAddrPool: null, subnetSize: null },
 ): Finding[] => {
-  const pool = defaultAddrPool?.[0] ?? defaultPool;
+  const pool = defaultAddrPool?.[0] ?? defaultAddressPool;
   const [start = '', length = ''] = pool.split('/');
-  const size = subnetSize ?? defaultSize;
+  const size = subnetSize ?? defaultSubnetSize;
   const likely = `${start}/${Math.max(Number(length), size - likelyBits)}`;
   const within = describeHostsInSubnet(hosts, likely);
   if (within === null) return [];

@@ -10,6 +10,7 @@ import { addFindingFields, resolveFindingMessage } from '../../graphql/finding.t
 import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
 import { withPlace } from '../../graphql/next-step.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
+import { isUnchangedOperation } from '../unchanged.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
 import { ImpactRef } from './impact.ts';
 
@@ -25,6 +26,10 @@ export const OperationTargetRef = builder.objectRef<Target>('OperationTarget').i
     name: t.exposeString('name'),
     state: t.expose('state', { type: TargetStateEnum }),
     failure: t.expose('failure', { type: FailureRef, nullable: true }),
+    unchanged: t.boolean({
+      description: 'It was already as requested. See `Operation.unchanged`.',
+      resolve: ({ unchanged }) => unchanged === true,
+    }),
   }),
 });
 
@@ -123,6 +128,11 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
     action: t.exposeString('action', { description: 'Name of the mutation.' }),
     state: t.expose('state', { type: OperationStateEnum }),
     dryRun: t.exposeBoolean('dryRun', { description: 'Only checked: nothing was changed or recorded.' }),
+    unchanged: t.boolean({
+      description:
+        'It succeeded without a change, because all targets were already as requested. A dry run predicts this. Reported by initCluster, adoptCluster, renameCluster, updateCluster, joinHosts, leaveSwarm, promoteNodes, demoteNodes, updateNodeLabels, setNodeAvailability and drainNodes; false for other mutations.',
+      resolve: isUnchangedOperation,
+    }),
     stack: t.exposeString('stack', {
       nullable: true,
       description: 'Null if it concerns no stack, or several.',

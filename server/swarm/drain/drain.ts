@@ -7,6 +7,7 @@ import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
+import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -62,8 +63,10 @@ export const drainNodesAction = (deps: DrainDeps) => {
         .validate(run.operation, state.nodes, [node])
         .filter(({ guard }) => guard === 'LAST_ACTIVE_NODE');
       checkGuards({ guards }, run.operation);
-      if (node.availability === 'DRAIN')
+      if (node.availability === 'DRAIN') {
+        markUnchanged(run, target);
         run.warn({ code: 'ALREADY_DRAINED', message: `${target.name} was already in drain`, target: nodeId });
+      }
     }
     const restored =
       node && (await startDrain(deps, run, plan, { node, earlier, purpose: 'DRAIN', deadline }));
@@ -98,6 +101,10 @@ export const drainNodesAction = (deps: DrainDeps) => {
       const state = await change.readForChange(plan.clusterId);
       const targets = requireNodes(state, plan.nodeIds);
       if (targets.some(({ availability }) => availability !== 'DRAIN')) change.assertAllowed(plan.clusterId);
+      predictUnchanged(
+        operation,
+        targets.filter(({ availability }) => availability === 'DRAIN'),
+      );
       // The nodes are locked, so no other operation changes their availability from here on.
       plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
       const preview = await validateDrain(

@@ -5,11 +5,13 @@ import type { ListClusterNetworks } from '../../hosts/preflight/address-pool.ts'
 import type { ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import type { Authorize } from '../../operations/action.ts';
 import type { PermissionHintDeps } from '../../operations/needs-permission.ts';
+import type { Database } from '../../platform/database/database.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import type { RoleDeps } from '../nodes/roles.ts';
 
 export type MembershipDeps = ObjectDeps &
   Omit<RoleDeps, 'find'> & {
+    db: Database;
     agentConnections: AgentConnections;
     probePorts: ProbePorts;
     networksOf: ListClusterNetworks;

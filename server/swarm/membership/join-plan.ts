@@ -4,8 +4,9 @@ import * as z from 'zod';
 import type { Host } from '../../hosts/host.ts';
 import { optional } from '../../operations/input.ts';
 import { joinAddressFields } from '../clusters/actions/init.ts';
+import type { ObservedNode } from '../clusters/cluster.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
-import type { Availability } from '../clusters/observe/observation.ts';
+import type { Availability, NodeRole } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { labelsInputSchema } from '../nodes/labels.ts';
 
@@ -19,7 +20,7 @@ export const joinInputSchema = z
   .object({
     cluster: z.string().min(1),
     hosts: z.array(hostInputSchema).min(1, 'must name at least one host').max(1_000),
-    role: optional(z.enum(['WORKER', 'MANAGER']), 'WORKER' as const),
+    role: optional(z.enum(['WORKER', 'MANAGER'])),
     availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN'])),
     restore: optional(z.boolean(), false),
   })
@@ -27,12 +28,14 @@ export const joinInputSchema = z
     message: 'names a host twice',
     path: ['hosts'],
   });
-type Input = z.infer<typeof joinInputSchema>;
-/** `kept` is the availability of the host's previous node. It is restored if the input sets none. */
-export type JoinPlan = Omit<Input, 'hosts'> & {
-  hosts: (Input['hosts'][number] & { kept?: Availability })[];
-  /** Set if the caller may not add nodes in this role, and passed validation because all hosts were members. */
-  isRepeatOnly?: true;
+export type JoinInput = z.infer<typeof joinInputSchema>;
+/** `kept` is the availability of the host's previous node. A new node gets it if the input sets none. */
+export type PlannedHost = JoinInput['hosts'][number] & { kept?: Availability };
+export type JoinPlan = Omit<JoinInput, 'hosts' | 'role'> & {
+  hosts: PlannedHost[];
+  role: NodeRole;
+  /** Set if the input restores settings and names no role. A member may then have either. */
+  isAnyRole?: true;
 };
 
 /** Returns the host's node id if it is already a member of the cluster. */
@@ -44,3 +47,7 @@ export const findMemberNodeId = (host: Host, clusters: Clusters, clusterId: stri
     ? nodeId
     : null;
 };
+
+/** Returns the host's node as it was last read, if the host is a member of the cluster. */
+export const findMemberNode = (host: Host, clusters: Clusters, clusterId: string): ObservedNode | null =>
+  clusters.find(clusterId)?.nodes.get(findMemberNodeId(host, clusters, clusterId) ?? '') ?? null;

@@ -30,6 +30,13 @@ export type JoiningHost = {
   dataPathAddr: string | null;
 };
 
+export type JoinPortsResult = {
+  guards: Guard[];
+  warnings: Warning[];
+  /** What the probes showed about the managers' own port, or null if none could test it. */
+  isManagerPortOpen: boolean | null;
+};
+
 /** Hosts beyond this number are not probed, and a warning reports that. */
 const maxProbed = 200;
 
@@ -122,7 +129,7 @@ export const validateJoinPorts = async ({
   asManagers: boolean;
   hosts: readonly Host[];
   isConnected: (host: Host) => boolean;
-}): Promise<{ guards: Guard[]; warnings: Warning[] }> => {
+}): Promise<JoinPortsResult> => {
   const managers = toManagerEndpoints(state, hosts, isConnected);
   const probed = joining.slice(0, maxProbed);
   const ends: ProbeEnd[] = [...managers, ...probed.map((entry) => toJoiningEndpoint(entry, managers))];
@@ -167,7 +174,12 @@ export const validateJoinPorts = async ({
     ),
   ];
   const withoutAddress = ends.slice(managers.length).filter(({ address }) => address === null);
+  const managerLinks = found.filter(
+    ({ to, port, result }) => managers[to]?.port === port && result !== 'UNTESTABLE',
+  );
   return {
+    isManagerPortOpen:
+      managerLinks.length === 0 ? null : managerLinks.some(({ result }) => result === 'OPEN'),
     guards: findings.filter(({ severity }) => severity === 'BLOCKS').map(toGuard),
     warnings: [
       ...findings.filter(({ severity }) => severity === 'WARNS').map(toWarning),

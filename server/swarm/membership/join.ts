@@ -3,20 +3,25 @@
 
 import { findHost } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
-import { defineAction, type ResolvedAction, type Run } from '../../operations/action.ts';
+import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
+import type { Target } from '../../operations/operation.ts';
+import { markUnchanged } from '../../operations/unchanged.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { defaultListenAddr } from '../clusters/actions/init.ts';
+import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
 import { readJoinToken } from '../clusters/actions/join-tokens.ts';
 import { anyValue, joinedPath } from '../clusters/changes/attribution.ts';
-import { findCluster } from '../clusters/find.ts';
 import { setAvailability, toEngineAvailability } from '../nodes/availability.ts';
-import { dedupeLabels, hasLabels } from '../nodes/labels.ts';
+import { updateLabels } from '../nodes/labels.ts';
+import type { NodeEffectDeps } from '../nodes/node-effect.ts';
+import { orderPromotions, sortTargets } from '../nodes/roles.ts';
 import type { MembershipDeps } from './deps.ts';
-import { findMemberNodeId, type JoinPlan, joinInputSchema } from './join-plan.ts';
-import { findPreviousNode } from './previous-node.ts';
-import { findRoleRefusal, validateJoin } from './validate-join.ts';
+import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
+import { listMembers, updateMember } from './repeated-join.ts';
+import { resolveJoin } from './resolve-join.ts';
+import { validateJoin } from './validate-join.ts';
 
 /**
  * A join responds in 0.1 to 0.7 seconds, or in 20 with a wrong address. The node then appears within a
@@ -25,10 +30,12 @@ import { findRoleRefusal, validateJoin } from './validate-join.ts';
 const observeTimeoutMs = 60_000;
 const joinTimeoutMs = 75_000;
 
+const toJoinStep = (hostId: string): string => `join:${hostId}`;
+
 export const joinHostsMutation = defineMutation('joinHosts', 'host:join', joinInputSchema);
 
-export const joinHostsAction = (deps: MembershipDeps) => {
-  const { clusters, hosts, commands, read, change } = deps;
+export const joinHostsAction = (deps: MembershipDeps & NodeEffectDeps) => {
+  const { clusters, hosts, commands, read } = deps;
 
   /**
    * Makes the engine join.
@@ -37,7 +44,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
   const join = async (
     run: Run,
     plan: JoinPlan,
-    requested: JoinPlan['hosts'][number],
+    requested: PlannedHost,
     availability: string,
   ): Promise<string> => {
     const hostId = requested.host;
@@ -50,7 +57,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
     const { outcome, result } = await changeHost(commands, {
       run,
       hostId,
-      step: `join:${hostId}`,
+      step: toJoinStep(hostId),
       body: {
         kind: 'JoinSwarm',
         token,
@@ -105,77 +112,78 @@ export const joinHostsAction = (deps: MembershipDeps) => {
       () =>
         new Failure(
           'NOT_OBSERVED',
-          'the engine has joined, but its node did not become Ready in time',
+          `the engine has joined, but its node did not become ${plan.role === 'WORKER' ? 'Ready' : 'a reachable manager'} in time`,
           'check the node: skep node ls',
         ),
       { timeoutMs: observeTimeoutMs, intervalMs: 50 },
     );
 
+  const joinNewNode = async (
+    run: Run,
+    plan: JoinPlan,
+    requested: PlannedHost,
+    memberId: string | null,
+  ): Promise<void> => {
+    const { host: hostId, labels } = requested;
+    const availability = plan.availability ?? requested.kept ?? 'ACTIVE';
+    const initialAvailability = toEngineAvailability(labels.length > 0 ? 'DRAIN' : availability);
+    const nodeId =
+      memberId ??
+      (await run.step(
+        'join',
+        hostId,
+        () => join(run, plan, requested, initialAvailability),
+        (id) => `node ${id}`,
+      ));
+    await run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, nodeId));
+    await hosts.change(hostId, { membership: { nodeId, clusterId: plan.cluster } }, run.operation.id);
+    if (labels.length === 0) return;
+    await updateLabels(deps, run, plan.cluster, nodeId, { set: labels, remove: [] });
+    await setAvailability(deps, run, plan.cluster, nodeId, availability);
+  };
+
+  const joinTarget = async (run: Run, plan: JoinPlan, target: Target): Promise<void> => {
+    const requested = plan.hosts.find(({ host }) => host === target.id);
+    const host = requested && hosts.find(requested.host);
+    if (!requested || !host) throw new Failure('NOT_FOUND', `no host ${target.name}`);
+    const nodeId = findMemberNodeId(host, clusters, plan.cluster);
+    // After a restart, only the stored command tells a node of this operation from one that was there before.
+    const hasStarted = await commands.hasPrevious(run, toJoinStep(host.id));
+    if (nodeId === null || hasStarted) {
+      // The host may have been a member during validation.
+      if (!hasStarted) authorizeJoinRole(deps, run.operation.actor, plan);
+      return joinNewNode(run, plan, requested, nodeId);
+    }
+    const isChanged = await updateMember(deps, run, plan, { host, requested, nodeId });
+    await waitUntilReady(run, plan, host.id, nodeId);
+    if (!isChanged) markUnchanged(run, target);
+  };
+
+  /** Members are promoted last, in the order of promoteNodes. */
+  const sortPromotions = async (run: Run, plan: JoinPlan): Promise<void> => {
+    const hostIds = new Map(listMembers(deps, plan).map(({ node, host }) => [node.id, host.id]));
+    if (hostIds.size < 2) return;
+    const nodeIds = await orderPromotions(deps, plan.cluster, [...hostIds.keys()]);
+    sortTargets(
+      run,
+      nodeIds.flatMap((id) => hostIds.get(id) ?? []),
+    );
+  };
+
   return defineAction({
     ...joinHostsMutation,
-    affectsTasks: false,
     namedTargets: ({ hosts: requested }) => requested.map(({ host }) => ({ kind: 'HOST', name: host })),
-    resolve: async (plan, requester): Promise<ResolvedAction<JoinPlan>> => {
-      const cluster = findCluster(clusters, plan.cluster, deps.scopeOf, requester);
-      const found = plan.hosts.map(({ host }) => findHost(hosts, host, deps.scopeOf(requester)));
-      const restored = plan.hosts.map((requested, index) => {
-        const host = found[index];
-        const previous = host && findPreviousNode(cluster, host);
-        return previous
-          ? {
-              ...requested,
-              labels: dedupeLabels([...previous.labels, ...requested.labels]),
-              kept: previous.availability,
-            }
-          : requested;
-      });
-      return {
-        clusterId: cluster.id,
-        plan: plan.restore ? { ...plan, hosts: restored } : plan,
-        targets: found.map(({ id, name }) => ({ kind: 'HOST', id, name })),
-        locks: [
-          ...found.map(({ id }) => `host:${id}`),
-          ...(plan.role === 'MANAGER' ? [`role:${cluster.id}`] : []),
-        ],
-      };
-    },
+    resolve: async (input, requester) => resolveJoin(deps, input, requester),
     isReachable: async (plan) =>
       plan.hosts.every(({ host }) => deps.agentConnections.get(host) !== null) &&
       (await read.isReachable(plan.cluster)),
-    validate: (plan, { actor }) => validateJoin(deps, plan, actor),
-    // Managers join one at a time, because each of them changes the raft group.
-    execute: (run, plan) =>
-      run.forEachTarget(
-        async (target) => {
-          const requested = plan.hosts.find(({ host }) => host === target.id);
-          const host = requested && hosts.find(requested.host);
-          if (!requested || !host) throw new Failure('NOT_FOUND', `no host ${target.name}`);
-          const existingNodeId = findMemberNodeId(host, clusters, plan.cluster);
-          if (existingNodeId && !run.resumed) return;
-          // The host has left since the validation, for example while the server restarted.
-          const refusal =
-            !existingNodeId && plan.isRepeatOnly && findRoleRefusal(deps, run.operation.actor, plan);
-          if (refusal) throw refusal;
-          const hasLabelsToSet = requested.labels.length > 0;
-          const availability = plan.availability ?? requested.kept ?? 'ACTIVE';
-          const initialAvailability = toEngineAvailability(hasLabelsToSet ? 'DRAIN' : availability);
-          const nodeId =
-            existingNodeId ??
-            (await run.step(
-              'join',
-              host.id,
-              () => join(run, plan, requested, initialAvailability),
-              (id) => `node ${id}`,
-            ));
-          await run.step('observe', host.id, () => waitUntilReady(run, plan, host.id, nodeId));
-          await hosts.change(host.id, { membership: { nodeId, clusterId: plan.cluster } }, run.operation.id);
-          if (!hasLabelsToSet) return;
-          await change.apply(run, plan.cluster, nodeId, { setLabels: requested.labels }, (node) =>
-            hasLabels(node.labels, { set: requested.labels, remove: [] }),
-          );
-          await setAvailability(deps, run, plan.cluster, nodeId, availability);
-        },
-        { parallel: plan.role === 'WORKER' },
-      ),
+    validate: (plan, operation) => validateJoin(deps, plan, operation),
+    execute: async (run, plan) => {
+      if (plan.role === 'MANAGER') await sortPromotions(run, plan);
+      // Managers join one at a time, because each of them changes the raft group.
+      await run.forEachTarget((target) => joinTarget(run, plan, target), {
+        parallel: plan.role === 'WORKER',
+      });
+    },
   });
 };

@@ -16,7 +16,8 @@ import {
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
-import type { Target } from '../../operations/operation.ts';
+import type { Operation, Target } from '../../operations/operation.ts';
+import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -163,12 +164,19 @@ export const leaveSwarmAction = (
     return { ...roles, guards: [...roles.guards, ...availabilityGuards] };
   };
 
-  const validate = async ({ clusterId, members: allMembers, force }: Plan): Promise<ValidationWithEffect> => {
+  const validate = async (
+    { clusterId, members: allMembers, force }: Plan,
+    operation: Operation,
+  ): Promise<ValidationWithEffect> => {
     for (const { hostId, nodeId } of allMembers) {
       const host = findHost(hosts, hostId, null);
       if (!agentConnections.get(hostId)) throw hostOffline(host);
       checkMembership(host, nodeId);
     }
+    predictUnchanged(
+      operation,
+      allMembers.flatMap(({ hostId, nodeId }) => (nodeId === null ? { id: hostId } : [])),
+    );
     const hostWarnings = [
       ...(await validateCopies(deps, clusterId, allMembers)),
       ...allMembers
@@ -246,6 +254,7 @@ export const leaveSwarmAction = (
         await run.forEachTarget(async (target) => {
           const { hostId, nodeId = null } = findMember(target) ?? {};
           if (hostId && nodeId !== null) await leaveHostByForce(deps, run, clusterId, { hostId, nodeId });
+          else markUnchanged(run, target);
         });
         return;
       }
@@ -258,7 +267,7 @@ export const leaveSwarmAction = (
       }
       await run.forEachTarget(async (target) => {
         const member = findMember(target);
-        if (!member || member.nodeId === null) return;
+        if (!member || member.nodeId === null) return markUnchanged(run, target);
         const { hostId, nodeId } = member;
         assertNotCopied(deps, nodeId);
         const nodes = knownClusterId === null ? [] : (await deps.change.readForRoles(knownClusterId)).nodes;

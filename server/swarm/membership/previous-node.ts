@@ -20,6 +20,7 @@ const joinedAt = ({ joinedAt: at }: ObservedNode): number => Date.parse(at);
 export const findPreviousNode = (cluster: Cluster, host: Host): PreviousNode | null => {
   const [last] = [...cluster.nodes.values()]
     .filter(({ id, hostId }) => hostId === host.id || host.membership?.nodeId === id)
+    .filter(({ id }) => id !== host.report?.swarm?.nodeId)
     .sort((a, b) => joinedAt(b) - joinedAt(a));
   if (!last) return null;
   const labels = Object.entries(last.labels).map(([key, value]) => ({ key, value }));

@@ -1,26 +1,45 @@
 // Validates joinHosts against a fresh read of the cluster.
 
-import type { Actor } from '../../audit/actor.ts';
 import { findHost } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
 import { checkNetworkSubnets } from '../../hosts/preflight/address-pool.ts';
 import { checkFirewallBackends } from '../../hosts/preflight/check-hosts.ts';
-import type { ValidationResult } from '../../operations/action.ts';
-import type { Guard, Warning } from '../../operations/operation.ts';
+import type { ValidationWithEffect } from '../../operations/action.ts';
+import type { Guard, Operation, Warning } from '../../operations/operation.ts';
+import { predictUnchanged } from '../../operations/unchanged.ts';
 import { Failure } from '../../platform/failure.ts';
+import { pickFindingDetails } from '../../platform/finding.ts';
+import { formatNextStep, nextStep } from '../../platform/next-step.ts';
 import { checkAddressIsLocal, requireFreeHost } from '../clusters/actions/init.ts';
-import { findJoinRoleRefusal } from '../clusters/actions/join-permissions.ts';
-import { getWritableCluster } from '../clusters/find.ts';
-import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
+import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
+import { getWritableCluster, requireCluster } from '../clusters/find.ts';
+import {
+  findMovedManager,
+  type MovedManager,
+  warnAboutMovedManager,
+} from '../clusters/health/moved-manager.ts';
+import { computeQuorum, getCurrentQuorum, getQuorumAfterPromotion } from '../clusters/health/quorum.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
+import type { FreshRead } from '../clusters/observe/read.ts';
+import { type NodeEffectDeps, predictNodeEffect } from '../nodes/node-effect.ts';
+import { requireNodes } from '../nodes/plan.ts';
 import { toQuorumImpact, warnAboutManagerCount } from '../nodes/role-rules.ts';
+import { validatePromotion } from '../nodes/validate-roles.ts';
 import type { MembershipDeps } from './deps.ts';
-import { findMemberNodeId, type JoinPlan } from './join-plan.ts';
-import { type JoiningHost, toWarning, validateJoinPorts } from './join-ports.ts';
+import { findMemberNode, type JoinPlan } from './join-plan.ts';
+import { type JoiningHost, type JoinPortsResult, toWarning, validateJoinPorts } from './join-ports.ts';
 import { findPreviousNode, warnAboutLostSettings } from './previous-node.ts';
+import {
+  authorizeMemberChanges,
+  checkMemberIsUp,
+  compareMember,
+  needsChange,
+  type RepeatedJoin,
+  toRejoinedNode,
+  warnAboutMember,
+} from './repeated-join.ts';
 
-const checkJoin = (deps: MembershipDeps, host: Host, clusterId: string): void => {
-  if (findMemberNodeId(host, deps.clusters, clusterId)) return;
+const checkCanJoin = (deps: MembershipDeps, host: Host): void => {
   if (host.report?.swarm?.localState !== 'ACTIVE') return void requireFreeHost(deps, host.id);
   // The host may have been a member of this same cluster, which no longer lists it.
   if (getMembership(host, deps.clusters) === 'ORPHANED')
@@ -36,77 +55,132 @@ const checkJoin = (deps: MembershipDeps, host: Host, clusterId: string): void =>
   );
 };
 
-export const findRoleRefusal = (deps: MembershipDeps, actor: Actor, plan: JoinPlan): Failure | null =>
-  findJoinRoleRefusal(deps, actor, plan, 'join');
+/**
+ * A blocked port is only a symptom if the manager is no longer at the address that was probed.
+ * @throws Failure MANAGER_ADDRESS_CHANGED, unless the old address still leads to the manager or the caller says so.
+ */
+const checkManagerAddress = (
+  moved: MovedManager | null,
+  { isManagerPortOpen }: JoinPortsResult,
+  { overrides }: Operation,
+): Warning[] => {
+  if (!moved?.isEvident || isManagerPortOpen) return [];
+  const warning = warnAboutMovedManager(moved);
+  if (overrides.includes('PORT_BLOCKED')) return [warning];
+  const nextSteps = [moved.restoreStep, moved.rebuildStep];
+  if (isManagerPortOpen === null)
+    nextSteps.push(nextStep('If the old address is forwarded to it, override the check port-blocked'));
+  throw new Failure(
+    'MANAGER_ADDRESS_CHANGED',
+    `${moved.title}: ${moved.cause}`,
+    formatNextStep(moved.restoreStep),
+    {
+      ...pickFindingDetails(warning),
+      nextSteps,
+    },
+  );
+};
 
-/** A repeated join adds no node, so it requires no permission for the role. */
-const authorizeRole = (deps: MembershipDeps, actor: Actor, plan: JoinPlan): void => {
-  const refusal = findRoleRefusal(deps, actor, plan);
-  if (!refusal) return;
-  const hosts = plan.hosts.map(({ host }) => findHost(deps.hosts, host, null));
-  if (hosts.some((host) => !findMemberNodeId(host, deps.clusters, plan.cluster))) throw refusal;
-  plan.isRepeatOnly = true;
+const validateNewNodes = async (
+  deps: MembershipDeps,
+  { cluster: id, role }: JoinPlan,
+  operation: Operation,
+  state: FreshRead,
+  joining: readonly JoiningHost[],
+): Promise<{ guards: Guard[]; warnings: Warning[] }> => {
+  if (joining.length === 0) return { guards: [], warnings: [] };
+  const hosts = joining.map(({ host }) => host);
+  const ports = await validateJoinPorts({
+    probePorts: deps.probePorts,
+    state,
+    joining,
+    asManagers: role === 'MANAGER',
+    hosts: deps.hosts.list(),
+    isConnected: (host) => deps.agentConnections.get(host.id) !== null,
+  });
+  const moved = findMovedManager(requireCluster(deps.clusters, id), deps.hosts);
+  const addressWarnings = checkManagerAddress(moved, ports, operation);
+  const networkIssues = await checkNetworkSubnets(hosts, id, deps.networksOf);
+  return {
+    guards: [
+      ...joining.flatMap(({ host, advertiseAddr }) => checkAddressIsLocal(host, advertiseAddr)),
+      ...ports.guards,
+    ],
+    warnings: [
+      ...addressWarnings,
+      ...ports.warnings,
+      ...[...networkIssues, ...checkFirewallBackends(hosts)].map(toWarning),
+    ],
+  };
+};
+
+/** Applies the checks of promoteNodes. Its warnings are left out, because the new nodes count too. */
+const validateMemberPromotions = async (
+  deps: MembershipDeps,
+  clusterId: string,
+  members: readonly RepeatedJoin[],
+): Promise<readonly Guard[]> => {
+  if (members.length === 0) return [];
+  const state = await deps.change.readForRoles(clusterId);
+  const targets = requireNodes(
+    state,
+    members.map(({ node }) => node.id),
+  );
+  return (await validatePromotion(deps, state.nodes, targets)).guards;
 };
 
 export const validateJoin = async (
-  deps: MembershipDeps,
+  deps: MembershipDeps & NodeEffectDeps,
   plan: JoinPlan,
-  actor: Actor,
-): Promise<ValidationResult> => {
-  const { cluster: id, hosts: requested, role, availability, restore } = plan;
+  operation: Operation,
+): Promise<ValidationWithEffect> => {
+  const { cluster: id, role, availability, restore } = plan;
+  const { actor } = operation;
   const cluster = getWritableCluster(deps, id);
   const state = await deps.read.fresh(id);
-  authorizeRole(deps, actor, plan);
   const { nodes } = state;
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
   const joining: JoiningHost[] = [];
-  for (const { host: hostId, ...options } of requested) {
-    const host = findHost(deps.hosts, hostId, null);
-    checkJoin(deps, host, id);
-    if (findMemberNodeId(host, deps.clusters, id))
-      warnings.push({
-        code: 'ALREADY_MEMBER',
-        message: `host ${host.name} is already a member`,
-        target: hostId,
-      });
-    else {
-      joining.push({ host, ...options });
-      const previous = restore ? null : findPreviousNode(deps.clusters.find(id) ?? cluster, host);
-      if (previous)
-        warnings.push(...warnAboutLostSettings(host, previous, { labels: options.labels, availability }));
+  const members: RepeatedJoin[] = [];
+  for (const requested of plan.hosts) {
+    const host = findHost(deps.hosts, requested.host, null);
+    const node = findMemberNode(host, deps.clusters, id);
+    if (node) {
+      const member = compareMember(plan, requested, host, node);
+      authorizeMemberChanges(deps, actor, plan, member);
+      checkMemberIsUp(member);
+      members.push(member);
+      warnings.push(...(await warnAboutMember(deps, plan, member)));
+      continue;
     }
-    guards.push(...checkAddressIsLocal(host, options.advertiseAddr));
+    authorizeJoinRole(deps, actor, plan);
+    checkCanJoin(deps, host);
+    joining.push({ ...requested, host });
+    const previous = restore ? null : findPreviousNode(deps.clusters.find(id) ?? cluster, host);
+    if (previous)
+      warnings.push(...warnAboutLostSettings(host, previous, { labels: requested.labels, availability }));
   }
-  if (joining.length > 0) {
-    const ports = await validateJoinPorts({
-      probePorts: deps.probePorts,
-      state,
-      joining,
-      asManagers: role === 'MANAGER',
-      hosts: deps.hosts.list(),
-      isConnected: (host) => deps.agentConnections.get(host.id) !== null,
-    });
-    guards.push(...ports.guards);
-    warnings.push(...ports.warnings);
-    const networkIssues = await checkNetworkSubnets(
-      joining.map(({ host }) => host),
-      id,
-      deps.networksOf,
-    );
-    warnings.push(
-      ...[...networkIssues, ...checkFirewallBackends(joining.map(({ host }) => host))].map(toWarning),
-    );
-  }
-  const before = getCurrentQuorum(nodes);
-  const after =
-    role === 'MANAGER'
-      ? computeQuorum(before.managers + joining.length, before.reachable + joining.length)
-      : before;
+  const promoted = members.filter(({ needsPromotion }) => needsPromotion);
+  guards.push(...(await validateMemberPromotions(deps, id, promoted)));
+  const newNodes = await validateNewNodes(deps, plan, operation, state, joining);
+  guards.push(...newNodes.guards);
+  warnings.push(...newNodes.warnings);
+  predictUnchanged(
+    operation,
+    members.filter((member) => !needsChange(member)).map(({ host }) => host),
+  );
+  const { managers, reachable } = getQuorumAfterPromotion(
+    nodes,
+    new Set(promoted.map(({ node }) => node.id)),
+  );
+  const newManagers = role === 'MANAGER' ? joining.length : 0;
+  const after = computeQuorum(managers + newManagers, reachable + newManagers);
   if (role === 'MANAGER') warnings.push(...warnAboutManagerCount(after));
   return {
     guards,
     warnings,
-    impact: toQuorumImpact(before, after),
+    impact: toQuorumImpact(getCurrentQuorum(nodes), after),
+    effect: await predictNodeEffect(deps, id, nodes, members.filter(needsChange).map(toRejoinedNode)),
   };
 };

@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
+import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { NodeUpdater } from './change.ts';
 import { checkLastActiveNode, type DrainGuards } from './drain-guards.ts';
@@ -20,6 +21,7 @@ export const toEngineAvailability = (availability: Availability): 'active' | 'pa
 /**
  * Requests the availability and waits until a manager shows it.
  * @param stepKey distinguishes this write from an equal one of the same operation.
+ * @returns false if the node already had it.
  */
 export const setAvailability = (
   { change }: { change: NodeUpdater },
@@ -28,7 +30,7 @@ export const setAvailability = (
   nodeId: string,
   desired: Availability,
   stepKey?: string,
-): Promise<void> =>
+): Promise<boolean> =>
   change.apply(
     run,
     clusterId,
@@ -62,6 +64,10 @@ export const setNodeAvailabilityAction = ({
     validate: async ({ clusterId, nodeIds, availability }, operation) => {
       const state = await change.readForChange(clusterId);
       const targets = requireNodes(state, nodeIds);
+      predictUnchanged(
+        operation,
+        targets.filter((node) => node.availability === availability),
+      );
       const activated = availability === 'ACTIVE' ? targets.map((node) => ({ ...node, availability })) : [];
       if (availability !== 'DRAIN')
         return {
@@ -75,7 +81,8 @@ export const setNodeAvailabilityAction = ({
       run.forEachTarget(
         async (target) => {
           if (target.id === null) return;
-          await setAvailability({ change }, run, clusterId, target.id, availability);
+          const isChanged = await setAvailability({ change }, run, clusterId, target.id, availability);
+          if (!isChanged) markUnchanged(run, target);
         },
         { parallel: true },
       ),

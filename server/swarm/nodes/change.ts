@@ -136,6 +136,7 @@ export const createNodeUpdater = ({
      * Sends the change and waits until it is observed.
      * @param isApplied tests each read for the desired state. It is also called with the node alone, as its
      * agent read it after the write, except for a role change, which involves the other managers.
+     * @returns false if the node was already in that state, so that nothing was written.
      * @throws Failure NODE_NOT_FOUND, NOT_OBSERVED, OUTCOME_UNKNOWN, CLUSTER_UNREACHABLE, or the engine's
      * error.
      */
@@ -147,22 +148,19 @@ export const createNodeUpdater = ({
       isApplied: (node: NodeObservation, state?: FreshRead) => boolean,
       observeTimeoutMs: number = 30_000,
       hooks: ObserveHooks = {},
-    ): Promise<void> => {
+    ): Promise<boolean> => {
       const before = requireCluster(deps.clusters, clusterId).nodes.get(nodeId);
       const recordObserved = (after: NodeObservation | undefined, at: Date): void => {
         run.observed(at);
         if (before && after) run.changed(nodeId, diffValues(pickUserFields(before), pickUserFields(after)));
       };
       let writtenNode: SingleNodeRead | null = null;
+      let isChanged = true;
       const isOutcomeUnknown = await run.step('update', nodeId, async (setDetail) => {
         const command = toUpdateCommand(clusterId, nodeId, change);
-        const { outcome, seen: afterwards } = await changeThroughManager(
-          deps,
-          run,
-          clusterId,
-          command,
-          setDetail,
-        );
+        const completion = await changeThroughManager(deps, run, clusterId, command, setDetail);
+        const { outcome, seen: afterwards } = completion;
+        isChanged = completion.outcome !== 'DONE' || completion.result?.changed !== false;
         if (change.role === undefined && afterwards !== undefined)
           writtenNode = read.publishWrittenNode(clusterId, nodeId, afterwards);
         return outcome === 'UNKNOWN';
@@ -214,6 +212,7 @@ export const createNodeUpdater = ({
           state.began,
         );
       });
+      return isChanged;
     },
   };
 };

@@ -30,7 +30,9 @@ export const restoreAvailability = (
   nodeId: string,
   earlier: Availability,
 ): Promise<void> =>
-  run.step('restore availability', nodeId, () => setAvailability(deps, run, clusterId, nodeId, earlier));
+  run.step('restore availability', nodeId, async () => {
+    await setAvailability(deps, run, clusterId, nodeId, earlier);
+  });
 
 /** Formats tasks with their services' names, if those can be read. */
 const formatTasks = async (

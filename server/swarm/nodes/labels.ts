@@ -2,14 +2,15 @@
 // https://docs.docker.com/engine/swarm/manage-nodes/#add-or-remove-label-metadata
 
 import * as z from 'zod';
-import { defineAction } from '../../operations/action.ts';
+import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { noEffect } from '../../operations/task-effect.ts';
+import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import type { NodeUpdater } from './change.ts';
-import { type CachedServices, isUnusedByConstraints, withLabels } from './label-moves.ts';
+import { type CachedServices, isUnusedByConstraints, type LabelChange, withLabels } from './label-moves.ts';
 import { type NodeEffectDeps, predictNodeEffect } from './node-effect.ts';
-import { type NodesPlan, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
+import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import type { FindNodes } from './reference.ts';
 
 /**
@@ -57,13 +58,21 @@ const inputSchema = nodesInputSchema
     message: 'sets and removes the same key',
     path: ['remove'],
   });
-type Plan = NodesPlan & { set: { key: string; value: string }[]; remove: string[] };
 
-export const hasLabels = (
-  labels: Record<string, string>,
-  { set, remove }: Pick<Plan, 'set' | 'remove'>,
-): boolean =>
+export const hasLabels = (labels: Record<string, string>, { set, remove }: LabelChange): boolean =>
   set.every(({ key, value }) => labels[key] === value) && remove.every((key) => !Object.hasOwn(labels, key));
+
+/** @returns false if the node already had these labels. */
+export const updateLabels = (
+  { change }: { change: NodeUpdater },
+  run: Run,
+  clusterId: string,
+  nodeId: string,
+  { set, remove }: LabelChange,
+): Promise<boolean> =>
+  change.apply(run, clusterId, nodeId, { setLabels: set, removeLabels: remove }, (node) =>
+    hasLabels(node.labels, { set, remove }),
+  );
 
 export const updateNodeLabelsMutation = defineMutation('updateNodeLabels', 'node:label', inputSchema);
 
@@ -78,10 +87,15 @@ export const updateNodeLabelsAction = ({
     resolve: async ({ set, remove, ...nodes }, requester) =>
       resolveNodes(find, nodes, requester, { set, remove }),
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
-    validate: async ({ clusterId, nodeIds, set, remove }, { dryRun }) => {
+    validate: async ({ clusterId, nodeIds, set, remove }, operation) => {
+      const { dryRun } = operation;
       // No check here refuses the change, so only a dry run always reads the cluster again.
       const state = await (dryRun ? change.readForChange(clusterId) : change.readRecentForChange(clusterId));
       const nodes = requireNodes(state, nodeIds);
+      predictUnchanged(
+        operation,
+        nodes.filter(({ labels }) => hasLabels(labels, { set, remove })),
+      );
       const warnings = nodes.flatMap((node) =>
         remove
           .filter((key) => !Object.hasOwn(node.labels, key))
@@ -102,9 +116,8 @@ export const updateNodeLabelsAction = ({
       run.forEachTarget(
         async (target) => {
           if (target.id === null) return;
-          await change.apply(run, clusterId, target.id, { setLabels: set, removeLabels: remove }, (node) =>
-            hasLabels(node.labels, { set, remove }),
-          );
+          const isChanged = await updateLabels({ change }, run, clusterId, target.id, { set, remove });
+          if (!isChanged) markUnchanged(run, target);
         },
         { parallel: true },
       ),

@@ -5,11 +5,13 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
+import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getCurrentQuorum, isReachable } from '../clusters/health/quorum.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { ClusterReader, FreshRead } from '../clusters/observe/read.ts';
 import type { NodeUpdater, ObserveHooks } from './change.ts';
 import { planPromotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
@@ -42,7 +44,7 @@ export type RoleDeps = Pick<ClusterDeps, 'managers' | 'clusters' | 'hosts'> & {
 const roleLock = (clusterId: string): readonly string[] => [`role:${clusterId}`];
 
 /** Sorts the operation's targets into execution order. */
-const sortTargets = (run: Run, ids: readonly string[]): void => {
+export const sortTargets = (run: Run, ids: readonly string[]): void => {
   run.operation.targets.sort((a, b) => ids.indexOf(a.id ?? '') - ids.indexOf(b.id ?? ''));
 };
 
@@ -53,12 +55,16 @@ const describeQuorum = ({ nodes }: FreshRead): string => {
   return `${reachable} of ${managers} managers are reachable, ${leader ? `${leader} is the leader` : 'with no leader yet'}`;
 };
 
+const isWorkingManager = (node: NodeObservation): boolean => node.role === 'MANAGER' && isReachable(node);
+const isWorker = ({ role, managerStatus }: NodeObservation): boolean =>
+  role === 'WORKER' && managerStatus === null;
+
 /**
  * Promotes one node, and waits until it is a reachable member of the raft group and its own engine confirms
  * that.
  */
 const promoteNode = async (
-  { change, settle }: RoleDeps,
+  { change, settle }: Omit<RoleDeps, 'find'>,
   run: Run,
   clusterId: string,
   nodeId: string,
@@ -80,7 +86,7 @@ const promoteNode = async (
     clusterId,
     nodeId,
     { role: 'manager' },
-    (node) => node.role === 'MANAGER' && isReachable(node),
+    isWorkingManager,
     promotionTimeoutMs,
     hooks,
   );
@@ -98,6 +104,39 @@ const promoteNode = async (
         'the raft group was slow; this takes 30 seconds after a recent demotion, and on Engine 20.10 it can take a minute or more after going from one manager to two',
       target: nodeId,
     });
+};
+
+/**
+ * Validates again, because the node may be processed a minute after validation, and promotes it.
+ * @returns false if it was already a reachable manager.
+ * @throws Failure from the validation, or the errors of a node update.
+ */
+export const ensureManager = async (
+  deps: Omit<RoleDeps, 'find'>,
+  run: Run,
+  clusterId: string,
+  nodeId: string,
+): Promise<boolean> => {
+  const state = await deps.change.readForRoles(clusterId);
+  const [node] = requireNodes(state, [nodeId]);
+  if (node && isWorkingManager(node)) {
+    run.observed(state.began);
+    return false;
+  }
+  if (node?.role === 'WORKER') checkGuards(await validatePromotion(deps, state.nodes, [node]), run.operation);
+  await promoteNode(deps, run, clusterId, nodeId);
+  return true;
+};
+
+/** Returns the ids of those nodes that still exist, in the order in which they can become managers. */
+export const orderPromotions = async (
+  deps: Omit<RoleDeps, 'find'>,
+  clusterId: string,
+  nodeIds: readonly string[],
+): Promise<string[]> => {
+  const { nodes } = await deps.change.readForChange(clusterId);
+  const { order } = planPromotionOrder(nodes, inRequestOrder(nodes, nodeIds), await deps.joinAddresses());
+  return order.map(({ id }) => id);
 };
 
 /** Explains a demotion that does not take effect. The managers may defer it without reporting that. */
@@ -196,12 +235,15 @@ export const demoteToLeave = async (...demotion: Parameters<typeof demoteNode>):
     );
 };
 
-const warnAlreadyInRole = (run: Run, target: Target, role: string): void =>
+const reportAlreadyInRole = (run: Run, target: Target, role: string): void => {
+  if (run.resumed) return;
+  markUnchanged(run, target);
   run.warn({
     code: `ALREADY_${role}`,
     message: `${target.name} is already a ${role.toLowerCase()}`,
     target: target.id,
   });
+};
 
 export const promoteNodesMutation = defineMutation('promoteNodes', 'node:promote', nodesInputSchema);
 
@@ -211,37 +253,20 @@ export const promoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
     namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
-    validate: async ({ clusterId, nodeIds }) => {
+    validate: async ({ clusterId, nodeIds }, operation) => {
       const state = await deps.change.readForRoles(clusterId);
       const targets = requireNodes(state, nodeIds);
       const result = await validatePromotion(deps, state.nodes, targets);
+      predictUnchanged(operation, targets.filter(isWorkingManager));
       const changed = targets.map((node) => withRole(node, 'MANAGER'));
       return { ...result, effect: await predictNodeEffect(deps, clusterId, state.nodes, changed) };
     },
     execute: async (run, { clusterId, nodeIds }) => {
-      const first = await deps.change.readForChange(clusterId);
-      const { order } = planPromotionOrder(
-        first.nodes,
-        inRequestOrder(first.nodes, nodeIds),
-        await deps.joinAddresses(),
-      );
-      sortTargets(
-        run,
-        order.map(({ id }) => id),
-      );
+      sortTargets(run, await orderPromotions(deps, clusterId, nodeIds));
       await run.forEachTarget(async (target) => {
         if (target.id === null) return;
-        const state = await deps.change.readForRoles(clusterId);
-        const [node] = requireNodes(state, [target.id]);
-        if (node?.role === 'MANAGER' && isReachable(node)) {
-          if (!run.resumed) warnAlreadyInRole(run, target, 'MANAGER');
-          run.observed(state.began);
-          return;
-        }
-        // This node may be processed a minute after validation, so validate again against the current state.
-        if (node?.role === 'WORKER')
-          checkGuards(await validatePromotion(deps, state.nodes, [node]), run.operation);
-        await promoteNode(deps, run, clusterId, target.id);
+        if (!(await ensureManager(deps, run, clusterId, target.id)))
+          reportAlreadyInRole(run, target, 'MANAGER');
       });
     },
   });
@@ -254,10 +279,11 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
     namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
     isReachable: (plan) => isDemotionReachable(deps, plan),
-    validate: async ({ clusterId, nodeIds }) => {
+    validate: async ({ clusterId, nodeIds }, operation) => {
       const state = await deps.change.readForRoles(clusterId);
       const targets = requireNodes(state, nodeIds);
       const result = await validateDemotion(deps, clusterId, state.nodes, targets);
+      predictUnchanged(operation, targets.filter(isWorker));
       const changed = targets.map((node) => withRole(node, 'WORKER'));
       return { ...result, effect: await predictNodeEffect(deps, clusterId, state.nodes, changed) };
     },
@@ -271,8 +297,8 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
         if (target.id === null) return;
         const state = await deps.change.readForChange(clusterId);
         const [node] = requireNodes(state, [target.id]);
-        if (node?.role === 'WORKER' && node.managerStatus === null) {
-          if (!run.resumed) warnAlreadyInRole(run, target, 'WORKER');
+        if (node && isWorker(node)) {
+          reportAlreadyInRole(run, target, 'WORKER');
           run.observed(state.began);
           return;
         }

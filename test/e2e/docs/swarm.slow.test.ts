@@ -13,7 +13,7 @@ const listRoles = async (system: System): Promise<string[]> => {
   return nodes.edges.map(({ node }: { node: { role: string } }) => node.role).sort();
 };
 
-it('docs/swarm.md and docs/preflight.md', async () => {
+it('docs/swarm.md, docs/playbooks.md and docs/preflight.md', async () => {
   const { system, shell } = await startManualSystem();
   const [preflight = ''] = readShellBlocks('docs/preflight.md', '## Check hosts before they join');
   // The ports of simulated engines cannot be tested.
@@ -25,6 +25,7 @@ it('docs/swarm.md and docs/preflight.md', async () => {
     },
   });
   expect(await listRoles(system)).toEqual(['MANAGER', 'WORKER', 'WORKER']);
+  await checkConsoleExamples('docs/playbooks.md', shell);
 });
 
 it('docs/adopt.md and the README', async () => {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi, readSwarmSettings } from '../../support/engine-api.ts';
+import { restartKilledServer } from '../../support/kill-at-failpoint.ts';
 import { startOperation, waitForOperation } from '../../support/operations.ts';
 import { createPerform, type Perform, type PerformResult } from '../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
@@ -163,15 +164,28 @@ describe('new managers (SIMULATED engines)', () => {
     });
   });
 
+  it('does not promote a worker that is joined again as a manager', async () => {
+    await expectRefusal(joiner, 'joinHosts', toJoinInput('MANAGER', getMember(2)));
+  });
+
   it('does not add a manager if a member leaves after its repeated join was validated', async () => {
     const member = getMember(2);
+    expect((await owner('joinHosts', toJoinInput('MANAGER', member))).state).toBe('SUCCEEDED');
     writeFileSync(failpointFile, 'operation.judged=pause');
     const { id } = await startOperation(system.as(joinerKey), 'joinHosts', toJoinInput('MANAGER', member));
     await until(
       () => readFileSync(system.server.logPath, 'utf8').includes('"failpoint":"operation.judged"'),
       'the join is validated',
     );
-    await createEngineApi(member.host).post('/swarm/leave');
+    const node = await leader.get(`/nodes/${(await readSwarmInfo(member)).NodeID}`);
+    await leader.post(`/nodes/${node.ID}/update?version=${node.Version.Index}`, {
+      ...node.Spec,
+      Role: 'worker',
+    });
+    await until(
+      async () => (await createEngineApi(member.host).post('/swarm/leave')).status === 200,
+      'it may leave',
+    );
     await until(async () => {
       const { host } = await system.graphql('query($id: ID!) { host(id: $id) { swarm { membership } } }', {
         id: member.hostId,
@@ -184,5 +198,26 @@ describe('new managers (SIMULATED engines)', () => {
       failure: { code: 'FORBIDDEN', message: expect.stringContaining('node:promote') },
     });
     expect(await readSwarmInfo(member)).toMatchObject({ LocalNodeState: 'inactive' });
+  });
+
+  it('finishes a repeated join after a restart, without changing the availability', async () => {
+    const member = getMember(3);
+    await owner('joinHosts', { ...toJoinInput('WORKER', member), availability: 'PAUSE' });
+    writeFileSync(failpointFile, 'command.afterSend=kill');
+    const hosts = [{ host: member.hostId, labels: [{ key: 'rack', value: '7' }] }];
+    await expect(owner('joinHosts', { cluster, role: 'MANAGER', hosts })).rejects.toThrow('fetch failed');
+    rmSync(failpointFile);
+    await restartKilledServer(system);
+    const { operations } = await system.graphql(
+      '{ operations(filter: { action: "joinHosts" }, first: 1) { edges { node { id } } } }',
+    );
+    expect(await waitForOperation(system.graphql, operations.edges[0].node.id)).toMatchObject({
+      state: 'SUCCEEDED',
+      warnings: expect.arrayContaining([expect.objectContaining({ code: 'MEMBER_DIFFERS' })]),
+    });
+    expect((await leader.nodes())[member.host.hostname]).toMatchObject({
+      Spec: { Role: 'manager', Availability: 'pause', Labels: { rack: '7' } },
+      ManagerStatus: { Reachability: 'reachable' },
+    });
   });
 });

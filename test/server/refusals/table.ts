@@ -956,9 +956,12 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   ],
   removeService: ['NOT_CONVERGED', 'MIXED_ENGINES', 'NO_SUITABLE_MANAGER'],
   // The first is a warning, tested in membership/membership.test.ts. The others are in
-  // preflight/join.test.ts.
+  // preflight/join.test.ts and membership/repeat.slow.test.ts.
   joinHosts: [
     'ALREADY_MEMBER',
+    'MEMBER_DIFFERS',
+    'NODE_NOT_READY',
+    'MANAGER_ADDRESS_CHANGED',
     'PORT_BLOCKED',
     'NOT_PROBED',
     'ADDRESS_FAMILY',

@@ -219,6 +219,7 @@ export const OperationPage = ({ id }: { id: string }) => {
       text={
         <>
           <State is={toStateName(state)}>{capitalize(formatEnum(state))}</State>
+          {operation.unchanged && ', nothing changed'}
           {progress &&
             !isProgressMisleading(state, progress) &&
             `, ${progress.done} of ${progress.total} ${progress.unit}`}

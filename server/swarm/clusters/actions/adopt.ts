@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation, type Mutation } from '../../../operations/mutation.ts';
+import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -26,10 +27,13 @@ const defineClusterAction = <Input extends { cluster: string }>(
   {
     mutation,
     validate,
+    isApplied = () => false,
     work,
   }: {
     mutation: Mutation<z.ZodType<Input>>;
     validate: (cluster: Cluster, input: Input) => Promise<undefined>;
+    /** Whether the cluster is already as requested. It is called after a validation. */
+    isApplied?: (cluster: Cluster, input: Input) => boolean;
     work: (id: string, input: Input, run: Run) => Promise<void>;
   },
 ) =>
@@ -42,8 +46,18 @@ const defineClusterAction = <Input extends { cluster: string }>(
       const { id, name } = findCluster(clusters, plan.cluster, scopeOf, requester);
       return { clusterId: id, plan, targets: [{ kind: 'CLUSTER', id, name }], locks: [`spec:${id}`] };
     },
-    validate: (plan) => validate(requireCluster(clusters, plan.cluster), plan),
-    execute: (run, plan) => run.forEachTarget(() => work(plan.cluster, plan, run)),
+    validate: async (plan, operation) => {
+      await validate(requireCluster(clusters, plan.cluster), plan);
+      const cluster = requireCluster(clusters, plan.cluster);
+      if (isApplied(cluster, plan)) predictUnchanged(operation, [cluster]);
+      return undefined;
+    },
+    execute: (run, plan) =>
+      run.forEachTarget(async (target) => {
+        const before = clusters.find(plan.cluster);
+        await work(plan.cluster, plan, run);
+        if (before && isApplied(before, plan)) markUnchanged(run, target);
+      }),
   });
 
 export const adoptClusterMutation = defineMutation(
@@ -70,6 +84,8 @@ export const adoptClusterAction = (deps: Deps) => ({
           'check that this is really your cluster',
         );
     },
+    isApplied: ({ adoptedAt, caDigest, swarm, name }, input) =>
+      adoptedAt !== null && caDigest === swarm?.caDigest && name === (input.name ?? name),
     work: async (id, { name }, run) => {
       const { swarm, began } = await deps.read.fresh(id);
       await deps.clusters.change(
@@ -96,6 +112,7 @@ export const renameClusterAction = (deps: Deps) =>
   defineClusterAction(deps, {
     mutation: renameClusterMutation,
     validate: async ({ id }, { name }) => void checkName(deps, id, name),
+    isApplied: (cluster, { name }) => cluster.name === name,
     work: (id, { name }, run) => deps.clusters.change(id, () => ({ name }), run.operation.id),
   });
 

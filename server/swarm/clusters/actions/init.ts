@@ -11,14 +11,19 @@ import { checkAddressPool } from '../../../hosts/preflight/address-pool.ts';
 import { checkFirewallBackends } from '../../../hosts/preflight/check-hosts.ts';
 import { formatSettingRemedy, getSwarmIncompatibility } from '../../../hosts/preflight/engine-faults.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { defineAction } from '../../../operations/action.ts';
+import { defineAction, type ResolvedAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import type { Guard } from '../../../operations/operation.ts';
+import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
+import type { Database } from '../../../platform/database/database.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
 import { hostSubject } from '../../../platform/finding.ts';
+import type { Cluster } from '../cluster.ts';
 import { type ClusterDiscovery, defaultClusterName } from '../observe/discover.ts';
+import type { Clusters } from '../registry.ts';
+import { type InitSettings, validateRepeatedInit } from './repeated-init.ts';
 import type { SpecDeps } from './write-swarm-spec.ts';
 
 export const clusterNameSchema = z.string().trim().min(1).max(100);
@@ -43,7 +48,7 @@ const inputSchema = z.object({
   name: optional(clusterNameSchema),
   ...joinAddressFields,
   ...swarmInitFields,
-  autolock: optional(z.boolean(), false),
+  autolock: optional(z.boolean()),
 });
 
 /** Docker's default: the manager's port on all addresses. */
@@ -106,22 +111,39 @@ export const requireFreeHost = (
 
 export const initClusterMutation = defineMutation('initCluster', 'cluster:init', inputSchema);
 
-export const initClusterAction = ({
-  clusters,
-  hosts,
-  agentConnections,
-  commands,
-  read,
-  discover,
-  scopeOf,
-}: SpecDeps & { hosts: Hosts; agentConnections: AgentConnections; discover: ClusterDiscovery }) =>
-  defineAction({
+type Plan = Omit<InitSettings, 'advertiseAddr' | 'listenAddr' | 'autolock'> & {
+  host: string;
+  advertiseAddr: string;
+  listenAddr: string;
+  autolock: boolean;
+  /** The input without defaults. Plans of 0.3.0 and earlier lack it. */
+  requested?: InitSettings;
+  /** Set during validation if the host is already a manager of this cluster, with the requested settings. */
+  existingClusterId?: string;
+};
+
+const findOwnCluster = (clusters: Clusters, { report }: Host): Cluster | null =>
+  report?.swarm?.nodeId ? clusters.findByNode(report.swarm.nodeId) : null;
+
+export const initClusterAction = (
+  deps: SpecDeps & {
+    db: Database;
+    hosts: Hosts;
+    agentConnections: AgentConnections;
+    discover: ClusterDiscovery;
+  },
+) => {
+  const { clusters, hosts, agentConnections, commands, read, discover, scopeOf } = deps;
+  return defineAction({
     ...initClusterMutation,
     affectsTasks: false,
     namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
-    resolve: async (input, requester) => {
-      const host = findHost(hosts, input.host, scopeOf(requester));
-      const advertiseAddr = input.advertiseAddr ?? (host.report && findOnlyAddress(host.report));
+    resolve: async ({ host: hostId, ...requested }, requester): Promise<ResolvedAction<Plan>> => {
+      const host = findHost(hosts, hostId, scopeOf(requester));
+      const advertiseAddr =
+        requested.advertiseAddr ??
+        (host.report && findOnlyAddress(host.report)) ??
+        host.report?.swarm?.nodeAddress;
       if (!advertiseAddr)
         throw new Failure(
           'INVALID_ARGUMENT',
@@ -130,14 +152,30 @@ export const initClusterAction = ({
         );
       return {
         clusterId: null,
-        plan: { ...input, advertiseAddr, listenAddr: input.listenAddr ?? defaultListenAddr },
+        plan: {
+          host: hostId,
+          ...requested,
+          advertiseAddr,
+          listenAddr: requested.listenAddr ?? defaultListenAddr,
+          autolock: requested.autolock ?? false,
+          requested,
+        },
         targets: [{ kind: 'HOST', id: host.id, name: host.name }],
-        locks: [`host:${host.id}`, ...(input.name ? [`name:${input.name}`] : [])],
+        locks: [`host:${host.id}`, ...(requested.name ? [`name:${requested.name}`] : [])],
       };
     },
     isReachable: async ({ host }) => agentConnections.get(host) !== null,
-    validate: async (plan) => {
-      const host = requireFreeHost({ hosts, agentConnections }, plan.host);
+    validate: async (plan, operation) => {
+      const member = getReachableHost(deps, plan.host);
+      const existing = findOwnCluster(clusters, member);
+      if (existing) {
+        await validateRepeatedInit(deps, member, existing, plan.requested ?? plan);
+        plan.existingClusterId = existing.id;
+        operation.clusterId = existing.id;
+        predictUnchanged(operation, [member]);
+        return undefined;
+      }
+      const host = requireFreeHost(deps, plan.host);
       if (clusters.list().some(({ name }) => name === plan.name)) throw nameTaken(plan.name, 'cluster');
       return {
         guards: checkAddressIsLocal(host, plan.advertiseAddr),
@@ -157,7 +195,9 @@ export const initClusterAction = ({
         ],
       };
     },
-    execute: async (run, { host: hostId, name, ...args }) => {
+    execute: async (run, { host: hostId, name, requested: _, existingClusterId, ...args }) => {
+      if (existingClusterId !== undefined)
+        return run.forEachTarget(async (target) => markUnchanged(run, target));
       const release = discover.claim(hostId);
       try {
         await run.forEachTarget(async () => {
@@ -219,3 +259,4 @@ export const initClusterAction = ({
       }
     },
   });
+};

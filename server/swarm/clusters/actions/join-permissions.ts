@@ -38,3 +38,13 @@ export const findJoinRoleRefusal = (
   const { code, message, hint } = needsPermission(deps, actor, place, subject, ...missing);
   return new Failure(code, message, `${alternative}, ${hint}`);
 };
+
+/** @throws Failure FORBIDDEN if the actor may not join hosts in this role. */
+export const authorizeJoinRole = (
+  deps: JoinPermissionDeps,
+  actor: Actor,
+  request: { cluster: string; role: NodeRole },
+): void => {
+  const refusal = findJoinRoleRefusal(deps, actor, request, 'join');
+  if (refusal) throw refusal;
+};

@@ -1,10 +1,13 @@
 // The updateCluster action runs `docker swarm update`, changing only the settings in the input.
 // https://docs.docker.com/reference/cli/docker/swarm/update/
 
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { getAtPath } from '../../../../shared/json.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
+import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
@@ -76,14 +79,17 @@ export const updateClusterAction = (deps: SpecDeps) =>
       };
     },
     isReachable: ({ cluster }) => deps.read.isReachable(cluster),
-    validate: async ({ cluster: id, wanted: desired }) => {
+    validate: async ({ cluster: id, wanted: desired, externalCas }, operation) => {
       const { swarm } = await readWritableCluster(deps, id);
+      const hasCas =
+        !externalCas || isDeepStrictEqual(getAtPath(swarm.spec, 'CAConfig.ExternalCAs') ?? [], externalCas);
+      if (hasCas && hasSettings(swarm.spec, desired)) predictUnchanged(operation, [{ id }]);
       return {
         warnings: desired.autolock === true && !isAutolocked(swarm.spec) ? [saveUnlockKeyWarning(id)] : [],
       };
     },
     execute: (run, { cluster: id, wanted: desired, externalCas }) =>
-      run.forEachTarget(async () => {
+      run.forEachTarget(async (target) => {
         const values = toSpecValues(desired);
         const result = await run.step('update', id, () =>
           updateSwarmSpec(deps, run, id, { ...desired, externalCas: externalCas ?? null }, [
@@ -112,6 +118,9 @@ export const updateClusterAction = (deps: SpecDeps) =>
             result?.changes ??
               values.map(({ path, value }) => ({ path: `spec.${path}`, old: null, new: value })),
           );
+          // The agent also writes a zero that Docker omits from the spec.
+          if (result?.changes.every((change) => change.old === null && !change.new))
+            markUnchanged(run, target);
           const enabledAutolock = result?.changes.some(
             ({ path, new: value }) => path.endsWith('.AutoLockManagers') && value === true,
           );

@@ -23,21 +23,22 @@ const JoinHostInput = builder.inputType('JoinHostInput', {
     dataPathAddr: t.string(),
     labels: t.field({
       type: [LabelInput],
-      description: 'Node labels, set before the first task can start there.',
+      description:
+        'Node labels, set before the first task can start there. Changing those of a member requires the permission node:label.',
     }),
   }),
 });
 
 operationMutation(joinHostsMutation, {
   description:
-    'Joins hosts to a swarm (`docker swarm join`). You need no join token. Workers join in parallel, managers one at a time. First, the agents check ports 2377 and 7946 between each host and the managers, as preflight does. A closed or filtered port is the guard PORT_BLOCKED; other findings are warnings. Guards: ADDRESS_NOT_LOCAL, ADDRESS_FAMILY, CLOCK_DIFFERENCE. Warnings: ALREADY_MEMBER; PREVIOUS_NODE (the host’s earlier node had labels or an availability that the new one will not get); NOT_PROBED (an agent could not check ports). Codes: IN_OTHER_SWARM, JOIN_PENDING, HOST_OFFLINE.',
+    'Joins hosts to a swarm (`docker swarm join`). You need no join token. Workers join in parallel, managers one at a time. First, the agents check ports 2377 and 7946 between each host and the managers, as preflight does. A closed or filtered port is the guard PORT_BLOCKED; other findings are warnings. A member gets the labels and is promoted as requested, with the permissions and checks of updateNodeLabels and promoteNodes; an identical repeat needs neither and is `unchanged`. Guards: ADDRESS_NOT_LOCAL, ADDRESS_FAMILY, CLOCK_DIFFERENCE. Warnings: ALREADY_MEMBER; MEMBER_DIFFERS (a member keeps its manager role, other labels, availability and addresses); PREVIOUS_NODE (the host’s earlier node had labels or an availability that the new one will not get); NOT_PROBED (an agent could not check ports). Codes: IN_OTHER_SWARM, JOIN_PENDING, HOST_OFFLINE, NODE_NOT_READY (a member is Down), MANAGER_ADDRESS_CHANGED.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     hosts: t.field({ type: [JoinHostInput], required: true }),
     role: t.field({
       type: NodeRoleEnum,
       description:
-        'Default WORKER. MANAGER also requires the permission node:promote, unless all hosts are already members.',
+        'Default WORKER. MANAGER also requires the permission node:promote, unless all hosts are already managers.',
     }),
     availability: t.field({ type: AvailabilityEnum, description: 'Default ACTIVE.' }),
     restore: t.boolean({

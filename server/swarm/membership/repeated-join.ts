@@ -1,0 +1,217 @@
+// A join of a host that is already a member sets labels and promotes, by the rules of those changes. It never demotes,
+// removes a label or changes the availability.
+import { wholeCluster } from '../../../shared/grants.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
+import { formatEnum } from '../../../shared/wording.ts';
+import type { Actor } from '../../audit/actor.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Run } from '../../operations/action.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { hostSubject } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { formatNextStep, inOwnCluster, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
+import { findAddressDifferences, formatDifference } from '../clusters/actions/member-addresses.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { withLabels } from '../nodes/label-moves.ts';
+import { hasLabels, updateLabels } from '../nodes/labels.ts';
+import { withRole } from '../nodes/node-effect.ts';
+import { requireNodes } from '../nodes/plan.ts';
+import { ensureManager } from '../nodes/roles.ts';
+import type { MembershipDeps } from './deps.ts';
+import { findMemberNode, type JoinPlan, type PlannedHost } from './join-plan.ts';
+
+export type RepeatedJoin = {
+  host: Host;
+  node: NodeObservation;
+  requested: PlannedHost;
+  needsLabels: boolean;
+  needsPromotion: boolean;
+};
+
+export const compareMember = (
+  { role }: Pick<JoinPlan, 'role'>,
+  requested: PlannedHost,
+  host: Host,
+  node: NodeObservation,
+): RepeatedJoin => ({
+  host,
+  node,
+  requested,
+  needsLabels: !hasLabels(node.labels, { set: requested.labels, remove: [] }),
+  needsPromotion: role === 'MANAGER' && node.role !== 'MANAGER',
+});
+
+/** Compares the hosts that were members at the last read. */
+export const listMembers = ({ hosts, clusters }: MembershipDeps, plan: JoinPlan): RepeatedJoin[] =>
+  plan.hosts.flatMap((requested) => {
+    const host = hosts.find(requested.host);
+    const node = host && findMemberNode(host, clusters, plan.cluster);
+    return host && node ? compareMember(plan, requested, host, node) : [];
+  });
+
+export const needsChange = ({ needsLabels, needsPromotion }: RepeatedJoin): boolean =>
+  needsLabels || needsPromotion;
+
+/** Returns the node as it is after the join. */
+export const toRejoinedNode = ({
+  node,
+  requested,
+  needsLabels,
+  needsPromotion,
+}: RepeatedJoin): NodeObservation => {
+  const labelled = needsLabels ? withLabels(node, { set: requested.labels, remove: [] }) : node;
+  return needsPromotion ? withRole(labelled, 'MANAGER') : labelled;
+};
+
+/** @throws Failure FORBIDDEN if the actor may not make the changes by themselves. */
+export const authorizeMemberChanges = (
+  deps: MembershipDeps,
+  actor: Actor,
+  plan: JoinPlan,
+  { host, needsLabels, needsPromotion }: RepeatedJoin,
+): void => {
+  if (needsPromotion) authorizeJoinRole(deps, actor, plan);
+  const place = wholeCluster(plan.cluster);
+  if (needsLabels && !deps.authorize(actor, 'node:label', place))
+    throw needsPermission(
+      deps,
+      actor,
+      place,
+      `host ${host.name} is already a member, and changing its labels`,
+      'node:label',
+    );
+};
+
+/**
+ * Other states than Down pass within seconds, so the join waits for them.
+ * @throws Failure NODE_NOT_READY
+ */
+export const checkMemberIsUp = ({ host, node }: RepeatedJoin): void => {
+  if (node.status.state !== 'DOWN') return;
+  throw new Failure(
+    'NODE_NOT_READY',
+    `host ${host.name} is already a member, but its node is Down`,
+    remedy(
+      'a join cannot bring it back; see why it is down: skep problems',
+      nextStep('A join cannot bring it back. See why it is down', 'skep problems', stepView('NODE', node.id)),
+    ),
+    { subjects: [hostSubject(host)] },
+  );
+};
+
+type KeptSetting = { detail: string; step: NextStep };
+
+const findKeptRole = (plan: JoinPlan, { node }: RepeatedJoin): KeptSetting[] =>
+  node.role === 'MANAGER' && plan.role === 'WORKER' && !plan.isAnyRole
+    ? [
+        {
+          detail: 'stays a manager',
+          step: nextStep(
+            'To make it a worker',
+            sh`skep node demote ${node.id}`,
+            inOwnCluster('demoteNodes', { nodes: [node.id] }),
+          ),
+        },
+      ]
+    : [];
+
+const findKeptAvailability = (plan: JoinPlan, { node, requested }: RepeatedJoin): KeptSetting[] => {
+  const availability = plan.availability ?? requested.kept ?? 'ACTIVE';
+  if (availability === node.availability) return [];
+  const word = formatEnum(availability);
+  return [
+    {
+      detail: `keeps the availability ${formatEnum(node.availability)}, not ${word}`,
+      step: nextStep(
+        'To change the availability',
+        sh`skep node update --availability ${word} ${node.id}`,
+        inOwnCluster('setNodeAvailability', { nodes: [node.id], availability }),
+      ),
+    },
+  ];
+};
+
+/** A join that names no labels, or restores some, does not describe all labels of the node. */
+const findKeptLabels = ({ restore }: JoinPlan, { node, requested }: RepeatedJoin): KeptSetting[] => {
+  const requestedKeys = new Set(requested.labels.map(({ key }) => key));
+  const keys = Object.keys(node.labels).filter((key) => !requestedKeys.has(key));
+  if (restore || requestedKeys.size === 0 || keys.length === 0) return [];
+  const flags = keys.map((key) => `--label-rm ${quoteForShell(key)}`).join(' ');
+  return [
+    {
+      detail: `keeps the ${keys.length === 1 ? 'label' : 'labels'} ${formatNames(keys)}`,
+      step: nextStep(
+        `To remove ${keys.length === 1 ? 'it' : 'them'}`,
+        `skep node update ${flags} ${node.id}`,
+        inOwnCluster('updateNodeLabels', { nodes: [node.id], remove: keys }),
+      ),
+    },
+  ];
+};
+
+/** Says that the host is a member, and how it still differs from a new node with this input afterwards. */
+export const warnAboutMember = async (
+  { db }: MembershipDeps,
+  plan: JoinPlan,
+  member: RepeatedJoin,
+): Promise<Warning[]> => {
+  const { host, requested } = member;
+  const addresses = await findAddressDifferences(db, host, requested);
+  const kept: KeptSetting[] = [
+    ...findKeptRole(plan, member),
+    ...findKeptAvailability(plan, member),
+    ...findKeptLabels(plan, member),
+    ...addresses.map((difference) => ({
+      detail: `keeps ${formatDifference(difference)}`,
+      step: nextStep(`Docker sets the ${difference.setting} only when a host joins as a new node`),
+    })),
+  ];
+  const membership = {
+    code: 'ALREADY_MEMBER',
+    message: `host ${host.name} is already a member`,
+    target: host.id,
+  };
+  if (kept.length === 0) return [membership];
+  const nextSteps = kept.map(({ step }) => step);
+  return [
+    membership,
+    {
+      code: 'MEMBER_DIFFERS',
+      message: `host ${host.name} ${kept.map(({ detail }) => detail).join(', and ')}. ${nextSteps.map(formatNextStep).join('. ')}`,
+      target: host.id,
+      title: 'a join only adds labels to a member and promotes it',
+      subjects: kept.map(({ detail }) => hostSubject(host, detail)),
+      nextSteps,
+    },
+  ];
+};
+
+/** The node's lock is held already, unless the difference arose after the request. */
+const lockTimeoutMs = 30_000;
+
+/**
+ * Compares and checks again, because the node may have changed since validation, or while the server restarted.
+ * @returns false if there was nothing to change.
+ */
+export const updateMember = async (
+  deps: MembershipDeps,
+  run: Run,
+  plan: JoinPlan,
+  { host, requested, nodeId }: { host: Host; requested: PlannedHost; nodeId: string },
+): Promise<boolean> => {
+  const [node] = requireNodes(await deps.change.readForChange(plan.cluster), [nodeId]);
+  const member = node && compareMember(plan, requested, host, node);
+  if (!member) return false;
+  // A restart can lose the warnings of the validation.
+  for (const warning of await warnAboutMember(deps, plan, member)) run.warn(warning);
+  if (!needsChange(member)) return false;
+  authorizeMemberChanges(deps, run.operation.actor, plan, member);
+  await run.acquireLocks([`node:${nodeId}`], lockTimeoutMs);
+  if (member.needsLabels)
+    await updateLabels(deps, run, plan.cluster, nodeId, { set: requested.labels, remove: [] });
+  if (member.needsPromotion) await ensureManager(deps, run, plan.cluster, nodeId);
+  return true;
+};
