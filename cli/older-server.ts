@@ -29,7 +29,16 @@ export const newestFields = [
 ];
 
 /** The fields of that sort that 0.3.0 lacks too. */
-export const fieldsAfter030 = ['failedDeployment', 'additionalPermissions', 'stepsAfterRebuild', 'unchanged'];
+export const fieldsAfter030 = [
+  'failedDeployment',
+  'additionalPermissions',
+  'stepsAfterRebuild',
+  'unchanged',
+  'isSkipped',
+  'memberships',
+  'replaces',
+  'retiredAt',
+];
 
 /** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */
 export const fragmentsAfter030 = [
@@ -71,6 +80,10 @@ export const lacksDeployQueue = (error: unknown): boolean =>
   error instanceof Error &&
   /field "queue"/i.test(error.message) &&
   error.message.includes('DeployStackInput');
+
+/** Whether a server rejected the field `machine` of an audit filter. */
+export const lacksMachineFilter = (error: unknown): boolean =>
+  error instanceof Error && /field "machine"/i.test(error.message) && error.message.includes('AuditFilter');
 
 /** A fallback for `OperationStep.waitReason`. The detail has the form `0 of 2 tasks run: REASON`. */
 export const parseOlderServerWaitReason = (detail: string): string | null =>

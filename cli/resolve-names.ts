@@ -180,15 +180,23 @@ export const getHostAddress = ({ swarm, addresses }: HostFieldsFragment): string
 export const fetchAllHosts = (session: Session): Promise<HostFieldsFragment[]> =>
   fetchAllPages(async (after) => (await session.request(HostsDocument, { filter: null, after })).hosts);
 
-const pickHost = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment =>
-  pickByName(
-    hosts,
+/** A name is unique, so it wins over the hostname of another machine. A retired host makes no hostname ambiguous. */
+const pickHost = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment => {
+  const exact = hosts.find(({ id }) => id === name) ?? hosts.find((host) => host.name === name);
+  if (exact) return exact;
+  const hasActiveMatch = hosts.some(
+    (host) =>
+      !host.retiredAt && [host.name, host.hostname].some((other) => other && isSameMachine(other, name)),
+  );
+  return pickByName(
+    hasActiveMatch ? hosts.filter(({ retiredAt }) => !retiredAt) : hosts,
     name,
     (host) => [host.name, host.hostname],
     'host',
     'skep host ls',
     (host) => [host.name, host.status, getHostAddress(host)],
   );
+};
 
 export const resolveHost = async (session: Session, name: string): Promise<HostFieldsFragment> =>
   pickHost(await fetchAllHosts(session), name);

@@ -5,12 +5,14 @@ import { formatTargets } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
 import {
   ApiKeysDocument,
+  type AuditFilter,
   AuditRecordedDocument,
   type AuditRecordFieldsFragment,
   EventCursorDocument,
   NodeDetailsDocument,
   VerifyAuditDocument,
 } from '../generated/documents.ts';
+import { lacksMachineFilter } from '../older-server.ts';
 import { formatSummary, isSummarized, readLastRecords, toSummaryFilter } from '../output/audit-summary.ts';
 import { formatError } from '../output/format-finding.ts';
 import { formatJson } from '../output/format-json.ts';
@@ -43,9 +45,28 @@ const formatRecordLine = (row: Row): string =>
     .filter((text) => text !== '')
     .join('  ');
 
-/** The server looks up the name of a node that no longer exists in the audit log. */
-const resolveNodeId = async (session: Session, ref: string, cluster: string | undefined): Promise<string> =>
-  (await session.request(NodeDetailsDocument, { ref, cluster })).node?.id ?? ref;
+/** `machine` covers the machine's whole life. Servers up to 0.3.0 only know `target`, which is one node or host. */
+type MachineReference = { machine?: string; target?: string };
+
+/** The server looks up a name in the audit log, so it also finds a machine that is gone. */
+const resolveNode = async (
+  session: Session,
+  ref: string,
+  cluster: string | undefined,
+): Promise<MachineReference> => {
+  const { node } = await session.request(NodeDetailsDocument, { ref, cluster });
+  return { machine: node?.id.startsWith(ref) ? node.id : ref, target: node?.id ?? ref };
+};
+
+const resolveMachine = async (
+  session: Session,
+  { node, host }: AuditOptions,
+  cluster: string | undefined,
+): Promise<MachineReference> => {
+  if (node !== undefined) return resolveNode(session, node, cluster);
+  const id = host === undefined ? undefined : (await resolveHost(session, host)).id;
+  return { machine: id, target: id };
+};
 
 /** Older servers take only ids, so the name of a key is resolved here if the caller may list keys. */
 const resolveActorId = async (session: Session, name: string): Promise<string> => {
@@ -90,8 +111,8 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
     },
     (command) =>
       command
-        .option('--node <node>', 'records about this node, also a removed one')
-        .option('--host <host>', 'records about this host')
+        .option('--node <node>', 'records about this machine, as any node that it has been')
+        .option('--host <host>', 'the same, by the name or id of its host')
         .option('--stack <stack>', 'records about this stack')
         .option('--actor <actor>', 'changes made by this key or user (name or id)')
         .option('--action <action>', 'records of this action, such as promoteNodes')
@@ -104,7 +125,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         .option('-f, --follow', 'keep showing new records until Ctrl-C'),
     async (session, _, options) => {
       const cluster = await getSelectedClusterId(session);
-      const { node, host, stack, actor, action, operation, outcome, since: from, until: to } = options;
+      const { stack, actor, action, operation, outcome, since: from, until: to } = options;
       const conditions = {
         cluster,
         stack,
@@ -114,15 +135,10 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         from,
         to,
         actor: actor === undefined ? undefined : await resolveActorId(session, actor),
-        target:
-          node !== undefined
-            ? await resolveNodeId(session, node, cluster)
-            : host !== undefined
-              ? (await resolveHost(session, host)).id
-              : undefined,
       };
+      const { machine, target } = await resolveMachine(session, options, cluster);
       const { summary = false } = options;
-      const filter = summary ? toSummaryFilter(conditions) : conditions;
+      let filter: AuditFilter = { ...(summary ? toSummaryFilter(conditions) : conditions), machine };
       const includes = (record: AuditRecordFieldsFragment): boolean =>
         !summary || isSummarized(record, filter);
       const toRow = (record: AuditRecordFieldsFragment): Row =>
@@ -130,7 +146,12 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       const { eventCursor } = options.follow
         ? await session.request(EventCursorDocument, {})
         : { eventCursor: undefined };
-      const records = await readLastRecords(session, filter, options.last ?? 50, includes);
+      const read = () => readLastRecords(session, filter, options.last ?? 50, includes);
+      const records = await read().catch((error: unknown) => {
+        if (!lacksMachineFilter(error)) throw error;
+        filter = { ...filter, machine: undefined, target };
+        return read();
+      });
       const printsSentences =
         summary && session.format !== 'json' && !session.quiet && session.template === undefined;
       if (eventCursor === undefined && !printsSentences) {

@@ -47,7 +47,7 @@ export const addDrain = (runtime: CliRuntime, program: Command): void => {
 };
 
 export const addDecommission = (runtime: CliRuntime, program: Command): void => {
-  addSubcommand<{ deadline?: number; force?: boolean; graceful?: boolean }>(
+  addSubcommand<{ deadline?: number; force?: boolean; forget?: boolean; graceful?: boolean }>(
     runtime,
     program,
     'decommission <node...>',
@@ -57,13 +57,15 @@ export const addDecommission = (runtime: CliRuntime, program: Command): void => 
       examples: [
         "decommission cloud03 --graceful --reason 'it is sold'",
         'decommission cloud03 --force --dry-run',
+        'decommission cloud03 --forget',
       ],
     },
     (command) =>
       command
         .addOption(deadlineOption('time limit for draining'))
         .option('--graceful', gracefulDescription)
-        .option('-f, --force', 'also remove nodes whose host cannot be reached'),
+        .option('-f, --force', 'also remove nodes whose host cannot be reached')
+        .option('--forget', 'also forget the hosts and refuse their agents; default: keep them as retired'),
     async (session, names, options) =>
       runAction(
         session,
@@ -72,6 +74,7 @@ export const addDecommission = (runtime: CliRuntime, program: Command): void => 
           ...(await toNodesInput(session, names)),
           deadlineSeconds: options.deadline,
           force: options.force,
+          forget: options.forget,
           graceful: options.graceful,
         },
         options,

@@ -23,6 +23,9 @@ import type { Session } from '../session.ts';
 import { readDocument } from '../values.ts';
 import { addImageOptions, createVariablesOption } from './stack-options.ts';
 
+/** The warnings about differences that an apply leaves. */
+const skipCodes = ['HOST_SKIPPED', 'NODE_DOWN'];
+
 const stdinHelp = '- reads standard input';
 
 /** Skep keeps a document only when all of its steps have succeeded. Returns null if no later apply did a part. */
@@ -89,9 +92,13 @@ export const addFleet = (runtime: CliRuntime, program: Command): void => {
     async (session, [file = ''], options) => {
       const document = readDocument(file);
       const input = { document, stacks: await loadStacks(session, document, file, options) };
-      return runAction(session, ApplyFleetDocument, input, options, ({ targets }) =>
+      return runAction(session, ApplyFleetDocument, input, options, ({ targets, warnings }) =>
         targets.length === 0 && !session.quiet
-          ? ['The swarm already matches the document.']
+          ? [
+              warnings.some(({ code }) => skipCodes.includes(code))
+                ? 'Nothing was changed.'
+                : 'The swarm already matches the document.',
+            ]
           : targets.map(({ name }) => formatTargetName(name, 'applyFleet')),
       );
     },

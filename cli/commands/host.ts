@@ -23,22 +23,23 @@ import { performAction, reportResult, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
+import { addHostInspect, formatHostStatus } from './host-inspect.ts';
 
 const columns: Column<HostFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
-  ['STATUS', ({ status }) => capitalize(status)],
+  ['STATUS', formatHostStatus],
   ['ADDRESS', (host) => getHostAddress(host) ?? ''],
   ['ENGINE', ({ engine }) => engine?.version ?? ''],
   [
     'SWARM',
     // Shows only the first sentence, such as "Swarm certificates have expired".
-    ({ swarm }) =>
-      swarm?.localState === 'ERROR' && swarm.error
+    ({ swarm, status, retiredAt }) => {
+      if (!swarm || (retiredAt && status !== 'CONNECTED')) return '';
+      return swarm.localState === 'ERROR' && swarm.error
         ? `Error: ${swarm.error.split('. ')[0]}`
-        : swarm
-          ? capitalize(swarm.localState)
-          : '',
+        : capitalize(swarm.localState);
+    },
   ],
   [
     'NODE',
@@ -95,6 +96,8 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       return 'succeeded';
     },
   );
+
+  addHostInspect(runtime, host);
 
   addSubcommand<{ hosts?: number; for?: number; allow?: string[]; output?: string }>(
     runtime,

@@ -39,6 +39,7 @@ export const formatQuietDifference = ({ kind, name, path }: Difference): string 
 export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: FleetPlan): string => {
   const formatStep = (difference: Difference): string => {
     if (!difference.changeable) return unchangeableLabel;
+    if (difference.isSkipped) return 'none: it does not answer';
     const step = steps.find((candidate) =>
       candidate.differences.some((other) => isSameDifference(other, difference)),
     );
@@ -51,16 +52,18 @@ export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: Flee
           [...headings, 'STEP'],
           differences.map((difference) => [...toRow(difference), formatStep(difference)]),
         ),
-        formatTable(
-          ['STEP', 'WHAT HAPPENS', 'PERMISSION'],
-          steps.map(({ position, mutation, name, permission, additionalPermissions }) => [
-            String(position),
-            formatTargetName(`${mutation} ${name}`, 'applyFleet'),
-            // Servers up to 0.3.0 do not have the second field.
-            [permission, ...(additionalPermissions ?? [])].join(', '),
-          ]),
-        ),
-      ];
+        steps.length === 0
+          ? []
+          : formatTable(
+              ['STEP', 'WHAT HAPPENS', 'PERMISSION'],
+              steps.map(({ position, mutation, name, permission, additionalPermissions }) => [
+                String(position),
+                formatTargetName(`${mutation} ${name}`, 'applyFleet'),
+                // Servers up to 0.3.0 do not have the second field.
+                [permission, ...(additionalPermissions ?? [])].join(', '),
+              ]),
+            ),
+      ].flat();
   if (undeclared.length > 0) {
     const rows = undeclared.map(({ kind, name }) => [capitalize(kind), name]);
     sections.push(`Not in the document (left unchanged):\n${formatTable(['KIND', 'NAME'], rows)}`);

@@ -66,10 +66,10 @@ const viewRequirements: Partial<Record<StepView['kind'], Requirement>> = {
 };
 
 const listCommandRequirements = (command: string): Requirement[] =>
-  [...command.matchAll(/(?:^|&& |; |\$\()skep (?:--cluster \S+ )?([^&;]*)/g)].map(
-    ([, words = '']) =>
-      commandRequirements.find(([pattern]) => pattern.test(words))?.[1] ?? inCluster('cluster:read'),
-  );
+  [...command.matchAll(/(?:^|&& |; |\$\()skep (?:--cluster \S+ )?([^&;]*)/g)].flatMap(([, words = '']) => [
+    commandRequirements.find(([pattern]) => pattern.test(words))?.[1] ?? inCluster('cluster:read'),
+    ...(/^decommission .*--forget/.test(words) ? [inCluster('host:update')] : []),
+  ]);
 
 /** Returns nothing for a step that is only text, or a command for a shell on a host. */
 const listRequirements = ({ command, view }: NextStep): Requirement[] => {

@@ -40,6 +40,7 @@ const querySchema = z.strictObject({
   outcome: idSchema.optional(),
   phase: idSchema.transform((text) => text.split(',')).optional(),
   target: idSchema.optional(),
+  machine: idSchema.optional(),
   operation: idSchema.optional(),
   from: dateTimeSchema.optional(),
   to: dateTimeSchema.optional(),

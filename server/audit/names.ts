@@ -7,7 +7,7 @@ import type { AuditIndexer, IndexedRecord } from './backfill.ts';
 export const actorKind = 'ACTOR';
 /** PostgreSQL limits the size of an index entry. No object of Skep or Docker has a longer name. */
 const maxNameLength = 255;
-const maxMatches = 200;
+export const maxMatches = 200;
 
 export type NamedObject = { kind: string; id: string };
 type NamedRecord = Pick<IndexedRecord, 'actorKind' | 'actorId' | 'actorName' | 'clusterId' | 'targetsJson'>;

@@ -5,14 +5,22 @@ import type { Database } from '../platform/database/database.ts';
 import { Failure } from '../platform/failure.ts';
 import { looksLikeId } from '../platform/ids.ts';
 import type { AuditBackfill } from './backfill.ts';
-import { actorKind, findByName, type NamedObject } from './names.ts';
+import { actorKind, findByName, maxMatches, type NamedObject } from './names.ts';
 import { readRecords } from './read-records.ts';
 import { type AuditScope, listStackRecords, listWholeClusters, narrowToCluster } from './scope.ts';
 
 type Field = 'cluster' | 'actor' | 'target';
 type Reference = string | null | undefined;
-type NamedFilter = { cluster?: Reference; actor?: Reference; action?: Reference; target?: Reference };
-type Resolved<Filter> = Omit<Filter, 'target'> & { target: string | readonly string[] | undefined };
+type NamedFilter = {
+  cluster?: Reference;
+  actor?: Reference;
+  action?: Reference;
+  target?: Reference;
+  machine?: Reference;
+};
+type Resolved<Filter> = Omit<Omit<Filter, 'machine'>, 'target'> & {
+  target: string | readonly string[] | undefined;
+};
 
 /**
  * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT for an unknown action, or BUSY. An unknown id is
@@ -23,8 +31,17 @@ export type ResolveAuditFilter = <Filter extends NamedFilter>(
   scope: AuditScope,
 ) => Promise<Resolved<Filter>>;
 
+/**
+ * The latest host of a machine, or a node without a host. `targetIds` are all its hosts and nodes. `hasName` is false
+ * if it only had the name, or is retired or gone.
+ */
+export type Machine = NamedObject & { targetIds: string[]; hasName: boolean };
+/** Groups the nodes and hosts that have or had a name into machines. */
+export type FindMachines = (objects: readonly NamedObject[], name: string) => Promise<Machine[]>;
+
 const columns = { cluster: 'clusterId', actor: 'actorId', action: 'action' } as const;
 const maxListed = 10;
+const hostIdPattern = /^host_[\da-f]{16}$/;
 
 /** A key or account that has not acted yet is known as the target of the record that created it. */
 const actorKinds: readonly string[] = [actorKind, 'API_KEY', 'PERSON'];
@@ -35,15 +52,18 @@ const distinctById = (objects: readonly NamedObject[]): NamedObject[] => [
   ...new Map(objects.toReversed().map((object) => [object.id, object])).values(),
 ];
 
-/** A node and a host of the same name are one machine. */
-const isOneMachine = (objects: readonly NamedObject[]): boolean =>
-  objects.length === 2 && ['NODE', 'HOST'].every((kind) => objects.some((object) => object.kind === kind));
+const isPartOfMachine = ({ kind }: NamedObject): boolean => kind === 'NODE' || kind === 'HOST';
+
+const listTargetIds = (machines: readonly Machine[]): string[] => [
+  ...new Set(machines.flatMap(({ targetIds }) => targetIds)),
+];
 
 /** @param findNodes returns the ids of the current nodes with this name, which may have no record yet. */
 export const createResolveAuditFilter = ({
   db,
   backfill,
   findNodes,
+  findMachines,
   isCurrentNode,
   actionNames,
 }: {
@@ -51,6 +71,7 @@ export const createResolveAuditFilter = ({
   db: Database;
   backfill: AuditBackfill;
   findNodes: (name: string, clusterIds: readonly string[] | null) => string[];
+  findMachines: FindMachines;
   isCurrentNode: (id: string) => boolean;
 }): ResolveAuditFilter => {
   const isRecorded = async (field: keyof typeof columns | 'target', value: string): Promise<boolean> => {
@@ -100,29 +121,82 @@ export const createResolveAuditFilter = ({
     return owners.length > 0 ? owners : targets;
   };
 
+  const notFound = (what: string, value: string): Failure =>
+    new Failure(
+      'NOT_FOUND',
+      `the audit log has no ${what} named ${redactText(value.slice(0, 255))}`,
+      'check the name, or use the id',
+    );
+
+  const ambiguous = async (
+    field: Field,
+    value: string,
+    candidates: readonly NamedObject[],
+    scope: AuditScope,
+    hint: string,
+  ): Promise<Failure> => {
+    const listed = await Promise.all(
+      candidates.slice(0, maxListed).map((object) => describe(object, field, scope)),
+    );
+    return new Failure(
+      'AMBIGUOUS_REFERENCE',
+      `${redactText(value.slice(0, 255))} fits ${candidates.length} ${field}s: ${listed.join('; ')}`,
+      hint,
+    );
+  };
+
+  /**
+   * A name also finds the machines that had it before, because leaving out their records would go unnoticed. It is
+   * ambiguous only if several have it now, or if too many had it to find them all.
+   */
+  const resolveMachineName = async (
+    name: string,
+    objects: readonly NamedObject[],
+    scope: AuditScope,
+  ): Promise<string[]> => {
+    const machines = await findMachines(objects, name);
+    const current = machines.filter(({ hasName }) => hasName);
+    if (current.length <= 1 && objects.length < maxMatches) return listTargetIds(machines);
+    const candidates = current.length > 1 ? current : machines;
+    // The caller may not see the host of a node that it sees.
+    const visible = candidates.flatMap(
+      ({ id, targetIds }) =>
+        objects.find((object) => object.id === id) ??
+        objects.find((object) => targetIds.includes(object.id)) ??
+        [],
+    );
+    throw await ambiguous(
+      'target',
+      name,
+      visible,
+      scope,
+      'filter by machine with the full id, or also by cluster',
+    );
+  };
+
   const resolveIds = async (field: Field, value: string, scope: AuditScope) => {
     const isId = looksLikeId(value);
     if ((await isKnownId(field, value, scope)) || (isId && !backfill.isComplete())) return [value];
     const candidates = distinctById(await findCandidates(field, value, scope));
-    if (candidates.length === 1 || isOneMachine(candidates)) return candidates.map(({ id }) => id);
+    if (candidates.length > 0 && candidates.every(isPartOfMachine))
+      return resolveMachineName(value, candidates, scope);
+    if (candidates.length === 1) return candidates.map(({ id }) => id);
     // The id of a key has no distinctive form. Until the key acts, it is recorded only as a target.
     const isActorId = async (): Promise<boolean> => field === 'actor' && isKnownId('target', value, scope);
     if (candidates.length === 0 && (isId || (await isActorId()))) return [value];
-    const name = redactText(value.slice(0, 255));
-    if (candidates.length === 0)
-      throw new Failure(
-        'NOT_FOUND',
-        `the audit log has no ${field} named ${name}`,
-        'check the name, or use the id',
-      );
-    const listed = await Promise.all(
-      candidates.slice(0, maxListed).map((object) => describe(object, field, scope)),
-    );
-    throw new Failure(
-      'AMBIGUOUS_REFERENCE',
-      `${name} fits ${candidates.length} ${field}s: ${listed.join('; ')}`,
-      field === 'target' ? 'use the full id, or also filter by cluster' : 'use the full id',
-    );
+    if (candidates.length === 0) throw notFound(field, value);
+    const hint = field === 'target' ? 'use the full id, or also filter by cluster' : 'use the full id';
+    throw await ambiguous(field, value, candidates, scope, hint);
+  };
+
+  const resolveMachine = async (value: string, scope: AuditScope): Promise<string[]> => {
+    const isHostId = hostIdPattern.test(value);
+    const isId = isHostId || looksLikeId(value);
+    const named = isId && !backfill.isComplete() ? [] : await findCandidates('target', value, scope);
+    const objects = distinctById(named.filter(isPartOfMachine));
+    if (objects.length > 0) return resolveMachineName(value, objects, scope);
+    if (!isId) throw notFound('machine', value);
+    return listTargetIds(await findMachines([{ kind: isHostId ? 'HOST' : 'NODE', id: value }], value));
   };
 
   /** Records can also have the actions of other versions, and the names of queries that were denied. */
@@ -138,13 +212,18 @@ export const createResolveAuditFilter = ({
     );
   };
 
-  return async (filter, scope) => {
+  return async ({ machine, ...filter }, scope) => {
+    if (machine != null && filter.target != null)
+      throw new Failure('BAD_USER_INPUT', 'the filter has both machine and target', 'use only one of them');
     if (filter.action != null) await checkAction(filter.action);
     const [cluster] = filter.cluster == null ? [] : await resolveIds('cluster', filter.cluster, scope);
     // The cluster narrows the other names, because each cluster can have a node or service of the same name.
     const narrowed = cluster === undefined ? scope : narrowToCluster(scope, cluster);
     const [actor] = filter.actor == null ? [] : await resolveIds('actor', filter.actor, scope);
-    const targets = filter.target == null ? [] : await resolveIds('target', filter.target, narrowed);
+    const targets = [
+      ...(machine == null ? [] : await resolveMachine(machine, narrowed)),
+      ...(filter.target == null ? [] : await resolveIds('target', filter.target, narrowed)),
+    ];
     return { ...filter, cluster, actor, target: targets.length > 1 ? targets : targets[0] };
   };
 };

@@ -166,6 +166,22 @@ export const renameHostAction = (deps: HostActionDeps) =>
     work: ({ id, name }, operationId) => deps.hosts.change(id, { name }, operationId),
   });
 
+export const revokeHost = async (
+  {
+    hosts,
+    agentConnections,
+    commands,
+    clock,
+  }: Pick<HostDeps, 'hosts' | 'agentConnections' | 'commands' | 'clock'>,
+  id: string,
+  operationId: string,
+): Promise<void> => {
+  // An engine belongs to only one host, so release it for a new enrolment.
+  await hosts.change(id, { revokedAt: clock.now(), status: 'REVOKED', engineId: null }, operationId);
+  agentConnections.get(id)?.close(4403, 'revoked');
+  commands.abandon(id, new Failure('HOST_REVOKED', `host ${id} was revoked`));
+};
+
 export const revokeHostMutation = defineMutation('revokeHost', 'host:update', hostInputSchema);
 
 /**
@@ -183,13 +199,7 @@ export const revokeHostAction = (
       const host = deps.hosts.find(id);
       return { warnings: host ? await listRevokedHostWarnings(deps, host, operation) : [] };
     },
-    work: async ({ id }, operationId) => {
-      const revokedAt = deps.clock.now();
-      // An engine belongs to only one host, so release it for a new enrolment.
-      await deps.hosts.change(id, { revokedAt, status: 'REVOKED', engineId: null }, operationId);
-      deps.agentConnections.get(id)?.close(4403, 'revoked');
-      deps.commands.abandon(id, new Failure('HOST_REVOKED', `host ${id} was revoked`));
-    },
+    work: ({ id }, operationId) => revokeHost(deps, id, operationId),
   });
 
 export const releaseHostMutation = defineMutation(
@@ -241,5 +251,5 @@ export const forgetHostAction = (deps: HostActionDeps & { agentConnections: Agen
           `run: skep host revoke ${id}`,
         );
     },
-    work: ({ id }) => deps.hosts.remove(id),
+    work: ({ id }, operationId) => deps.hosts.remove(id, { operationId }),
   });

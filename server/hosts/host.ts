@@ -92,11 +92,23 @@ export type Host = {
 export const hasLeftNode = (swarm: NonNullable<HostReport['swarm']>, nodeId: string): boolean =>
   swarm.localState === 'INACTIVE' || (swarm.nodeId !== null && swarm.nodeId !== nodeId);
 
+/** Whether the host has become another node since it was this one, also in a swarm that Skep cannot read. */
+export const hasJoinedAnotherNode = ({ membership, report }: Host, nodeId: string): boolean =>
+  [membership?.nodeId, report?.swarm?.nodeId].some((id) => id != null && id !== nodeId);
+
+/** Whether the host is retired and its agent is gone, which is expected. Its last report may still name a swarm. */
+export const isRetiredAndOffline = ({ retiredAt, status }: Host): boolean =>
+  status === 'DISCONNECTED' && retiredAt !== null;
+
 /** Returns the cluster that the host is known to be a member of. */
 export const getHostClusterId = ({ membership, report }: Host): string | null =>
   report?.swarm?.localState === 'INACTIVE'
     ? null
     : (membership?.clusterId ?? report?.swarm?.clusterId ?? null);
+
+/** A retired host that never learned of its removal still counts as in the cluster for permissions, but not here. */
+export const isClusterMember = (host: Host, clusterId: string | null): boolean =>
+  getHostClusterId(host) === clusterId && !host.retiredAt;
 
 /**
  * Returns the id of the node that the host is now. An engine that is down, locked or broken reports none, but has

@@ -42,14 +42,15 @@ const openMembership = (
 /** Derives the memberships and the retirement of a host from a change of its node or its report. */
 export const followMembership = (
   host: Host,
-  change: Partial<Pick<Host, 'membership' | 'report'>>,
+  change: Partial<Pick<Host, 'membership' | 'report' | 'retiredAt'>>,
   now: Date,
 ): Partial<Pick<Host, 'memberships' | 'retiredAt'>> => {
   if (change.membership) {
     const memberships = openMembership(host.memberships, change.membership, now);
     return memberships === host.memberships ? {} : { memberships, retiredAt: null };
   }
-  const swarm = change.report?.swarm;
+  // A join may have overtaken the retirement.
+  const swarm = (change.report ?? (change.retiredAt && host.report))?.swarm;
   if (!swarm) return {};
   const [newest, ...older] = host.memberships;
   // The host may have joined a swarm that Skep cannot read, which is no membership yet.

@@ -5,6 +5,7 @@ import { createWitnesses } from '../hosts/agents/audit-witnesses.ts';
 import { openDataPathFaults } from '../hosts/preflight/data-path-faults.ts';
 import { createHosts } from '../hosts/registry.ts';
 import type { Log } from '../platform/log.ts';
+import { backfillMemberships } from '../swarm/membership/backfill-memberships.ts';
 import type { AuditLog } from './audit.ts';
 import type { Storage } from './storage.ts';
 
@@ -21,6 +22,7 @@ export const wireInventory = async ({
   clock: Clock;
   log: Log;
 }) => {
+  await backfillMemberships(db, clock.now());
   const hosts = await createHosts({ db, events, clock, log });
   if (identity.isNew && hosts.list().length > 0)
     log.error(

@@ -48,6 +48,12 @@ describe('names, on SIMULATED engines', () => {
     expect(await skep('host rename BR5 br5')).toMatchObject({ code: 0 });
   });
 
+  it('finds a host by its name, although that is the hostname of another', async () => {
+    expect(await skep(`host rename ${name(2)} ${name(1)}`)).toMatchObject({ code: 0 });
+    expect(await skep(`host inspect -q ${name(1)}`)).toMatchObject({ out: `${member(2).hostId}\n` });
+    expect(await skep(`host rename ${name(1)} ${name(2)}`)).toMatchObject({ code: 0 });
+  });
+
   it('a dry run shows which node an id prefix resolves to', async () => {
     const { out } = await skep(`drain ${ids[2]?.slice(0, 6)} --dry-run`);
     expect(out).toContain(`Node: ${name(2)} (${ids[2]})`);

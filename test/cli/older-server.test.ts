@@ -26,7 +26,7 @@ import {
 } from '../../cli/generated/documents.ts';
 import { fetchGitSources } from '../../cli/git/sources.ts';
 import { loadGrantFormatter, resolveGrants } from '../../cli/grants.ts';
-import { inferServerAge } from '../../cli/older-server.ts';
+import { inferServerAge, lacksMachineFilter } from '../../cli/older-server.ts';
 import { createProgressReporter } from '../../cli/output/progress.ts';
 import { openSession, type Session } from '../../cli/session.ts';
 import { parseGrant } from '../../shared/grants.ts';
@@ -132,7 +132,7 @@ it('omits only what 0.2.0 lacks from a query to that release', () => {
   }
 });
 
-it('omits only the additional permissions from a fleet plan for 0.3.0', () => {
+it('omits only the newer fields from a fleet plan for 0.3.0', () => {
   const released = buildSchema(
     readFileSync(new URL('../fixtures/releases/0.2.0/schema.graphql', import.meta.url), 'utf8'),
   );
@@ -165,6 +165,13 @@ it('omits fields however a document is formatted', () => {
     expect(validate(schema, parse(withoutNewerFields(stripIgnoredCharacters(String(document)), 3)))).toEqual(
       [],
     );
+});
+
+it('recognizes that the audit log cannot be filtered by machine', async () => {
+  const error = await connect()
+    .request(AuditLogDocument, { filter: { machine: 'web-1' }, first: 1 })
+    .catch((caught: unknown) => caught);
+  expect(lacksMachineFilter(error)).toBe(true);
 });
 
 it('finds no git sources on a server that has none', async () => {

@@ -91,13 +91,15 @@ describe.skipIf(browserSkipReason)(
       await dialog.getByRole('button', { name: 'Continue' }).click();
       await dialog.getByLabel(`Type ${hostname} to confirm`).fill(hostname);
       await confirmAction(dialog, 'Decommission', 'wrong rack');
-      await page.locator('.head').getByText('Not in a swarm').waitFor();
+      await page.locator('.head').getByText('Retired').waitFor();
       await until(async () => !(hostname in (await engine.nodes())), 'the node is removed');
       await page.locator('html[data-last-operation=SUCCEEDED]').waitFor();
       await page.getByRole('button', { name: 'Join test' }).click();
       await confirmAction(dialog, 'Join swarm', 'right rack');
       await page.locator('.head').getByText('Ready').waitFor();
       await page.getByRole('region', { name: 'History' }).getByText('right rack').waitFor();
+      await page.getByRole('region', { name: 'History' }).getByText('wrong rack').waitFor();
+      await page.getByRole('region', { name: 'Earlier' }).getByText('left').waitFor();
       expect(page.url()).toContain((await engine.nodes())[hostname].ID);
     });
 

@@ -25,11 +25,20 @@ builder.subscriptionField('auditRecorded', (t) =>
       const after = args.after ?? context.events.head();
       const scope = getAuditScope(context, 'audit:read');
       const filter = args.filter && (await context.resolveAuditFilter(args.filter, scope));
+      const targetIds = [filter?.target ?? []].flat();
+      const hostIds = targetIds.filter((id) => id !== args.filter?.target && context.hosts.find(id));
+      // A machine can become another node while the subscription is open.
+      const listNodeIds = (id: string): string[] =>
+        context.hosts.find(id)?.memberships.map(({ nodeId }) => nodeId) ?? [];
+      const getFilter = () =>
+        hostIds.length === 0
+          ? filter
+          : { ...filter, target: [...targetIds, ...hostIds.flatMap(listNodeIds)] };
       return createChangeStream(context, {
         topic: 'AUDIT',
         permission: 'audit:read',
         after,
-        matches: (row: Row, { stack }) => matchesAuditFilter(filter, row, stack),
+        matches: (row: Row, { stack }) => matchesAuditFilter(getFilter(), row, stack),
       });
     },
     resolve: (item: EventOrFailure, _, { events }) => {

@@ -20,7 +20,11 @@ export const AuditFilter = builder.inputType('AuditFilter', {
     phase: t.field({ type: [AuditPhase] }),
     target: t.id({
       description:
-        'Id or name of a node, host, cluster or other target, also if it was removed or renamed. The name of a machine means its node and its host.',
+        'Id or name of a node, host, cluster or other target, also if it was removed or renamed. An id means only that object. The name of a machine means the same as in `machine`.',
+    }),
+    machine: t.id({
+      description:
+        'Id or name of a host or of one of its nodes, also if it is gone. It means the host, all nodes that it has been, and the hosts that it replaced with theirs. A name also finds the machines that had it before. Not together with `target`.',
     }),
     operation: t.id(),
     from: t.field({ type: 'DateTime', description: 'At or after this time.' }),

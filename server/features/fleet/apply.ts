@@ -20,6 +20,7 @@ import {
   type StepDeps,
   waitForConvergence,
 } from './execute-step.ts';
+import { warnAboutSkippedHosts } from './skipped-hosts.ts';
 import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
 
 const inputSchema = z.object({ document: z.string().min(1), stacks: stackFilesInputSchema });
@@ -120,7 +121,8 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
           describeDifferences(currentPlan.unchangeable),
           'change the document, or remove the object and apply the document again',
         );
-      return validateSteps(deps, currentPlan, operation);
+      const result = await validateSteps(deps, currentPlan, operation);
+      return { ...result, warnings: [...warnAboutSkippedHosts(currentPlan), ...result.warnings] };
     },
     execute: async (run, plan, { stackFiles }) => {
       const stepDeps = { ...deps, stackFiles };

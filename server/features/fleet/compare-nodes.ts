@@ -1,7 +1,7 @@
 // Compares declared hosts with the nodes of the cluster: which hosts must join, and how existing nodes
 // differ.
 
-import { getHostClusterId, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, getUnreachableFailure, type Host, isRetiredAndOffline } from '../../hosts/host.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { DeclaredHost } from './declared-hosts.ts';
 import type { Difference, UndeclaredObject } from './fleet-plan.ts';
@@ -34,11 +34,20 @@ const compareLabels = ({ entry }: DeclaredHost, labels: Readonly<Record<string, 
     .map(({ key, ...values }) => ({ path: `labels.${key}`, ...values }));
 };
 
+const skipped = { isSkipped: true } as const;
+
 const compareNode = (declared: DeclaredHost, node: NodeObservation): Difference[] => {
   const { entry, host } = declared;
   const subject = { kind: 'NODE' as const, id: node.id, name: host.name, changeable: true };
+  const isDown = node.status.state === 'DOWN';
+  const isNamed = entry.host !== null;
+  // Only a promotion needs the machine. The managers store all other changes.
+  const skipsRole = isDown && !isNamed && entry.role === 'MANAGER';
   return [
-    ...(node.role === entry.role ? [] : [{ path: 'role', declared: entry.role, actual: node.role }]),
+    ...(isDown && isNamed ? [{ path: 'status', declared: 'READY', actual: 'DOWN', ...skipped }] : []),
+    ...(node.role === entry.role
+      ? []
+      : [{ path: 'role', declared: entry.role, actual: node.role, ...(skipsRole && skipped) }]),
     ...(node.availability === entry.availability
       ? []
       : [{ path: 'availability', declared: entry.availability, actual: node.availability }]),
@@ -58,6 +67,7 @@ const compareHost = ({ host, entry }: DeclaredHost): Difference => ({
   },
   actual: getHostClusterId(host) === null ? null : { cluster: getHostClusterId(host) },
   changeable: true,
+  ...(entry.host === null && getUnreachableFailure(host, host.status === 'CONNECTED') && skipped),
 });
 
 export const compareNodes = (declared: readonly DeclaredHost[], { nodes }: FleetState): NodeComparison[] =>
@@ -82,7 +92,10 @@ export const findUndeclaredNodes = (
       .filter(({ id }) => !declaredNodeIds.has(id))
       .map(({ id, hostname }) => ({ kind: 'NODE' as const, id, name: hostname })),
     ...hosts
-      .filter((host) => !declaredHostIds.has(host.id) && getHostClusterId(host) === null)
+      .filter(
+        (host) =>
+          !declaredHostIds.has(host.id) && getHostClusterId(host) === null && !isRetiredAndOffline(host),
+      )
       .map(({ id, name }) => ({ kind: 'HOST' as const, id, name })),
   ];
 };

@@ -1,7 +1,7 @@
 // Resolves a document's node entries to hosts. An entry that names a host takes precedence over entries that
 // match it.
 import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
-import type { Host } from '../../hosts/host.ts';
+import { type Host, isRetiredAndOffline } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { FleetDocument, NodeEntry } from './document.ts';
@@ -62,7 +62,9 @@ const mergeEntries = (host: Host, entry: NodeEntry, other: NodeEntry): NodeEntry
 const findNamedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): Host => {
   const found = hosts.find(({ id }) => id === ref) ?? hosts.find(({ name }) => name === ref);
   if (found) return found;
-  const similar = hosts.filter(({ name }) => isSameMachine(name, ref ?? ''));
+  const all = hosts.filter(({ name }) => isSameMachine(name, ref ?? ''));
+  const active = all.filter(({ retiredAt }) => !retiredAt);
+  const similar = active.length > 0 ? active : all;
   if (similar[0] && similar.length === 1) return similar[0];
   const suggestion = suggestName(
     ref ?? '',
@@ -103,7 +105,7 @@ export const resolveDeclaredHosts = (
     for (const host of hosts) {
       const namedEntry = namedEntries.get(host.id);
       if (namedEntry === entry) found.set(host.id, { host, entry });
-      if (namedEntry || !matchesHost(entry, host)) continue;
+      if (namedEntry || isRetiredAndOffline(host) || !matchesHost(entry, host)) continue;
       const earlier = found.get(host.id)?.entry;
       found.set(host.id, { host, entry: earlier ? mergeEntries(host, earlier, entry) : entry });
     }

@@ -15,6 +15,20 @@ const getSubject = ({ kind, name, path }: Difference): string =>
 const indexBySubject = (differences: readonly Difference[]): Map<string, Difference> =>
   new Map(differences.map((difference) => [getSubject(difference), difference]));
 
+/**
+ * A machine that stops answering starts no drift, because an apply could not end it. It ends none either, so that a
+ * reconnect does not raise a second alarm.
+ */
+export const selectDrift = (
+  differences: readonly Difference[],
+  before: readonly Difference[],
+): Difference[] => {
+  const beforeBySubject = indexBySubject(before);
+  return differences.filter(
+    (difference) => !difference.isSkipped || beforeBySubject.has(getSubject(difference)),
+  );
+};
+
 /** Returns the differences that are missing from `baseline` or have other values there. */
 export const findNewDifferences = (
   differences: readonly Difference[],

@@ -20,7 +20,8 @@ import {
 } from '../child-operations/child-operation.ts';
 import type { Declarations } from './declarations.ts';
 import { describeDifferences } from './describe-differences.ts';
-import type { FleetPlan, FleetPlanner, PlanOptions } from './fleet-plan.ts';
+import type { Difference, FleetPlan, FleetPlanner, PlanOptions } from './fleet-plan.ts';
+import { warnAboutSkippedHosts } from './skipped-hosts.ts';
 import type { StackFiles } from './stack-files.ts';
 
 export type ApplyFleetDeps = Pick<ClusterDeps, 'clusters' | 'clock'> & {
@@ -158,27 +159,29 @@ export const executeStep = async (
 };
 
 /**
- * Polls until a plan shows no differences; successful steps alone do not prove that.
+ * Polls until a plan shows only skipped differences; successful steps alone do not prove that.
  * @returns the cluster's id.
  * @throws Failure NOT_OBSERVED
  */
 export const waitForConvergence = (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<string> =>
   run.step('observe', null, async () => {
-    let lastPlan: FleetPlan | null = null;
+    let remaining: readonly Difference[] = [];
     const clusterId = await waitFor(
       run,
       async () => {
         const startedAt = deps.clock.now();
         // The steps have waited for their tasks, which a later drain may have stopped again.
-        lastPlan = await planFromCurrentState(deps, run, plan, { specsOnly: true });
-        if (lastPlan.differences.length > 0 || lastPlan.clusterId === null) return null;
+        const lastPlan = await planFromCurrentState(deps, run, plan, { specsOnly: true });
+        remaining = lastPlan.differences.filter(({ isSkipped }) => !isSkipped);
+        if (remaining.length > 0 || lastPlan.clusterId === null) return null;
+        // A machine may have stopped answering since the validation.
+        for (const warning of warnAboutSkippedHosts(lastPlan)) run.warn(warning);
         run.observed(startedAt);
         return lastPlan.clusterId;
       },
       { timeoutMs: observeTimeoutMs, intervalMs: pollIntervalMs },
     );
     if (clusterId !== null) return clusterId;
-    const remaining = (lastPlan as FleetPlan | null)?.differences ?? [];
     throw new Failure(
       'NOT_OBSERVED',
       `the cluster still differs: ${describeDifferences(remaining)}`,

@@ -23,6 +23,8 @@ export type Difference = {
   actual: unknown;
   /** False if Skep cannot resolve the difference; the object must be removed and recreated manually. */
   changeable: boolean;
+  /** Set if no step resolves it now, because the machine does not answer. It does not block the other steps. */
+  isSkipped?: true;
 };
 
 /**

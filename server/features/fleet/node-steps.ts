@@ -8,7 +8,8 @@ import { type Difference, type FleetStep, stepStages } from './fleet-plan.ts';
 import type { FleetState } from './state.ts';
 
 type JoiningHost = NodeComparison & { node: null };
-const isJoining = (comparison: NodeComparison): comparison is JoiningHost => comparison.node === null;
+const isJoining = (comparison: NodeComparison): comparison is JoiningHost =>
+  comparison.node === null && !comparison.differences.some(({ isSkipped }) => isSkipped);
 
 const getAddresses = ({ entry }: NodeComparison) => ({
   advertiseAddr: entry.advertiseAddr,
@@ -81,7 +82,9 @@ const buildNodesStep = (
   extraInput: Record<string, unknown> = {},
 ): FleetStep[] => {
   const selectDifferences = (comparison: NodeComparison): Difference[] =>
-    comparison.differences.filter(({ kind, path }) => kind === 'NODE' && matchesPath(path));
+    comparison.differences.filter(
+      ({ kind, path, isSkipped }) => kind === 'NODE' && matchesPath(path) && !isSkipped,
+    );
   const selected = comparisons.filter((comparison) => selectDifferences(comparison).length > 0);
   if (selected.length === 0) return [];
   return [

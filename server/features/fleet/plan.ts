@@ -26,11 +26,13 @@ const getFounderDifferences = ({ host, entry }: DeclaredHost): Difference[] => {
 };
 
 /**
- * Finds the founder, the host on which the cluster is created. Returns null if no host matches a manager
- * entry.
+ * Finds the founder, the host on which the cluster is created. Returns null if no host that answers matches a
+ * manager entry.
  */
 const findFounder = (nodeComparisons: readonly NodeComparison[]): NodeComparison | null =>
-  nodeComparisons.find(({ entry }) => entry.role === 'MANAGER') ?? null;
+  nodeComparisons.find(
+    ({ entry, differences }) => entry.role === 'MANAGER' && !differences.some(({ isSkipped }) => isSkipped),
+  ) ?? null;
 
 const findUndeclaredObjects = (
   kind: 'NETWORK' | 'SERVICE',

@@ -8,6 +8,7 @@ import { createLoop, type Loop } from '../../platform/loop.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { Declarations } from './declarations.ts';
+import { selectDrift } from './drift.ts';
 import type { FleetPlanner } from './fleet-plan.ts';
 
 export type DriftWatcher = {
@@ -72,7 +73,8 @@ export const createDriftWatcher = ({
       const document = { ...(await planFleet.parse(declaration.document)), cluster: clusterId };
       const { differences } = await planFleet.plan(document, requester, null, { specsOnly: true });
       if (isStopped || isBeingApplied(clusterId)) return;
-      await declarations.recordDrift(clusterId, declaration.operationId, differences, startedAt);
+      const drift = selectDrift(differences, declaration.drift.differences);
+      await declarations.recordDrift(clusterId, declaration.operationId, drift, startedAt);
     } catch (error) {
       if (isStopped) return;
       const failure = error instanceof Error ? error : new Error(String(error));

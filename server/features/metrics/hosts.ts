@@ -1,7 +1,10 @@
-// Gauges for hosts and their agents. Revoked hosts are excluded.
+// Gauges for hosts and their agents. Revoked hosts are excluded, and a retired one has no sample that alerts.
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { createGaugeFactory, gauge, type MetricSource, toEpochSeconds } from './family.ts';
+
+const hideIfRetired = ({ retiredAt }: Host, isUp: boolean): boolean | null =>
+  retiredAt && !isUp ? null : isUp;
 
 export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSource[] => {
   const baseLabels = ['cluster', 'host'];
@@ -27,7 +30,16 @@ export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSo
         value: 1,
       }),
     ),
-    hostGauge('skep_host_connected', '1: the agent is connected.', ({ status }) => status === 'CONNECTED'),
+    hostGauge(
+      'skep_host_connected',
+      '1: the agent is connected. Absent instead of 0 for a retired host.',
+      (host) => hideIfRetired(host, host.status === 'CONNECTED'),
+    ),
+    hostGauge(
+      'skep_host_retired',
+      '1: the host was decommissioned and has not joined again.',
+      ({ retiredAt }) => retiredAt !== null,
+    ),
     hostGauge(
       'skep_host_quarantined',
       '1: the host is in quarantine.',
@@ -35,8 +47,8 @@ export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSo
     ),
     hostGauge(
       'skep_host_engine_up',
-      '1: the Docker Engine answers.',
-      ({ report }) => report && report.engine !== null,
+      '1: the Docker Engine answers. Absent instead of 0 for a retired host.',
+      (host) => host.report && hideIfRetired(host, host.report.engine !== null),
     ),
     hostGauge(
       'skep_host_last_seen_timestamp_seconds',

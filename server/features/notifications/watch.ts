@@ -1,6 +1,8 @@
 // Turns problems into notifications. An incident is stored in the same transaction as its messages, so that a
 // server that is killed at any moment neither loses a message nor adds it twice.
+
 import type { Incident as Row } from '../../../prisma/generated/client.ts';
+import { isRetiredAndOffline } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { createLoop } from '../../platform/loop.ts';
@@ -96,7 +98,10 @@ export const startNotifier = async ({
 
   const isSubjectRemoved = ({ kind, subject, clusterId }: Problem): boolean => {
     if (subject.kind === 'SERVER' || kind === 'HOST_REJECTED') return false;
-    if (subject.kind === 'HOST') return (hosts.find(subject.id)?.status ?? 'REVOKED') === 'REVOKED';
+    if (subject.kind === 'HOST') {
+      const host = hosts.find(subject.id);
+      return !host || host.status === 'REVOKED' || isRetiredAndOffline(host);
+    }
     const cluster = clusters.find(clusterId ?? '');
     if (!cluster || cluster.dissolvedAt) return true;
     if (subject.kind === 'REPOSITORY') return !repositories.get(subject.id);
@@ -107,7 +112,7 @@ export const startNotifier = async ({
   /** A full disk is no longer listed when its host goes offline, which is not its end. */
   const isUnobservable = ({ subject }: Problem): boolean => {
     const host = subject.kind === 'HOST' ? hosts.find(subject.id) : null;
-    if (!host || host.status === 'REVOKED') return false;
+    if (!host || host.status === 'REVOKED' || host.retiredAt) return false;
     return host.status !== 'CONNECTED' || !host.report?.swarm;
   };
 

@@ -1,5 +1,5 @@
 // Detects hosts whose agents would not find the other server after a takeover.
-import { getHostClusterId, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host, isRetiredAndOffline } from '../../hosts/host.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Finding } from './problem.ts';
 
@@ -10,6 +10,7 @@ export const detectFailoverProblems = (host: Host, agentUrls: readonly string[])
   const configuredUrls = report?.servers;
   // A disconnected host stays listed, because this can be the cause.
   if (agentUrls.length < 2 || status === 'REVOKED' || configuredUrls === undefined) return [];
+  if (isRetiredAndOffline(host)) return [];
   const missing = agentUrls.filter((url) => !configuredUrls.includes(url));
   if (missing.length === 0) return [];
   return [

@@ -6,6 +6,7 @@ import { formatAgentCopyReset } from '../../hosts/copies.ts';
 import { getEngineError } from '../../hosts/engine-error.ts';
 import { getHostClusterId, getHostNodeId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
+import { formatRejoinCommand } from '../../hosts/rejoin-command.ts';
 import { findLostNodeAddress } from '../../hosts/renames.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
@@ -69,7 +70,7 @@ const diagnoseDownNode = (
       cause: `the other managers expect it at ${addressChange.old}, but its address is now ${addressChange.now}`,
       next: nextStep(
         'Join it again as a new node',
-        sh`skep decommission ${id} && skep swarm join --host ${name} --role manager`,
+        `${sh`skep decommission ${id}`} && ${formatRejoinCommand(name, node, 'MANAGER')}`,
         stepView('NODE_DECOMMISSION'),
       ),
     };
@@ -260,6 +261,7 @@ export const detectHostProblems = (
         graceMs: 0,
       },
     ];
+  if (host.retiredAt && (status === 'DISCONNECTED' || !report?.swarm)) return [];
   if (status === 'DISCONNECTED')
     return [
       {
@@ -299,7 +301,7 @@ export const detectHostProblems = (
         cause: error?.split('. ')[0] || 'its engine does not say why',
         next: nextStep(
           'Let it leave, then join it again',
-          sh`skep swarm leave --force --host ${name} && skep swarm join --host ${name}`,
+          `${sh`skep swarm leave --force --host ${name}`} && ${formatRejoinCommand(name, host.memberships[0]?.settings)}`,
           { name: 'leaveSwarm', input: { hosts: [id], force: true } },
         ),
       },

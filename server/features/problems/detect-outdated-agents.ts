@@ -1,6 +1,6 @@
 // Detects agents that are older than the server, and so lack its fixes. Each cluster gets one note.
 import { quoteForShell } from '../../../shared/shell-quote.ts';
-import { getHostClusterId, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host, isRetiredAndOffline } from '../../hosts/host.ts';
 import { allowsUpdate } from '../../hosts/update-agents.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
@@ -30,10 +30,12 @@ export const detectOutdatedAgents = (
   clusters: Pick<Clusters, 'find'>,
   serverVersion: string,
 ): Finding[] => {
-  const outdated = hosts.filter(
-    ({ status, report }) =>
-      status !== 'REVOKED' && report && compareVersions(report.agentVersion, serverVersion) < 0,
-  );
+  const outdated = hosts
+    .filter((host) => !isRetiredAndOffline(host))
+    .filter(
+      ({ status, report }) =>
+        status !== 'REVOKED' && report && compareVersions(report.agentVersion, serverVersion) < 0,
+    );
   const findCluster = (host: Host) => clusters.find(getHostClusterId(host) ?? '');
   return [...new Set(outdated.map(findCluster))].map((cluster): Finding => {
     const members = outdated.filter((host) => findCluster(host) === cluster);

@@ -1,6 +1,7 @@
 // Corrects the cause and next step of a host's or cluster's outage with facts that its detector does not have.
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
+import { formatRejoinCommand } from '../../hosts/rejoin-command.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { listManagers } from '../../swarm/clusters/health/manager-states.ts';
@@ -21,11 +22,26 @@ const refineSwarmError = ({ clusters, hosts }: Deps, finding: Finding): Finding 
           sh`skep cluster advice ${cluster.name}`,
           stepView('CLUSTER_RECOVERY'),
         )
-      : nextStep(finding.next.text, sh`skep swarm leave --host ${name} && skep swarm join --host ${name}`, {
-          name: 'leaveSwarm',
-          input: { hosts: [id] },
-        });
+      : nextStep(
+          finding.next.text,
+          `${sh`skep swarm leave --host ${name}`} && ${formatRejoinCommand(name, node)}`,
+          {
+            name: 'leaveSwarm',
+            input: { hosts: [id] },
+          },
+        );
   return { ...finding, next };
+};
+
+/** A host without a node may be gone for good, as after `node rm`, and then nothing else would end its problem. */
+const offerForgetting = ({ clusters, hosts }: Deps, finding: Finding): Finding => {
+  const { id, name } = finding.subject;
+  if (clusters.findByNode(hosts.find(id)?.membership?.nodeId ?? '')) return finding;
+  const forget = { name: 'forgetHost', input: { id } } as const;
+  return {
+    ...finding,
+    alternative: nextStep('If the machine is gone, forget it', sh`skep host forget ${name}`, forget),
+  };
 };
 
 const listAbsentHosts = ({ clusters, hosts }: Deps, { kind, subject }: Finding): Host[] => {
@@ -34,8 +50,9 @@ const listAbsentHosts = ({ clusters, hosts }: Deps, { kind, subject }: Finding):
   return cluster ? listManagers(cluster, hosts).flatMap(({ host }) => host ?? []) : [];
 };
 
-export const refineOutage = (deps: Deps, finding: Finding): Finding => {
-  if (finding.kind === 'SWARM_ERROR') return refineSwarmError(deps, finding);
+export const refineOutage = (deps: Deps, outage: Finding): Finding => {
+  if (outage.kind === 'SWARM_ERROR') return refineSwarmError(deps, outage);
+  const finding = outage.kind === 'AGENT_SILENT' ? offerForgetting(deps, outage) : outage;
   const { keyRotatedAt } = deps;
   if (!keyRotatedAt) return finding;
   const absent = listAbsentHosts(deps, finding);

@@ -18,7 +18,7 @@ import type { SwarmState } from '../../swarm/services/state.ts';
 import type { Silence, Silences } from './silences.ts';
 import type { Problems } from './watch.ts';
 
-export type SilenceDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
+export type SilenceDeps = Pick<ClusterDeps, 'clusters' | 'hosts' | 'scopeOf' | 'clock'> & {
   principals: Pick<Principals, 'authorize'>;
   state: SwarmState;
   problems: Pick<Problems, 'list'>;
@@ -53,7 +53,7 @@ const isInScope = (clusterId: string | null, scope: readonly string[] | null): b
 
 /** @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE */
 const resolveSubject = (
-  { clusters, scopeOf, state, problems }: SilenceDeps,
+  { clusters, hosts, scopeOf, state, problems }: SilenceDeps,
   { problem, cluster, node, stack }: z.infer<typeof inputSchema>,
   requester: Requester,
 ): Pick<Silence, 'kind' | 'subjectId' | 'subjectName' | 'clusterId' | 'stack' | 'maxSeverity'> => {
@@ -83,7 +83,7 @@ const resolveSubject = (
     return { ...base, kind: 'STACK', stack, subjectId: stack, subjectName: stack };
   }
   if (node === null) return { ...base, kind: 'CLUSTER', subjectId: found.id, subjectName: found.name };
-  const [id, other] = found.nodes.has(node) ? [node] : listNodeIdsByHostname([found], node);
+  const [id, other] = found.nodes.has(node) ? [node] : listNodeIdsByHostname(hosts, [found], node);
   if (id === undefined) throw new Failure('NOT_FOUND', `no node ${node}`, 'list them: skep node ls');
   if (other) throw new Failure('AMBIGUOUS_REFERENCE', `${node} fits several nodes`, 'use the id');
   return { ...base, kind: 'NODE', subjectId: id, subjectName: found.nodes.get(id)?.hostname ?? id };

@@ -1,5 +1,6 @@
 // Derives alarm conditions from the list of problems, so that receivers see the same problems as `skep
 // problems`.
+import { isRetiredAndOffline } from '../../hosts/host.ts';
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
 import { toClusterScalars } from '../../swarm/clusters/cluster.ts';
@@ -228,6 +229,7 @@ const getWithdrawalReason = (
   if (kind === 'AGENT_SILENT') {
     const host = hosts.find(subjectId);
     if (!host) return 'HOST_REMOVED';
+    if (isRetiredAndOffline(host)) return 'HOST_RETIRED';
     return host.status === 'REVOKED' || host.status === 'QUARANTINED' ? `HOST_${host.status}` : null;
   }
   const cluster = clusterId === null ? null : clusters.find(clusterId);

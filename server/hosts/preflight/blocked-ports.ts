@@ -89,7 +89,7 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
           `the swarm expects host ${end.name} at ${end.address}, but its address is now ${end.movedTo}`,
           end.isOnlyManager
             ? 'give the host its old address back: the only manager cannot join again. If the address is gone for good, see: skep cluster advice'
-            : `give the host its old address back. Or let it join again: skep decommission ${end.name}, then skep swarm join --host ${end.name} (add --role manager for a manager)`,
+            : `give the host its old address back. Or let it join again: skep decommission ${end.name}, then skep swarm join --host ${end.name} --restore (add --role manager for a manager)`,
         ),
       ];
     },

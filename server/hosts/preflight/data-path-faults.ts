@@ -1,7 +1,7 @@
 // Stores the faults that preflights found on the data paths of running swarms. Nothing observes them between
 // checks, so each stays until a later check of the same direction clears it.
 import type { Database } from '../../platform/database/database.ts';
-import { getHostClusterId } from '../host.ts';
+import { isClusterMember } from '../host.ts';
 import type { Hosts } from '../registry.ts';
 
 /** `from` and `to` are host ids. */
@@ -28,7 +28,7 @@ export const openDataPathFaults = async ({ db, hosts }: { db: Database; hosts: H
   const isBetweenMembers = ({ clusterId, from, to }: Direction): boolean =>
     [from, to].every((id) => {
       const host = hosts.find(id);
-      return host && !host.revokedAt && getHostClusterId(host) === clusterId;
+      return host && !host.revokedAt && isClusterMember(host, clusterId);
     });
 
   return {

@@ -2,7 +2,7 @@
 import { listCandidateAddresses } from '../addresses.ts';
 import type { AgentConnections } from '../agents/agent-connections.ts';
 import type { HostDeps } from '../deps.ts';
-import { getHostClusterId, getUnreachableFailure, type Host } from '../host.ts';
+import { getUnreachableFailure, type Host, isClusterMember } from '../host.ts';
 import { type DataPathDeps, findDataPathAddress } from './check-data-paths.ts';
 import { type HostAddresses, type RequestedAddresses, resolveHostAddresses } from './check-hosts.ts';
 import type { LinkEnd } from './member-links.ts';
@@ -63,7 +63,7 @@ export const listParticipants = (
           .list()
           .filter(
             (host) =>
-              getHostClusterId(host) === plan.cluster && !named.some((entry) => entry.host.id === host.id),
+              isClusterMember(host, plan.cluster) && !named.some((entry) => entry.host.id === host.id),
           );
   const noAddresses = { advertiseAddr: null, dataPathAddr: null };
   const reachable = members.filter((host) => !isUnreachable(host, agentConnections));

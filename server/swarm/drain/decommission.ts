@@ -1,6 +1,6 @@
 // The decommissionNodes action removes nodes from the cluster permanently, running the steps that apply:
-// drain, demote, leave, wait for Down, remove. Progress is derived from the cluster's state, so the action
-// can resume after a restart.
+// drain, demote, leave, wait for Down, remove, retire the host. Progress is derived from the cluster's state, so
+// the action can resume after a restart.
 
 import * as z from 'zod';
 import { wholeCluster } from '../../../shared/grants.ts';
@@ -49,14 +49,21 @@ import {
 import { startDrain } from './graceful.ts';
 import { warnAboutNodeRemoval } from './removal-warnings.ts';
 import { requireReplacements } from './require-replacements.ts';
+import { findHostOfNode, retireHost, warnAboutForgetting } from './retire-host.ts';
 import { revertDrain } from './revert-drain.ts';
 import { validateDrain } from './validate-drain.ts';
 
-const inputSchema = drainInputSchema.extend({ force: optional(z.boolean(), false) });
+const inputSchema = drainInputSchema.extend({
+  force: optional(z.boolean(), false),
+  forget: optional(z.boolean(), false),
+});
 type Plan = DrainPlan & {
   force: boolean;
   /** The hosts that will leave through their agents, as of validation. */
   leaving: string[];
+  /** The host of each node. This and `forget` are absent in the plans of 0.3.0 and earlier. */
+  hostIds?: Record<string, string>;
+  forget?: boolean;
 };
 
 /**
@@ -125,6 +132,10 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
       warnings: [
         ...(await warnAboutNodeRemoval(deps, plan.clusterId, targets)),
         ...roles.warnings,
+        ...targets.flatMap(({ id }) => {
+          const host = plan.forget ? hosts.find(plan.hostIds?.[id] ?? '') : null;
+          return host ? warnAboutForgetting(host, id) : [];
+        }),
         ...targets.filter((node) => getRemovalMode(node) === 'DOWN').map(mayStillRunWarning),
         ...forced.map(({ id, hostname }) => ({
           code: 'ENGINE_NOT_TOLD',
@@ -212,6 +223,12 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
     await run.step('demote', id, () => demoteToLeave(deps, run, clusterId, id, id, isCutOff));
   };
 
+  const retire = async (run: Run, { hostIds, forget = false }: Plan, nodeId: string): Promise<void> => {
+    const hostId = hostIds?.[nodeId];
+    if (hostId) await retireHost(deps, run, { hostId, nodeId, forget });
+    else if (forget) run.skip('forget', nodeId, 'the node has no host');
+  };
+
   const decommissionNode = async (
     run: Run,
     plan: Plan,
@@ -224,7 +241,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
     const node = state.nodes.find(({ id }) => id === nodeId);
     if (!node) {
       run.observed(state.began);
-      return;
+      return retire(run, plan, nodeId);
     }
     checkNode(node, plan.force);
     const mode = getRemovalMode(node);
@@ -254,24 +271,25 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
     if (run.cancel.aborted)
       return skipTarget(target, `cancelled; ${target.name} has left the swarm but is still listed`);
     await removeNode(deps, run, clusterId, nodeId, mode === 'FORCED');
+    await retire(run, plan, nodeId);
   };
 
   return defineAction({
     ...decommissionNodesMutation,
     namedTargets: toNamedNodeTargets,
     resolve: async (
-      { force, deadlineSeconds, graceful, ...nodes },
+      { force, forget, deadlineSeconds, graceful, ...nodes },
       requester,
     ): Promise<ResolvedAction<Plan>> => {
       const resolved = resolveNodes(
         deps.find,
         nodes,
         requester,
-        { force, graceful, deadlineSeconds, earlier: {}, leaving: [] },
+        { force, forget, graceful, deadlineSeconds, earlier: {}, leaving: [] },
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
         { allowPrefix: false },
       );
-      const missing = stepPermissions.filter(
+      const missing = [...stepPermissions, ...(forget ? ['host:update'] : [])].filter(
         (permission) => !deps.authorize(requester.actor, permission, wholeCluster(resolved.clusterId)),
       );
       if (missing.length > 0)
@@ -283,11 +301,23 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
           ...missing,
         );
       const members = resolved.plan.nodeIds.flatMap((id) => hosts.findByMember(id)?.id ?? []);
-      return { ...resolved, locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)] };
+      const hostIds = Object.fromEntries(
+        resolved.plan.nodeIds.flatMap((id) => {
+          const host = findHostOfNode(hosts, id);
+          return host ? [[id, host.id]] : [];
+        }),
+      );
+      return {
+        ...resolved,
+        plan: { ...resolved.plan, hostIds },
+        locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)],
+      };
     },
     isReachable: async (plan) =>
-      plan.leaving.every((id) => deps.agentConnections.get(id) !== null) &&
-      (await isDemotionReachable(deps, plan)),
+      // A host that this operation has retired or forgotten may never connect again.
+      plan.leaving.every(
+        (id) => deps.agentConnections.get(id) !== null || hosts.find(id)?.retiredAt !== null,
+      ) && (await isDemotionReachable(deps, plan)),
     validate,
     // Processes nodes one at a time, the leader last: each may be a manager, and tasks from one may move to
     // the next.

@@ -1,7 +1,7 @@
 // Finds leftovers in a cluster by host identity: nodes without a host, and hosts whose node is no longer
 // listed.
 
-import type { Host } from '../../hosts/host.ts';
+import { type Host, isRetiredAndOffline } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import { findLeftNodeIds, getMembership } from '../clusters/observe/host-membership.ts';
@@ -111,6 +111,7 @@ export const getCleanupAdvice = (
     .filter(
       (host) =>
         host.revokedAt === null &&
+        !isRetiredAndOffline(host) &&
         host.membership?.clusterId === cluster.id &&
         getMembership(host, deps.clusters) === 'ORPHANED',
     )

@@ -2,31 +2,67 @@
 // a new node without them.
 
 import { sh } from '../../../shared/shell-quote.ts';
-import type { Host } from '../../hosts/host.ts';
+import type { Host, HostMembership } from '../../hosts/host.ts';
+import { hasSettingsToRestore } from '../../hosts/rejoin-command.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { hostSubject } from '../../platform/finding.ts';
-import { nextStep } from '../../platform/next-step.ts';
-import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
+import type { Cluster } from '../clusters/cluster.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
+import { listMemberships } from './host-memberships.ts';
 
 type Label = { key: string; value: string };
 export type PreviousNode = { nodeId: string; labels: readonly Label[]; availability: Availability };
 
-const joinedAt = ({ joinedAt: at }: ObservedNode): number => Date.parse(at);
+/** A copy of a machine was never the node that its original still is. */
+const findPreviousMembership = (cluster: Cluster, host: Host): HostMembership | undefined =>
+  listMemberships({ find: (id) => (id === cluster.id ? cluster : null) }, host).find(
+    ({ clusterId, nodeId }) => {
+      const node = cluster.nodes.get(nodeId);
+      const isOfOtherHost = node?.status.state === 'READY' && (node.hostId ?? host.id) !== host.id;
+      return clusterId === cluster.id && nodeId !== host.report?.swarm?.nodeId && !isOfOtherHost;
+    },
+  );
 
 /**
- * Returns null if the cluster lists no earlier node of the host, or if that node has only default settings.
+ * Returns the latest node of the host apart from its current one, also if it was removed. Returns null if there is
+ * none in this cluster, or if it had only default settings.
  */
 export const findPreviousNode = (cluster: Cluster, host: Host): PreviousNode | null => {
-  const [last] = [...cluster.nodes.values()]
-    .filter(({ id, hostId }) => hostId === host.id || host.membership?.nodeId === id)
-    .filter(({ id }) => id !== host.report?.swarm?.nodeId)
-    .sort((a, b) => joinedAt(b) - joinedAt(a));
-  if (!last) return null;
-  const labels = Object.entries(last.labels).map(([key, value]) => ({ key, value }));
-  return labels.length === 0 && last.availability === 'ACTIVE'
-    ? null
-    : { nodeId: last.id, labels, availability: last.availability };
+  const previous = findPreviousMembership(cluster, host);
+  if (!previous?.settings || !hasSettingsToRestore(previous.settings)) return null;
+  const labels = Object.entries(previous.settings.labels).map(([key, value]) => ({ key, value }));
+  return { nodeId: previous.nodeId, labels, availability: previous.settings.availability };
+};
+
+const explainNothingToRestore = (previous: HostMembership | undefined): string => {
+  if (!previous) return 'it was no other node of this cluster';
+  return previous.settings
+    ? `its previous node ${previous.nodeId} was active and had no labels`
+    : `the settings of its previous node ${previous.nodeId} were not recorded`;
+};
+
+/** Returns a warning if a join that asks for the earlier settings finds none. */
+export const warnIfNothingToRestore = (cluster: Cluster, host: Host): Warning[] => {
+  if (findPreviousNode(cluster, host)) return [];
+  const title = `host ${host.name} has no settings to restore`;
+  const cause = explainNothingToRestore(findPreviousMembership(cluster, host));
+  return [
+    {
+      code: 'NOTHING_TO_RESTORE',
+      message: `${title}: ${cause}`,
+      target: host.id,
+      title,
+      subjects: [hostSubject(host, `gets only the requested settings: ${cause}`)],
+      nextSteps: [
+        nextStep(
+          'See the nodes that it has been',
+          sh`skep host inspect ${host.name}`,
+          stepView('NODE', host.id),
+        ),
+      ],
+    },
+  ];
 };
 
 /**

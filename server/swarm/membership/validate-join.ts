@@ -28,7 +28,7 @@ import { validatePromotion } from '../nodes/validate-roles.ts';
 import type { MembershipDeps } from './deps.ts';
 import { findMemberNode, type JoinPlan } from './join-plan.ts';
 import { type JoiningHost, type JoinPortsResult, toWarning, validateJoinPorts } from './join-ports.ts';
-import { findPreviousNode, warnAboutLostSettings } from './previous-node.ts';
+import { findPreviousNode, warnAboutLostSettings, warnIfNothingToRestore } from './previous-node.ts';
 import {
   authorizeMemberChanges,
   checkMemberIsUp,
@@ -40,7 +40,9 @@ import {
 } from './repeated-join.ts';
 
 const checkCanJoin = (deps: MembershipDeps, host: Host): void => {
-  if (host.report?.swarm?.localState !== 'ACTIVE') return void requireFreeHost(deps, host.id);
+  // The last report of a host that is offline may be outdated, and it could not leave a swarm.
+  if (host.status === 'DISCONNECTED' || host.report?.swarm?.localState !== 'ACTIVE')
+    return void requireFreeHost(deps, host.id);
   // The host may have been a member of this same cluster, which no longer lists it.
   if (getMembership(host, deps.clusters) === 'ORPHANED')
     throw new Failure(
@@ -145,6 +147,7 @@ export const validateJoin = async (
   const members: RepeatedJoin[] = [];
   for (const requested of plan.hosts) {
     const host = findHost(deps.hosts, requested.host, null);
+    if (restore) warnings.push(...warnIfNothingToRestore(deps.clusters.find(id) ?? cluster, host));
     const node = findMemberNode(host, deps.clusters, id);
     if (node) {
       const member = compareMember(plan, requested, host, node);

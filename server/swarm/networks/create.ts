@@ -9,7 +9,7 @@ import type { Json } from '../../../shared/json.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-fields.ts';
-import { getHostClusterId } from '../../hosts/host.ts';
+import { isClusterMember } from '../../hosts/host.ts';
 import { describeHostsInSubnet } from '../../hosts/preflight/address-pool.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -128,7 +128,7 @@ const getHostSubnetWarnings = (
 ): Warning[] =>
   subnets.flatMap(({ subnet }) => {
     const overlappingHosts = describeHostsInSubnet(
-      hosts.list().filter((host) => getHostClusterId(host) === cluster),
+      hosts.list().filter((host) => isClusterMember(host, cluster)),
       subnet,
     );
     return overlappingHosts === null
@@ -152,7 +152,7 @@ const getIpv6Warnings = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subne
     .list()
     .some(
       (host) =>
-        getHostClusterId(host) === cluster && Number.parseInt(host.report?.engine?.version ?? '', 10) >= 28,
+        isClusterMember(host, cluster) && Number.parseInt(host.report?.engine?.version ?? '', 10) >= 28,
     );
   return subnet === undefined || !hasAffectedEngine
     ? []

@@ -1,6 +1,6 @@
 // Compares the size of the packets that overlay networks send between hosts with the MTUs of the hosts.
 import { isObject, type Json } from '../../../shared/json.ts';
-import { getHostClusterId } from '../../hosts/host.ts';
+import { isClusterMember } from '../../hosts/host.ts';
 import { defaultOverlayMtu, mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -42,7 +42,7 @@ export const getLowMtuWarnings = (
   const required = getMtu(spec?.Options);
   const narrow = hosts.list().flatMap((host) => {
     const mtu = host.report?.overlay?.mtu;
-    return getHostClusterId(host) === cluster && mtu !== undefined && mtu < required
+    return isClusterMember(host, cluster) && mtu !== undefined && mtu < required
       ? [{ name: host.name, mtu }]
       : [];
   });

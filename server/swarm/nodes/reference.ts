@@ -2,6 +2,7 @@
 // unique id prefix), and also accepts Skep's host name and other forms of the machine's name.
 import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import type { Requester } from '../../audit/actor.ts';
+import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
@@ -21,12 +22,44 @@ type FindOptions = {
 /** Docker's ids have 25 characters. */
 const idLength = 25;
 
+type HostLookup = Pick<Hosts, 'find' | 'findByMember' | 'listByPastNode'>;
+
+/** Returns the host that is this node, or else one that was. */
+const findHost = (hosts: HostLookup, { id, hostId }: ObservedNode): Host | null =>
+  hosts.findByMember(id) ?? hosts.find(hostId ?? '') ?? hosts.listByPastNode(id)[0] ?? null;
+
+/**
+ * Drops the earlier nodes of a host if a later one matches too, and then the nodes of retired hosts if others remain.
+ * Nodes of different hosts stay, because a hostname does not say which is meant.
+ */
+const dropEarlierNodes = (hosts: HostLookup, matches: readonly NodeMatch[]): readonly NodeMatch[] => {
+  if (matches.length < 2) return matches;
+  const ids = new Set(matches.map(({ node }) => node.id));
+  const latest = matches.filter(({ node }) => {
+    const host = findHost(hosts, node);
+    const nodeIds = [
+      host?.report?.swarm?.nodeId ?? '',
+      ...(host?.memberships.map(({ nodeId }) => nodeId) ?? []),
+    ];
+    return (nodeIds.find((id) => ids.has(id)) ?? node.id) === node.id;
+  });
+  const active = latest.filter(({ node }) => !findHost(hosts, node)?.retiredAt);
+  return active.length > 0 ? active : latest;
+};
+
+const listNodes = (clusters: readonly Cluster[]): NodeMatch[] =>
+  clusters.flatMap((cluster) => [...cluster.nodes.values()].map((node) => ({ cluster, node })));
+
 /** Ignores case and domain. */
-export const listNodeIdsByHostname = (clusters: readonly Cluster[], name: string): string[] => {
-  const nodes = clusters.flatMap((cluster) => [...cluster.nodes.values()]);
-  const exact = nodes.filter(({ hostname }) => hostname === name);
-  const found = exact.length > 0 ? exact : nodes.filter(({ hostname }) => isSameMachine(hostname, name));
-  return found.map(({ id }) => id);
+export const listNodeIdsByHostname = (
+  hosts: HostLookup,
+  clusters: readonly Cluster[],
+  name: string,
+): string[] => {
+  const all = listNodes(clusters);
+  const exact = all.filter(({ node }) => node.hostname === name);
+  const found = exact.length > 0 ? exact : all.filter(({ node }) => isSameMachine(node.hostname, name));
+  return dropEarlierNodes(hosts, found).map(({ node }) => node.id);
 };
 
 export type FindNodes = ReturnType<typeof createFindNodes>;
@@ -36,11 +69,10 @@ export const createFindNodes = ({
   hosts,
   scopeOf,
 }: Pick<ClusterDeps, 'clusters' | 'scopeOf'> & {
-  hosts: Pick<Hosts, 'find' | 'findByMember'>;
+  hosts: HostLookup;
 }) => {
   /** Returns the name of the node's host in Skep, even if the host is no longer that node. */
-  const getHostName = ({ id, hostId }: ObservedNode): string | null =>
-    (hosts.findByMember(id) ?? (hostId === null ? null : hosts.find(hostId)))?.name ?? null;
+  const getHostName = (node: ObservedNode): string | null => findHost(hosts, node)?.name ?? null;
   const getNames = (node: ObservedNode): string[] => {
     const name = getHostName(node);
     return name === null || name === node.hostname ? [node.hostname] : [node.hostname, name];
@@ -50,6 +82,17 @@ export const createFindNodes = ({
     const host = getHostName(node);
     const facts = [hostname, status.state, role, host !== null && host !== hostname ? `host ${host}` : null];
     return `${id} (${[...facts, status.address].filter(Boolean).join(', ')})`;
+  };
+
+  /** The name of a host means its current node, also if only an earlier one has it as its hostname. */
+  const findCurrentNode = (
+    node: ObservedNode,
+    ref: string,
+    candidates: readonly NodeMatch[],
+  ): NodeMatch | undefined => {
+    const host = findHost(hosts, node);
+    const currentId = host?.name === ref ? host.membership?.nodeId : undefined;
+    return node.status.state === 'DOWN' ? candidates.find((match) => match.node.id === currentId) : undefined;
   };
 
   const findOne = (
@@ -73,9 +116,7 @@ export const createFindNodes = ({
           nextStep('Choose one with --cluster NAME, or use the full id'),
         ),
       );
-    const candidates = searched.flatMap((cluster) =>
-      [...cluster.nodes.values()].map((node) => ({ cluster, node })),
-    );
+    const candidates = listNodes(searched);
     const matchers: ((node: ObservedNode) => boolean)[] = [
       ({ hostname }) => hostname === ref,
       // These are tested together, because a short name may also be a prefix of another node's id, which is
@@ -84,9 +125,13 @@ export const createFindNodes = ({
       (node) => getNames(node).some((name) => isSameMachine(name, ref)),
     ];
     for (const matches of matchers) {
-      const found = candidates.filter(({ node }) => matches(node));
+      const all = candidates.filter(({ node }) => matches(node));
+      const isPrefix =
+        allowPrefix && all.some(({ node }) => node.id.startsWith(ref) && !getNames(node).includes(ref));
+      const found = isPrefix ? all : dropEarlierNodes(hosts, all);
       const [first, second] = found;
-      if (first && !second) return first;
+      // A removal takes a hostname literally, so that it cannot reach a working node that has another one.
+      if (first && !second) return (allowPrefix && findCurrentNode(first.node, ref, candidates)) || first;
       if (second)
         throw new Failure(
           'AMBIGUOUS_REFERENCE',

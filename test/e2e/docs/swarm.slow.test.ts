@@ -58,8 +58,10 @@ it('docs/adopt.md and the README', async () => {
 it('docs/nodes.md and docs/swarm-keys.md', async () => {
   const { system, shell } = await startManualSwarm();
   const createWeb = () => prepare(shell, 'skep service create --name web --replicas 3 nginx:1.27-alpine');
-  await checkConsoleExamples('docs/nodes.md', shell, { before: { 'skep cluster what-if': createWeb } });
-  expect(await listRoles(system)).toEqual(['MANAGER', 'WORKER']);
+  const expectRemoved = async () => expect(await listRoles(system)).toEqual(['MANAGER', 'WORKER']);
+  await checkConsoleExamples('docs/nodes.md', shell, {
+    before: { 'skep cluster what-if': createWeb, 'skep swarm join': expectRemoved },
+  });
   await checkConsoleExamples('docs/swarm-keys.md', shell);
   const { clusters } = await system.graphql(
     '{ clusters { settings { autolock certificateExpirySeconds } } }',

@@ -160,6 +160,29 @@ export const testReleaseData = (
     );
   });
 
+  it('derives the memberships of its hosts', async () => {
+    const { hosts, nodes } = await graphql(`{
+      hosts { edges { node { id swarm { localState } memberships { nodeId clusterId joinedAt leftAt hostname } } } }
+      nodes { edges { node { id hostname joinedAt } } }
+    }`);
+    const memberships = hosts.edges.flatMap(({ node: host }: any) =>
+      host.memberships.map((membership: object) => ({ ...membership, state: host.swarm.localState })),
+    );
+    expect(memberships).toHaveLength(nodes.edges.length);
+    for (const { id, hostname, joinedAt } of nodes.edges.map(({ node }: any) => node))
+      expect(memberships).toContainEqual(
+        expect.objectContaining({
+          nodeId: id,
+          clusterId: release.cluster,
+          hostname,
+          joinedAt: new Date(joinedAt).toISOString(),
+        }),
+      );
+    const left = memberships.filter(({ leftAt }: any) => leftAt !== null);
+    expect(left).toMatchObject([{ state: 'INACTIVE' }]);
+    expect(left[0].leftAt < release.endedAt).toBe(true);
+  });
+
   it('verifies an audit log export that the release created', async () => {
     const data = join(dir, 'data');
     const sealed = readdirSync(join(data, 'sealed')).map((file) => join(data, 'sealed', file));

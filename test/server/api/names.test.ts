@@ -133,16 +133,16 @@ describe(`names in place of ids (${enginesLabel})`, () => {
     expect(operations.edges).toEqual([{ node: { action: 'drainNodes' } }]);
   });
 
-  it('finds a removed node, and lists both nodes once its host has joined a cluster again', async () => {
+  it('finds a removed node, and the records of both nodes once its host has joined a cluster again', async () => {
     const { node: removed } = await system.graphql(`{ node(ref: "${worker}") { id } }`);
     expect(await perform('decommissionNodes', { nodes: [worker] })).toMatchObject({ state: 'SUCCEEDED' });
     expect(await listActions({ target: worker })).toContain('drainNodes');
     const advertiseAddr = at(system.members, 1).host.address;
     const second = await perform('initCluster', { host: worker, name: 'other', advertiseAddr });
     expect(second).toMatchObject({ state: 'SUCCEEDED' });
-    await expect(listActions({ target: worker })).rejects.toThrow(
-      new RegExp(`AMBIGUOUS_REFERENCE.*${removed.id} \\(removed node\\), last recorded 20`),
-    );
+    for (const filter of [{ target: worker }, { machine: removed.id }])
+      expect(await listActions(filter)).toEqual(expect.arrayContaining(['drainNodes', 'initCluster']));
+    expect(await listActions({ target: removed.id })).not.toContain('initCluster');
     expect(await listActions({ target: worker, cluster: 'test' })).toContain('drainNodes');
   });
 

@@ -11,6 +11,7 @@ import { type Refusal, type RefusalFixtures, refusals, type Situation } from './
 describe(`refusals (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
+  let namesake: string;
   let fixtures: RefusalFixtures;
   let apis: EngineApi[];
   let members: Record<keyof RefusalFixtures['hosts'], Member>;
@@ -74,6 +75,13 @@ describe(`refusals (${enginesLabel})`, () => {
       RemoteAddrs: [`${manager.host.address}:2377`],
     });
     const back = (await createEngineApi(returned.host).get('/info')).Swarm.NodeID;
+    // Another machine had the same hostname, so that one name fits the nodes of two hosts.
+    const freeName = free.host.hostname;
+    await free.host.rename(returned.host.hostname);
+    await done('joinHosts', { cluster, hosts: [{ host: free.hostId }] });
+    namesake = (await createEngineApi(free.host).get('/info')).Swarm.NodeID;
+    await done('leaveSwarm', { hosts: [free.hostId] });
+    await free.host.rename(freeName);
     const other = (await theirs.get('/swarm')).ID;
     const found = await until(async () => {
       const { clusters } = await system.graphql(
@@ -138,7 +146,8 @@ describe(`refusals (${enginesLabel})`, () => {
       nodes: [fixtures.ambiguous],
       cluster: fixtures.cluster,
     });
-    expect(failure.message).toContain(fixtures.nodes.gone);
+    expect(failure.message).toContain(namesake);
+    expect(failure.message).not.toContain(fixtures.nodes.gone);
     expect(failure.message).toContain(fixtures.nodes.returned);
     const response = system.graphql(
       'query($ref: NodeRef!, $cluster: ID) { node(ref: $ref, cluster: $cluster) { id } }',

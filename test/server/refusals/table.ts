@@ -9,7 +9,7 @@ export type RefusalFixtures = {
   /** `returned` left the swarm manually and rejoined. `stranger` belongs to the other cluster. */
   hosts: { manager: string; worker: string; returned: string; free: string; stranger: string };
   nodes: { manager: string; worker: string; returned: string; gone: string };
-  /** The hostname that the nodes `returned` and `gone` share. */
+  /** The hostname that the node `returned` shares with the Down node of another host. */
   ambiguous: string;
   workerName: string;
   endedOperation: string;
@@ -816,7 +816,17 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'LOCAL_DATA',
   ],
   // fleet/apply.long.test.ts
-  applyFleet: ['FORBIDDEN', 'NOT_FOUND', 'FLEET_UNCHANGEABLE', 'NOT_BEGUN', 'NOT_OBSERVED', 'BAD_USER_INPUT'],
+  applyFleet: [
+    'FORBIDDEN',
+    'NOT_FOUND',
+    'FLEET_UNCHANGEABLE',
+    'NOT_BEGUN',
+    'NOT_OBSERVED',
+    'BAD_USER_INPUT',
+    // membership/identity.slow.test.ts
+    'HOST_SKIPPED',
+    'NODE_DOWN',
+  ],
   forgetFleet: ['NOT_FOUND'],
   // networks/networks.test.ts
   removeNetwork: ['IN_USE'],

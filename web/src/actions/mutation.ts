@@ -14,6 +14,7 @@ const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permis
   acceptDataMove: { title: 'Accept the move', permission: 'service:write' },
   cancelOperation: { title: 'Stop it', permission: 'operation:cancel' },
   forgetCluster: { title: 'Forget', permission: 'cluster:update' },
+  forgetHost: { title: 'Forget the host', permission: 'host:update' },
   leaveSwarm: { title: 'Leave swarm', permission: 'host:leave' },
   promoteNodes: { title: 'Promote', permission: 'node:promote' },
   rebalanceCluster: { title: 'Rebalance', permission: 'service:write' },

@@ -57,7 +57,17 @@ const groups: readonly RecordGroup[] = [
 ];
 
 /** Exact-match filters that links can set in the URL, such as `?target=…`. */
-const filterParams = ['target', 'actor', 'operation', 'action', 'outcome', 'cluster', 'from', 'to'] as const;
+const filterParams = [
+  'target',
+  'machine',
+  'actor',
+  'operation',
+  'action',
+  'outcome',
+  'cluster',
+  'from',
+  'to',
+] as const;
 
 const toAuditFilter = (search: URLSearchParams, { phases }: RecordGroup): AuditFilter => {
   const requestedPhases = search.get('phase')?.split(',') as AuditPhase[] | undefined;
@@ -101,21 +111,22 @@ export default () => {
     if (!isLoading && needsMore && errors.length === 0) more();
   }, [isLoading, needsMore, errors.length, more]);
   const hasDates = search.has('from') || search.has('to');
+  const objectId = search.get('target') ?? search.get('machine');
   const activeOperations =
-    isSearching || search.has('target') || search.has('to') ? [] : (running.data?.operations.edges ?? []);
+    isSearching || objectId !== null || search.has('to') ? [] : (running.data?.operations.edges ?? []);
   const activeFilters = filterParams.filter((name) => !/^(cluster|from|to)$/.test(name) && search.has(name));
   const oldest = records.at(-1);
   const { outages, hasMore: hasMoreOutages } = useOutages(
     {
       cluster: search.get('cluster'),
-      nodeId: search.get('target'),
+      nodeId: objectId,
       from: search.get('from'),
       to: search.get('to'),
       first: 100,
     },
     (hasRecords && group !== defaultGroup) ||
       search.has('phase') ||
-      activeFilters.some((name) => name !== 'target'),
+      activeFilters.some((name) => name !== 'target' && name !== 'machine'),
   );
   // Outages from before the loaded records would suggest that nothing else happened around them.
   const loadedSinceMs = hasRecords && nextCursor !== null && oldest ? Date.parse(oldest.at) : 0;

@@ -27,7 +27,7 @@ nodes:
 
 const ApplyDialog = ({
   text,
-  plan: { steps },
+  plan: { steps, inSync },
   onClose,
 }: {
   text: string;
@@ -48,7 +48,10 @@ const ApplyDialog = ({
   return (
     <ActionDialog action={action} onClose={onClose}>
       {steps.length === 0 ? (
-        <p>The cluster already matches. From now on, Skep reports when it differs.</p>
+        <p>
+          {inSync ? 'The cluster already matches.' : 'No step can run now.'} From now on, Skep reports when it
+          differs.
+        </p>
       ) : (
         <ol className="checks">
           {steps.map((step) => (

@@ -22,6 +22,7 @@ export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared }
       .map((name) => checkPermission(name))
       .find(Boolean);
   const unchangeable = differences.filter(({ changeable }) => !changeable);
+  const skipped = differences.filter(({ isSkipped }) => isSkipped);
   const kinds = [...new Set(undeclared.map(({ kind }) => kind))];
   return (
     <div className="group" data-in-sync={inSync}>
@@ -39,6 +40,13 @@ export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared }
             the document again.
           </p>
           <FleetDifferences differences={unchangeable} label="Differences that Skep cannot fix" />
+        </div>
+      )}
+      {skipped.length > 0 && (
+        <div className="warning">
+          <b>{plural(skipped.length, 'difference')} that Skep skips</b>
+          <p>These machines do not answer. Start them, or remove them if they are gone.</p>
+          <FleetDifferences differences={skipped} label="Differences that Skep skips" />
         </div>
       )}
       {steps.map((step) => (

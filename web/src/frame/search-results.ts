@@ -86,10 +86,10 @@ export const searchServer = async (
   const searchHosts = async (): Promise<SearchResult[]> =>
     (await request(SearchHostsDocument, { text })).hosts.edges
       .filter(({ node: host }) => host.node?.hostname !== host.name)
-      .map(({ node: { id, name, status } }) => ({
+      .map(({ node: { id, name, status, retiredAt } }) => ({
         kind: 'host',
         name,
-        state: status === 'CONNECTED' ? 'ok' : 'bad',
+        state: retiredAt ? 'off' : status === 'CONNECTED' ? 'ok' : 'bad',
         href: `/nodes/${id}`,
       }));
   /** This also finds stacks, because a service's name starts with the name of its stack. */

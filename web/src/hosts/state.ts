@@ -6,8 +6,20 @@ import type { StateName } from '../ui/state.tsx';
 export type HostSummary = HostSummaryFragment;
 
 /** A host that works is described as if it had no node, because otherwise the node's state is shown. */
-export const getHostState = ({ status, engineFailure, swarm }: HostSummary): readonly [StateName, string] => {
+export const getHostState = ({
+  status,
+  retiredAt,
+  engineFailure,
+  swarm,
+}: HostSummary): readonly [StateName, string] => {
   if (status === 'QUARANTINED') return ['bad', 'In quarantine'];
+  // A retired machine needs attention only if it is back and still acts as a member.
+  if (
+    retiredAt &&
+    status !== 'REVOKED' &&
+    (status !== 'CONNECTED' || (swarm?.membership ?? 'NONE') === 'NONE')
+  )
+    return ['off', 'Retired'];
   if (status === 'DISCONNECTED') return ['bad', 'Agent not connected'];
   if (status === 'REVOKED') return ['off', 'Revoked'];
   if (status === 'ENROLLED') return ['busy', 'Not connected yet'];

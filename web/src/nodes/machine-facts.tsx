@@ -112,6 +112,7 @@ export const AgentSection = ({ host }: { host: HostDetails }) => {
           'Name in Skep': host.name,
           Version: host.agentVersion,
           Added: <Timestamp at={host.enrolledAt} />,
+          Retired: host.retiredAt && <Timestamp at={host.retiredAt} />,
           'Audit log': auditWitness?.contradiction ? (
             <span className="bad">differs from the agent’s copy</span>
           ) : (

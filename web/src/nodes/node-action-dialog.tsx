@@ -44,6 +44,7 @@ export const NodeActionDialog = ({
   const [parallel, setParallel] = useState(false);
   const [graceful, setGraceful] = useState(true);
   const [force, setForce] = useState(false);
+  const [forget, setForget] = useState(false);
   const hasDeadline = name === 'drain' || name === 'decommission';
   const hasForce = name === 'remove' || name === 'decommission';
   const isValid = !hasDeadline || (Number(minutes) > 0 && Number(minutes) <= 1_440);
@@ -52,6 +53,7 @@ export const NodeActionDialog = ({
     ...(hasDeadline && { graceful }),
     ...(name === 'drain' && nodes.length > 1 && { parallel }),
     ...(hasForce && { force }),
+    ...(forget && { forget }),
   };
   const switchTo = (otherAction: NodeActionName, targets: readonly NodeSummary[]) => () =>
     openDialog((close) => <NodeActionDialog name={otherAction} nodes={targets} onClose={close} />);
@@ -104,7 +106,7 @@ export const NodeActionDialog = ({
     />
   );
   const drainOptions = {
-    summary: `Options: ${[graceful ? 'graceful' : 'not graceful', `${minutes} min limit`, parallel && 'all at once', force && 'by force'].filter(Boolean).join(', ')}`,
+    summary: `Options: ${[graceful ? 'graceful' : 'not graceful', `${minutes} min limit`, parallel && 'all at once', force && 'by force', forget && 'forget the host'].filter(Boolean).join(', ')}`,
     fields: (
       <>
         <Checkbox
@@ -132,6 +134,14 @@ export const NodeActionDialog = ({
           />
         )}
         {forceField}
+        {name === 'decommission' && (
+          <Checkbox
+            label="Forget the host"
+            text="Also deletes its record in Skep and refuses its agent. Otherwise it stays listed as retired."
+            isOn={forget}
+            onChange={setForget}
+          />
+        )}
       </>
     ),
   };

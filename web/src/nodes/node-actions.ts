@@ -27,6 +27,7 @@ export type NodeActionOptions = {
   deadlineSeconds?: number;
   parallel?: boolean;
   force?: boolean;
+  forget?: boolean;
   graceful?: boolean;
 };
 

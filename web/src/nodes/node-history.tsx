@@ -74,7 +74,7 @@ export const MachineHistory = ({
   ].sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
   if (rows.length === 0) return null;
   return (
-    <Section title="History" end={<Link href={`/activity?target=${nodeId ?? hostId}`}>All</Link>}>
+    <Section title="History" end={<Link href={`/activity?machine=${nodeId ?? hostId}`}>All</Link>}>
       <ul className="lately">{rows.slice(0, maxRows).map(({ row }) => row)}</ul>
     </Section>
   );

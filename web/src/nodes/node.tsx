@@ -35,6 +35,7 @@ import {
   type NodeDetails,
 } from './machine-facts.tsx';
 import { getWhatIfHref, useMachineMenu } from './machine-menu.tsx';
+import { MachinePastSection } from './machine-past.tsx';
 import { MachineState } from './machine-state.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import { nodeActions } from './node-actions.ts';
@@ -152,6 +153,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           {node && <LabelsSection node={node} />}
           {node && <MachineSection node={node} host={host} />}
           {host && <AgentSection host={host} />}
+          {host && <MachinePastSection host={host} />}
         </aside>
       </div>
     </Page>
@@ -201,7 +203,7 @@ export default ({ id }: { id: string }) => {
   return (
     <Page title="Node not found" breadcrumbs={nodesBreadcrumbs} text="It was removed, or you cannot see it.">
       <ErrorList errors={errors} onRetry={nodeQuery.reload} />
-      <Link className="b" href={`/activity?target=${id}`}>
+      <Link className="b" href={`/activity?machine=${id}`}>
         Show its history
       </Link>
     </Page>

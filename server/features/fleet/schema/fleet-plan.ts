@@ -28,6 +28,11 @@ export const FleetDifferenceRef = builder.objectRef<Difference>('FleetDifference
       description:
         'False if Docker cannot change it in place: a network, or the mode of a service. Remove the object and apply the document again.',
     }),
+    isSkipped: t.boolean({
+      description:
+        'True if applyFleet leaves it and warns: a host that a pattern matches does not answer, or the node of a named host is Down (`status`).',
+      resolve: ({ isSkipped = false }) => isSkipped,
+    }),
   }),
 });
 

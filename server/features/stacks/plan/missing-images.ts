@@ -1,7 +1,7 @@
 // Refuses an image that neither its registry nor any node has, because the update would stop running tasks
 // for ones that cannot start.
 import { toFamiliarImage } from '../../../../stack-file/container-spec.ts';
-import { getHostClusterId } from '../../../hosts/host.ts';
+import { isClusterMember } from '../../../hosts/host.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
 import { getSpecImage } from '../../../swarm/versions/content.ts';
 import { readRemovable } from '../../usage/removable.ts';
@@ -32,7 +32,7 @@ export const refuseMissingImages = async (
     return image !== null && missingImages.has(image) && (!found || getSpecImage(found.spec) !== image);
   });
   if (affected.length === 0) return;
-  const hosts = deps.hosts.list().filter((host) => getHostClusterId(host) === clusterId);
+  const hosts = deps.hosts.list().filter((host) => isClusterMember(host, clusterId));
   const disks = await Promise.all(
     hosts.map(({ id }) => readRemovable(deps.commands, id).catch(ignoreFailure)),
   );

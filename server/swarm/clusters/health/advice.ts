@@ -2,6 +2,7 @@
 // each.
 import { listCandidateAddresses, stripPort } from '../../../hosts/addresses.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
+import { formatRejoinCommand } from '../../../hosts/rejoin-command.ts';
 import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../cluster.ts';
 import { isAutolocked } from '../settings.ts';
 import { formatUnlockHint } from './locked-managers.ts';
@@ -79,7 +80,7 @@ export const findAddressChange = ({
 const adviseOnMissingManager = (manager: ObservedManager): Advice => {
   const { name, node, host, state } = manager;
   const remove = `skep decommission ${node.id}`;
-  const replace = `run: ${remove}, then: skep swarm join --host ${name} --role manager`;
+  const replace = `run: ${remove}, then: ${formatRejoinCommand(name, node, 'MANAGER')}`;
   const moved = findAddressChange(manager);
   switch (state) {
     case 'LOCKED':
@@ -197,7 +198,7 @@ const adviseOnFormerManager = ({ name, host, state, node }: ObservedManager): Ad
     return { cause: `${name} has no agent: keep its engine stopped, then run: skep node rm ${node.id}` };
   if (state === 'GONE')
     return {
-      cause: `${name} has left the swarm; run: skep node rm ${node.id}, then: skep swarm join --host ${name} --role manager`,
+      cause: `${name} has left the swarm; run: skep node rm ${node.id}, then: ${formatRejoinCommand(name, node, 'MANAGER')}`,
     };
   if (state === 'AGENT_AWAY' || state === 'ENGINE_DOWN')
     return {

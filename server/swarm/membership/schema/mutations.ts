@@ -43,7 +43,7 @@ operationMutation(joinHostsMutation, {
     availability: t.field({ type: AvailabilityEnum, description: 'Default ACTIVE.' }),
     restore: t.boolean({
       description:
-        'Give each new node the labels and availability of its host’s last node in this cluster, if that is still listed. Values in this input win. Default false.',
+        'Give each new node the labels and availability of its host’s last node in this cluster, also if that was removed; the warning NOTHING_TO_RESTORE says if there are none. Values in this input win. Default false.',
     }),
   }),
 });

@@ -3,7 +3,7 @@
 import type { AttachedService, Network, Subnet } from '../../../../protocol/results/networks.ts';
 import { builder, deprecateId, withPermission } from '../../../graphql/builder.ts';
 import { totalCountField } from '../../../graphql/pagination.ts';
-import { getHostClusterId } from '../../../hosts/host.ts';
+import { isClusterMember } from '../../../hosts/host.ts';
 import { getKernelFeatureState } from '../../../hosts/kernel.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { requireCluster } from '../../clusters/find.ts';
@@ -59,8 +59,7 @@ const DiscoveryRef = builder.objectRef<DiscoveryName & { clusterId: string }>('S
               .sorted()
               .filter(
                 (host) =>
-                  getHostClusterId(host) === clusterId &&
-                  getKernelFeatureState(host, 'virtualIps') === 'MISSING',
+                  isClusterMember(host, clusterId) && getKernelFeatureState(host, 'virtualIps') === 'MISSING',
               )
           : [],
     }),

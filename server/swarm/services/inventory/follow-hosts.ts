@@ -20,7 +20,12 @@ export const hasService = (state: SwarmState, { clusterId, serviceId }: DataReco
 /** Returns null if Skep knows neither the record's machine nor its service any longer. */
 const followHost = ({ hosts, clusters, state }: Deps, record: DataRecord): DataRecord | null => {
   const known = hosts.find(record.hostId ?? '');
-  const host = known?.revokedAt === null ? known : hosts.findByMember(record.nodeId);
+  // The host may have joined again before its record was matched to it.
+  const host =
+    known?.revokedAt === null
+      ? known
+      : (hosts.findByMember(record.nodeId) ??
+        hosts.listByPastNode(record.nodeId).find(({ revokedAt }) => !revokedAt));
   const cluster = clusters.find(record.clusterId);
   const isInUse = cluster != null && !cluster.dissolvedAt && hasService(state, record);
   const updated = { ...record, move: isInUse ? record.move : null };

@@ -39,6 +39,7 @@ export const createDataTracker = async (
   const { wake } = followLoop;
   const unsubscribe = state.onChange(wake);
   clusters.onForgotten(wake);
+  hosts.onChange((host, before) => host.memberships !== before?.memberships && wake());
 
   const listReadableClusters = (): Cluster[] =>
     clusters.list().filter(({ id, readError }) => !readError && state.readAt(id).tasks !== null);

@@ -184,6 +184,8 @@ const node = (id: string, state: string, hostId: string | null = null) =>
     status: { state },
     downSince: state === 'DOWN' ? ago(60) : null,
     hostId,
+    availability: 'ACTIVE',
+    labels: {},
   }) as ObservedNode;
 const cluster = (...nodes: ObservedNode[]) =>
   ({ id: 'c', nodes: new Map(nodes.map((one) => [one.id, one])) }) as unknown as Cluster;
@@ -232,6 +234,11 @@ it('nodes that are down though their engine runs: the network, or the engine lef
   );
   expect(moved?.cause).toBe('the other managers expect it at 10.0.0.3, but its address is now 10.0.0.33');
   expect(moved?.next.command).toBe('skep decommission a && skep swarm join --host w --role manager');
+  const labelled = { ...manager, labels: { zone: 'a' } };
+  const hosts = { findByMember: () => host as unknown as Host };
+  expect(detectNodeProblems(cluster(), labelled, hosts, 30_000)[0]?.next.command).toBe(
+    'skep decommission a && skep swarm join --host w --role manager --restore',
+  );
 });
 
 it('nodes: down, unknown, and left behind by a host that joined again', () => {
@@ -291,6 +298,8 @@ it('hosts: agents, engines, certificates, clocks, disks', () => {
       name: 'w',
       status: 'CONNECTED',
       membership: null,
+      memberships: [],
+      retiredAt: null,
       lastSeenAt: null,
       quarantine: null,
       report: { swarm: { localState: 'ACTIVE' } },

@@ -4,7 +4,14 @@ import { detectOutdatedAgents } from '../../../../server/features/problems/detec
 import type { Host } from '../../../../server/hosts/host.ts';
 
 const createHost = (name: string, agentVersion: string, allow: string[] = [], status = 'CONNECTED'): Host =>
-  ({ id: name, name, status, membership: null, report: { agentVersion, allow } }) as unknown as Host;
+  ({
+    id: name,
+    name,
+    status,
+    membership: null,
+    retiredAt: null,
+    report: { agentVersion, allow },
+  }) as unknown as Host;
 const detect = (...hosts: Host[]) => detectOutdatedAgents(hosts, { find: () => null }, '0.10.0');
 
 it('ignores current, newer and revoked agents', () => {

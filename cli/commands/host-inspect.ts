@@ -1,0 +1,76 @@
+// `skep host inspect`: shows a host with the nodes that it has been.
+import type { Command } from 'commander';
+import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import {
+  ClusterNamesDocument,
+  type HostFieldsFragment,
+  HostPastDocument,
+  type HostPastQuery,
+} from '../generated/documents.ts';
+import { capitalize, formatTable, formatTimeAgo } from '../output/print.ts';
+import { toSingleLine } from '../output/printable.ts';
+import { getHostAddress, resolveHosts } from '../resolve-names.ts';
+
+/** Servers up to 0.3.0 do not have the past of a host. */
+type InspectedHost = HostFieldsFragment & Partial<NonNullable<HostPastQuery['host']>>;
+
+export const formatHostStatus = ({ status, retiredAt }: HostFieldsFragment): string =>
+  `${capitalize(status)}${retiredAt ? ' (retired)' : ''}`;
+
+const formatHost = (host: InspectedHost, clusterNames: ReadonlyMap<string, string>): string => {
+  const { retiredAt, replaces = [], memberships = [] } = host;
+  const facts = Object.entries({
+    ID: host.id,
+    Name: host.name,
+    Hostname: host.hostname,
+    Address: getHostAddress(host),
+    Status: formatHostStatus(host),
+    Retired: retiredAt && `${formatTimeAgo(retiredAt)}, until it joins a swarm again`,
+    Engine: host.engine?.version,
+    Agent: host.agentVersion,
+    Replaces: replaces
+      .map(({ id, name, replacedAt }) => `${name} (${id}, ${formatTimeAgo(replacedAt)})`)
+      .join(', '),
+  }).flatMap(([name, value]) => (value ? `${`${name}:`.padEnd(11)}${toSingleLine(value)}` : []));
+  const rows = memberships.map(({ nodeId, clusterId, role, availability, labels, joinedAt, leftAt }) => [
+    nodeId,
+    clusterNames.get(clusterId) ?? clusterId,
+    capitalize(role ?? ''),
+    capitalize(availability ?? ''),
+    labels.map(({ key, value }) => `${key}=${value}`).join(', '),
+    joinedAt ? formatTimeAgo(joinedAt) : '',
+    leftAt ? formatTimeAgo(leftAt) : '',
+  ]);
+  const headings = ['NODE', 'CLUSTER', 'ROLE', 'AVAILABILITY', 'LABELS', 'JOINED', 'LEFT'];
+  return [...facts, ...(rows.length > 0 ? ['', formatTable(headings, rows)] : [])].join('\n');
+};
+
+export const addHostInspect = (runtime: CliRuntime, host: Command): void => {
+  addSubcommand(
+    runtime,
+    host,
+    'inspect <host...>',
+    {
+      summary: 'Show hosts with the nodes that they have been, and the hosts that they replaced',
+      aliases: ['show'],
+      examples: ['host inspect cloud02', 'host inspect cloud02 --format json'],
+    },
+    noOptions,
+    async (session, names) => {
+      const hosts: InspectedHost[] = await Promise.all(
+        (await resolveHosts(session, names)).map(async (found) => ({
+          ...found,
+          ...(await session.request(HostPastDocument, { id: found.id })).host,
+        })),
+      );
+      if (session.format === 'json') session.out(JSON.stringify(hosts, null, 2));
+      else if (session.quiet) for (const { id } of hosts) session.out(id);
+      else {
+        const { clusters } = await session.request(ClusterNamesDocument, {});
+        const clusterNames = new Map(clusters.map(({ id, name }) => [id, name]));
+        session.out(hosts.map((found) => formatHost(found, clusterNames)).join('\n\n'));
+      }
+      return 'succeeded';
+    },
+  );
+};

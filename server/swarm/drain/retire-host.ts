@@ -1,0 +1,72 @@
+// Retires or forgets the host of a node that a decommission has removed.
+import { sh } from '../../../shared/shell-quote.ts';
+import { revokeHost } from '../../hosts/actions.ts';
+import type { HostDeps } from '../../hosts/deps.ts';
+import { type Host, hasJoinedAnotherNode } from '../../hosts/host.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import type { Run } from '../../operations/action.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { hostSubject } from '../../platform/finding.ts';
+import { formatNextStep, nextStep } from '../../platform/next-step.ts';
+
+type Deps = Pick<HostDeps, 'hosts' | 'agentConnections' | 'commands' | 'clock'>;
+
+/** Finds the host that is this node or was it last, or else one that has joined again since. */
+export const findHostOfNode = (hosts: Hosts, nodeId: string): Host | null =>
+  hosts.findByMember(nodeId) ?? hosts.listByPastNode(nodeId)[0] ?? null;
+
+const warnAboutKeptHost = (host: Host): Warning => {
+  const title = `host ${host.name} is not forgotten, because it has joined again as another node`;
+  const step = nextStep(
+    'To take the machine out, decommission that node too',
+    sh`skep decommission --forget ${host.report?.swarm?.nodeId ?? host.name}`,
+  );
+  const message = `${title}. ${formatNextStep(step)}`;
+  return {
+    code: 'HOST_KEPT',
+    message,
+    target: host.id,
+    title,
+    subjects: [hostSubject(host)],
+    nextSteps: [step],
+  };
+};
+
+/** Says what forgetting the host of this node does not do. */
+export const warnAboutForgetting = (host: Host, nodeId: string): Warning[] => {
+  if (hasJoinedAnotherNode(host, nodeId)) return [warnAboutKeptHost(host)];
+  if (host.status !== 'CONNECTED') return [];
+  const title = `the agent of ${host.name} keeps running, and Skep will refuse it`;
+  const step = nextStep(`Uninstall the agent on ${host.name}, or erase the machine`);
+  const message = `${title}. ${step.text}`;
+  return [
+    {
+      code: 'AGENT_REMAINS',
+      message,
+      target: host.id,
+      title,
+      subjects: [hostSubject(host)],
+      nextSteps: [step],
+    },
+  ];
+};
+
+/** It is safe to run again after a restart. A host that has joined again stays as it is. */
+export const retireHost = async (
+  deps: Deps,
+  run: Run,
+  { hostId, nodeId, forget }: { hostId: string; nodeId: string; forget: boolean },
+): Promise<void> => {
+  const { hosts, clock } = deps;
+  const operationId = run.operation.id;
+  const host = hosts.find(hostId);
+  if (!host) return;
+  if (hasJoinedAnotherNode(host, nodeId)) return forget ? run.warn(warnAboutKeptHost(host)) : undefined;
+  if (!host.retiredAt) await hosts.change(hostId, { retiredAt: clock.now() }, operationId);
+  if (!forget) return;
+  await run.step('forget', hostId, async () => {
+    // The agent could connect at any moment, so it is locked out first.
+    if (!host.revokedAt) await revokeHost(deps, hostId, operationId);
+    await hosts.remove(hostId, { operationId });
+  });
+};
