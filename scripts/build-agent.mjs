@@ -1,7 +1,8 @@
 // Bundles the agent into one file, which hosts download from the server.
 import { build } from 'esbuild';
 import { bundleOptions, disableWsAddons } from './bundle-options.mjs';
-import { createNoticesFile, listBundledPackages } from './license-notices.mjs';
+import { listBundledPackages } from './bundled-packages.mjs';
+import { createLicenseFiles } from './license-notices.mjs';
 
 /** dockerode needs these for engines over SSH and for BuildKit. They are several times the size of the agent. */
 const excludedPackages = ['ssh2', '@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs'];
@@ -67,5 +68,5 @@ export const buildAgent = async (entry = 'agent/main.ts', outfile = 'dist/agent.
     throw new Error(
       `The agent would contain ${unexpected.sort().join(', ')}. Review each package, then add it to scripts/build-agent.mjs.`,
     );
-  return [...outputFiles, createNoticesFile(outfile, [metafile])];
+  return [...outputFiles, ...createLicenseFiles(outfile, [metafile])];
 };

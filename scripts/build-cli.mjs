@@ -1,7 +1,7 @@
 // Bundles the `skep` command into one file, and builds the launcher that loads it.
 import { build } from 'esbuild';
 import { bundleOptions, disableWsAddons, hashbang } from './bundle-options.mjs';
-import { createNoticesFile } from './license-notices.mjs';
+import { createLicenseFiles } from './license-notices.mjs';
 
 /** @returns {Promise<import('./bundle-options.mjs').OutputFile[]>} */
 export const buildCli = async () => {
@@ -29,5 +29,5 @@ export const buildCli = async () => {
     sourcemap: false,
     banner: { js: hashbang },
   });
-  return [...outputFiles, ...launcher.outputFiles, createNoticesFile(outfile, [metafile])];
+  return [...outputFiles, ...launcher.outputFiles, ...createLicenseFiles(outfile, [metafile])];
 };

@@ -5,12 +5,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
-import { createNoticesFile } from './license-notices.mjs';
+import { readPackage } from './bundled-packages.mjs';
+import { createLicenseFiles } from './license-notices.mjs';
 import { writeFilesAtomically } from './write-files.mjs';
 
 const run = promisify(execFile);
 const outputFolder = 'dist/client';
-const { version, license, engines, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+const { version, license, engines } = JSON.parse(readFileSync('package.json', 'utf8'));
 
 /** @param {string} name */
 const toExport = (name) => ({ types: `./${name}.d.ts`, default: `./${name}.js` });
@@ -30,7 +31,7 @@ const manifest = {
     './package.json': './package.json',
   },
   // Node 20 has no global WebSocket.
-  dependencies: { ws: devDependencies.ws },
+  dependencies: { ws: readPackage('node_modules/ws').version },
 };
 
 /** Copies only the declarations that the public entry points import. */
@@ -75,7 +76,7 @@ export const buildClient = async () => {
     metafile: true,
     logLevel: 'warning',
   });
-  writeFilesAtomically([createNoticesFile(outputFolder, [metafile])]);
+  writeFilesAtomically(createLicenseFiles(outputFolder, [metafile]));
   await buildTypes();
   writeFileSync(join(outputFolder, 'documents.d.ts'), "export * from './generated/documents.js';\n");
   copyFileSync('schema.graphql', join(outputFolder, 'schema.graphql'));

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { bundleOptions, hashbang } from './bundle-options.mjs';
-import { createNoticesFile } from './license-notices.mjs';
+import { createLicenseFiles } from './license-notices.mjs';
 
 /** @typedef {import('./bundle-options.mjs').OutputFile} OutputFile */
 
@@ -110,7 +110,7 @@ export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/serv
     path: `dist/${file}`,
     contents: readFileSync(`${nodeModules}/${name}.js`),
   }));
-  return [...compilers, ...outputFiles, createNoticesFile(outfile, [metafile, parserWorker.metafile])];
+  return [...compilers, ...outputFiles, ...createLicenseFiles(outfile, [metafile, parserWorker.metafile])];
 };
 
 /**
@@ -131,5 +131,5 @@ export const buildAuditVerifier = async () => {
       js: "import { createRequire } from 'node:module';\nconst require = createRequire(import.meta.url);",
     },
   });
-  return [...outputFiles, createNoticesFile(outfile, [metafile])];
+  return [...outputFiles, ...createLicenseFiles(outfile, [metafile])];
 };

@@ -9,6 +9,7 @@ import { buildStamp, hashBuildInputs } from './build-inputs.mjs';
 import { buildAuditVerifier, buildServer } from './build-server.mjs';
 import { buildWeb } from './build-web.mjs';
 import { generateDocuments } from './generate-documents.mjs';
+import { createSbomFiles } from './sbom.mjs';
 import { writeFilesAtomically } from './write-files.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
@@ -28,6 +29,7 @@ writeFilesAtomically([
 ]);
 await buildWeb();
 await buildClient();
+writeFilesAtomically(createSbomFiles());
 
 cpSync('node_modules/@photostructure/sqlite/prebuilds', 'dist/prebuilds', { recursive: true });
 cpSync('prisma/migrations', 'dist/migrations', { recursive: true });

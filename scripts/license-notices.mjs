@@ -1,25 +1,11 @@
 // Collects the licence texts of the packages in a bundle, which their licences require us to ship with it.
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { createPackageListFile, listBundledPackages } from './bundled-packages.mjs';
 
 /** @typedef {import('esbuild').Metafile} Metafile */
 
 const licenseFilePattern = /^(?:licen[cs]e|copying|notice|third[-_]party)/i;
-
-/**
- * Returns the folders of the packages of which the bundles contain code.
- *
- * @param {readonly Metafile[]} metafiles
- * @returns {string[]}
- */
-export const listBundledPackages = (metafiles) => [
-  ...new Set(
-    metafiles
-      .flatMap(({ outputs }) => Object.values(outputs).flatMap(({ inputs }) => Object.entries(inputs)))
-      .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
-      .flatMap(([path]) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(path)?.[0] ?? []),
-  ),
-];
 
 /**
  * @param {string} folder
@@ -36,13 +22,18 @@ const formatNotice = (folder) => {
 };
 
 /**
- * Returns the file in dist/licenses that `npm run pack` adds to each package with this bundle.
+ * Returns a bundle's files in dist/licenses: the notices, which `npm run pack` adds to each package with this bundle,
+ * and the list of packages.
  *
  * @param {string} bundlePath
  * @param {readonly Metafile[]} metafiles
- * @returns {import('./bundle-options.mjs').OutputFile}
+ * @returns {import('./bundle-options.mjs').OutputFile[]}
  */
-export const createNoticesFile = (bundlePath, metafiles) => ({
-  path: `dist/licenses/${basename(bundlePath)}.md`,
-  contents: `${[...new Set(listBundledPackages(metafiles).map(formatNotice))].sort().join('\n\n')}\n`,
-});
+export const createLicenseFiles = (bundlePath, metafiles) => {
+  const folders = listBundledPackages(metafiles);
+  const notices = [...new Set(folders.map(formatNotice))].sort();
+  return [
+    { path: `dist/licenses/${basename(bundlePath)}.md`, contents: `${notices.join('\n\n')}\n` },
+    createPackageListFile(bundlePath, folders),
+  ];
+};

@@ -18,6 +18,7 @@ import { parseArgs } from 'node:util';
 import { queryCompilers } from './build-server.mjs';
 import { hashbang } from './bundle-options.mjs';
 import { npmCommand } from './npm.mjs';
+import { toSbomPath } from './sbom.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { version, license, engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -97,6 +98,11 @@ const requireBuilt = (path) => {
 };
 
 const noticesFile = 'THIRD-PARTY-NOTICES.md';
+const sbomFile = 'sbom.cdx.json';
+
+/** @type {(packageName: string, target: string) => void} */
+const addSbom = (packageName, target) =>
+  cpSync(requireBuilt(join(root, 'dist', toSbomPath(packageName))), join(target, sbomFile));
 
 /** @type {(folder: string, notices: string[], target: string) => void} */
 const addReadmeAndLicenses = (folder, notices, target) => {
@@ -120,11 +126,12 @@ const stageProgram = ({ folder, bin, files, notices, manifest }, target) => {
   const hasUnit = existsSync(join(root, 'packages/systemd', unit));
   if (hasUnit) cpSync(join(root, 'packages/systemd', unit), join(target, unit));
   addReadmeAndLicenses(folder, notices, target);
+  addSbom(manifest.name, target);
   writeJson(join(target, 'package.json'), {
     ...manifest,
     ...commonFields,
     bin: { [manifest.name]: bin },
-    files: [bin, noticesFile, ...files, ...(hasUnit ? [unit] : [])],
+    files: [bin, noticesFile, sbomFile, ...files, ...(hasUnit ? [unit] : [])],
   });
 };
 
@@ -133,7 +140,9 @@ const stageLibrary = ({ folder, from, notices }, target) => {
   cpSync(requireBuilt(join(root, 'dist', from)), target, { recursive: true });
   addReadmeAndLicenses(folder, notices, target);
   const path = join(target, 'package.json');
-  writeJson(path, { ...JSON.parse(readFileSync(requireBuilt(path), 'utf8')), ...commonFields });
+  const manifest = JSON.parse(readFileSync(requireBuilt(path), 'utf8'));
+  addSbom(manifest.name, target);
+  writeJson(path, { ...manifest, ...commonFields });
 };
 
 /** @type {(folder: string, destination: string) => void} */

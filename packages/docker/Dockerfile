@@ -8,6 +8,7 @@ ARG BASE=node:${NODE}-bookworm-slim
 FROM ${BASE} AS agent
 COPY dist/agent.cjs /usr/local/lib/skep/agent.cjs
 COPY dist/licenses/agent.cjs.md /usr/local/lib/skep/THIRD-PARTY-NOTICES.md
+COPY dist/sbom/skep-agent.cdx.json /usr/local/lib/skep/sbom.cdx.json
 # Root, without any capability that it would need: the engine's socket is root's, and who may use it is root anyway.
 VOLUME /var/lib/skep-agent
 ENTRYPOINT ["node", "/usr/local/lib/skep/agent.cjs"]

@@ -80,7 +80,7 @@ export const createImageBuildContext = (): ImageBuildContext => {
   execFileSync(process.execPath, [join(root, 'scripts/pack.mjs'), '--to', join(checkout, 'dist/npm')], {
     stdio: 'pipe',
   });
-  for (const path of ['dist/agent.cjs', 'dist/licenses'])
+  for (const path of ['dist/agent.cjs', 'dist/licenses', 'dist/sbom'])
     cpSync(join(root, path), join(checkout, path), { recursive: true });
   cpSync(join(root, 'packages/docker'), join(checkout, 'packages/docker'), { recursive: true });
   copyFileSync(join(root, '.dockerignore'), join(checkout, '.dockerignore'));

@@ -80,6 +80,13 @@ describe('each package', () => {
     expect(notices).toContain('Permission is hereby granted');
   });
 
+  it('has its own SBOM', () => {
+    for (const [name, into] of installed) {
+      const sbom = JSON.parse(readFileSync(join(into, 'node_modules', name, 'sbom.cdx.json'), 'utf8'));
+      expect(sbom.metadata.component).toMatchObject({ name, version: manifest.version });
+    }
+  });
+
   it.each(['skep', 'skep-agent', 'skep-server'])('%s installs no other package', (name) => {
     const beside = readdirSync(join(whereIs(name), 'node_modules')).filter((each) => !each.startsWith('.'));
     expect(beside).toEqual([name]);

@@ -1,0 +1,93 @@
+// Creates the software bill of materials (SBOM) of each npm package, in CycloneDX 1.6, from the contents of its bundles.
+import { readFileSync } from 'node:fs';
+import { readPackage, readPackageList } from './bundled-packages.mjs';
+
+/** @typedef {{ type: string, name: string, version?: string, purl?: string, 'bom-ref': string, licenses?: object[] }} Component */
+
+/** @type {(npmPackage: import('./bundled-packages.mjs').BundledPackage, type?: string) => Component} */
+const toComponent = ({ name, version, license }, type = 'library') => {
+  const purl = `pkg:npm/${name.replace('@', '%40')}@${encodeURIComponent(version)}`;
+  return {
+    type,
+    name,
+    version,
+    purl,
+    'bom-ref': purl,
+    licenses: license ? [{ expression: license }] : undefined,
+  };
+};
+
+/** @type {(...bundlePaths: string[]) => Component[]} */
+const listComponents = (...bundlePaths) =>
+  bundlePaths.flatMap(readPackageList).map((npmPackage) => toComponent(npmPackage));
+
+/**
+ * SQLite is compiled into the binaries of its driver.
+ *
+ * @returns {Component}
+ */
+const describeSqlite = () => {
+  const { versions } = JSON.parse(readFileSync('node_modules/@photostructure/sqlite/package.json', 'utf8'));
+  const purl = `pkg:generic/sqlite@${versions.sqlite}`;
+  const licenses = [{ expression: 'blessing' }];
+  return { type: 'library', name: 'sqlite', version: versions.sqlite, purl, 'bom-ref': purl, licenses };
+};
+
+/** @type {Component} */
+const consoleFont = {
+  type: 'file',
+  name: 'Inter',
+  'bom-ref': 'inter',
+  licenses: [{ expression: 'OFL-1.1' }],
+};
+
+/**
+ * The result has no timestamp or serial number, so that the same sources give the same file.
+ *
+ * @type {(subject: Component, components: Component[]) => object}
+ */
+const createSbom = (subject, components) => {
+  const componentsByRef = new Map(components.map((component) => [component['bom-ref'], component]));
+  const refs = [...componentsByRef.keys()].sort();
+  return {
+    $schema: 'http://cyclonedx.org/schema/bom-1.6.schema.json',
+    bomFormat: 'CycloneDX',
+    specVersion: '1.6',
+    version: 1,
+    metadata: { component: subject },
+    components: refs.map((ref) => componentsByRef.get(ref)),
+    dependencies: [{ ref: subject['bom-ref'], dependsOn: refs }],
+  };
+};
+
+/**
+ * Returns the path of a package's SBOM in dist/. The file is named like the package's tarball.
+ *
+ * @param {string} packageName
+ */
+export const toSbomPath = (packageName) => `sbom/${packageName.replace('@', '').replace('/', '-')}.cdx.json`;
+
+/**
+ * All bundles must have been built.
+ *
+ * @returns {import('./bundle-options.mjs').OutputFile[]}
+ */
+export const createSbomFiles = () => {
+  const { version, license } = readPackage('.');
+  const serverBundles = ['server.cjs', 'verify-audit.mjs', 'agent.cjs', 'web'];
+  const packages = [
+    { name: 'skep-server', components: [...listComponents(...serverBundles), describeSqlite(), consoleFont] },
+    { name: 'skep-agent', components: listComponents('agent.cjs') },
+    { name: 'skep', components: listComponents('skep.cjs') },
+    {
+      name: '@skep/client',
+      type: 'library',
+      // npm installs ws next to the client.
+      components: [...listComponents('client'), toComponent(readPackage('node_modules/ws'))],
+    },
+  ];
+  return packages.map(({ name, type = 'application', components }) => ({
+    path: `dist/${toSbomPath(name)}`,
+    contents: `${JSON.stringify(createSbom(toComponent({ name, version, license }, type), components), null, 2)}\n`,
+  }));
+};
