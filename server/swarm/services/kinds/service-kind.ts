@@ -1,4 +1,5 @@
-// Classifies a service by its spec and task history. docs/service-kinds.md lists the rules. All functions are pure.
+// Classifies a service by its spec and task history. docs/service-kinds.md lists the rules, and ../README.md their
+// exceptions. All functions are pure.
 import type { Json } from '../../../../shared/json.ts';
 import { defaultRestartPolicy } from '../../../../shared/service-defaults.ts';
 import { hasCompleted, type Task } from '../../nodes/tasks.ts';
