@@ -4,6 +4,7 @@ import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { withEngineDefaults } from '../../swarm/services/plan/engine-defaults.ts';
+import { flattenSpec } from '../../swarm/services/plan/flatten-spec.ts';
 import type { VersionContent } from '../../swarm/versions/version.ts';
 
 export const differenceKinds = ['SERVICE', 'NETWORK', 'SECRET', 'CONFIG', 'FILE', 'VARIABLE'] as const;
@@ -35,23 +36,11 @@ export const decodeText = (base64: string | null): string | null => {
   return !text.includes('\0') && Buffer.from(text).equals(bytes) ? text : null;
 };
 
-/** Gives a spec the short paths of a deployment plan, with one path for each environment variable. */
+/** Unlike a deployment plan, this shows a variable's value without its name, and shows forced restarts. */
 const toServiceFields = (spec: ServiceSpec, networkName: (target: string) => string): Json => {
-  const { TaskTemplate, ...service } = withEngineDefaults(spec, networkName);
-  const { ContainerSpec, ...task } = Object(TaskTemplate);
-  const { Env = [], Labels: ContainerLabels, ...container } = Object(ContainerSpec);
-  const variables = Env.map((variable: string) => {
-    const [name, ...value] = variable.split('=');
-    return [name, value.join('=')];
-  });
-  return {
-    ...service,
-    ...task,
-    ...container,
-    ContainerLabels,
-    ForceUpdate: spec.TaskTemplate?.ForceUpdate ?? 0,
-    Env: Object.fromEntries(variables),
-  };
+  const { Env, ...fields } = flattenSpec(withEngineDefaults(spec, networkName));
+  const values = Object.entries(Env).map(([name, variable]) => [name, variable.slice(`${name}=`.length)]);
+  return { ...fields, ForceUpdate: spec.TaskTemplate?.ForceUpdate ?? 0, Env: Object.fromEntries(values) };
 };
 
 const diffItems = (

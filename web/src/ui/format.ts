@@ -1,14 +1,14 @@
 // Formats numbers, times and enum values for display.
+
+import { scaleBytes } from '../../../shared/format-bytes.ts';
 import { capitalize, plural } from '../../../shared/wording.ts';
 
 export { capitalize, formatEnum, formatList, formatNames, plural } from '../../../shared/wording.ts';
 
-const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const;
-
-export const formatBytes = (count: number): string => {
-  const power = Math.min(units.length - 1, count < 1 ? 0 : Math.floor(Math.log2(count) / 10));
-  const value = count / 1024 ** power;
-  return `${value >= 100 || power === 0 ? Math.round(value) : value.toFixed(1)} ${units[power]}`;
+/** Keeps the decimal of `2.0 GiB`, unlike the command line, so that the numbers of a column line up. */
+export const formatBytes = (bytes: number): string => {
+  const { value, unit } = scaleBytes(bytes);
+  return `${value >= 100 || unit === 'B' ? Math.round(value) : value.toFixed(1)} ${unit}`;
 };
 
 /** CPU usage is always written in cores. A percentage is a share of a node's capacity, as it is for memory. */

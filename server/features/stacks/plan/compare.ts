@@ -8,20 +8,9 @@ import { imageLabel } from '../../../../stack-file/conversion.ts';
 import { diffValues } from '../../../platform/changes.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import { withEngineDefaults } from '../../../swarm/services/plan/engine-defaults.ts';
+import { flattenSpec } from '../../../swarm/services/plan/flatten-spec.ts';
 import { getSpecImage } from '../../../swarm/versions/content.ts';
 import type { DeployedService } from '../stack-state.ts';
-
-/** Flattens a spec. The environment becomes a map by name, so that each variable is a separate change. */
-const flattenSpec = (spec: ServiceSpec): Json => {
-  const { TaskTemplate, ...rest } = spec;
-  const { ContainerSpec, ...task } = (isObject(TaskTemplate) ? TaskTemplate : {}) as Json;
-  const { Env, Labels, ...container } = (isObject(ContainerSpec) ? ContainerSpec : {}) as Json;
-  const variables = (Array.isArray(Env) ? Env : []).map((variable: string) => [
-    variable.split('=')[0],
-    variable,
-  ]);
-  return { ...rest, ...task, ...container, ContainerLabels: Labels, Env: Object.fromEntries(variables) };
-};
 
 /** Placement and replica count can change without replacing tasks. */
 const requiresNewTasks = (before: Json, after: Json): boolean => {
