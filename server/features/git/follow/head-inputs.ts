@@ -24,7 +24,8 @@ export type HeadInputs = ReadyInputs & { commit: DeployedCommit };
 
 export type HeadInputsCache = ReturnType<typeof createHeadInputs>;
 
-type Entry = { options: SourceOptions | null; commit: DeployedCommit; inputs: SourceInputs | null };
+/** The inputs of a source, with the options and the commit from which they were collected. */
+type CacheEntry = { options: SourceOptions | null; commit: DeployedCommit; inputs: SourceInputs | null };
 
 export const createHeadInputs = (
   deps: Pick<Platform, 'clock' | 'log'> & {
@@ -37,23 +38,35 @@ export const createHeadInputs = (
   onRefreshed: () => void,
 ) => {
   const { gitSources, repositories, unsentFiles, seal, clock, log } = deps;
-  const entries = new Map<string, Entry>();
-  const refreshes = new Map<string, Promise<void>>();
-  const outdated = new Set<string>();
+  const entriesBySource = new Map<string, CacheEntry>();
+  const refreshesByRepository = new Map<string, Promise<void>>();
+  const outdatedRepositoryIds = new Set<string>();
 
   const listFollowers = (repositoryId: string): GitSource[] =>
     gitSources.list().filter((source) => source.repositoryId === repositoryId);
 
-  const collect = async (source: GitSource, reader: CommitReader): Promise<SourceInputs | null> => {
+  /** Returns null if the source's options cannot be decrypted. */
+  const collectOrReuse = async (source: GitSource, reader: CommitReader): Promise<SourceInputs | null> => {
     const options = unsentFiles.completeOptions(source);
     if (!options) return null;
     const repositoryVariables = repositories.getVariables(source.repositoryId);
     const query = { reader, stack: source.stack, options, repositoryVariables };
-    const cached = entries.get(source.id)?.inputs;
-    const isEnough = cached && (cached.status !== 'DEPLOYED' || isDeployed(source));
-    if (isEnough && (await isUnchanged(cached.fingerprint, query))) return cached;
+    const cached = entriesBySource.get(source.id)?.inputs;
+    // `releaseDeployed` has dropped the contents of the files, and another sync needs them.
+    const lacksContents = cached?.status === 'DEPLOYED' && !isDeployed(source);
+    if (cached && !lacksContents && (await isUnchanged(cached.fingerprint, query))) return cached;
     const inputs = await collectInputs(deps, query);
     return { ...inputs, hash: seal.digest(inputs.hash) };
+  };
+
+  /** Returns the source with its new status, or null if it was removed or got other options during the collection. */
+  const cacheEntry = (sourceId: string, entry: CacheEntry): GitSource | null => {
+    const source = gitSources.get(sourceId);
+    if (!source || source.options !== entry.options) return null;
+    const updated = unsentFiles.withStorableFiles(source, entry.inputs);
+    entriesBySource.set(sourceId, { ...entry, options: updated.options });
+    const status = toInputStatus(deps, source, entry, clock.now());
+    return { ...updated, status: { ...updated.status, ...status } };
   };
 
   const collectAll = async (repositoryId: string): Promise<void> => {
@@ -61,68 +74,67 @@ export const createHeadInputs = (
     if (followers.length === 0) return;
     const reader = await repositories.openHead(repositoryId);
     const commit = toDeployedCommit(reader.commit);
-    const collected: [string, Entry][] = [];
+    const collected: [string, CacheEntry][] = [];
     await mapInSlices(followers, async (source) => {
-      collected.push([source.id, { options: source.options, commit, inputs: await collect(source, reader) }]);
+      const entry = { options: source.options, commit, inputs: await collectOrReuse(source, reader) };
+      collected.push([source.id, entry]);
     });
     await failpoint('sync.collected');
-    // One transaction lets the sync loop order all stacks of the commit.
-    await gitSources.save(() =>
-      collected.flatMap(([id, entry]) => {
-        const source = gitSources.get(id);
-        if (source?.options !== entry.options) return [];
-        const updated = unsentFiles.withStorableFiles(source, entry.inputs);
-        entries.set(id, { ...entry, options: updated.options });
-        const status = toInputStatus(deps, source, entry, clock.now());
-        return [{ ...updated, status: { ...updated.status, ...status } }];
-      }),
-    );
+    // All sources are saved in one transaction, so that the sync loop sees every stack of the commit and can order them.
+    await gitSources.save(() => collected.flatMap(([id, entry]) => cacheEntry(id, entry) ?? []));
   };
 
-  /** The next fetch tries again. Only those who wait for a sync need the failure now. */
+  /** Fails only the syncs that users have requested. Automatic syncs need no failure, because the next fetch tries again. */
   const failRequests = async (repositoryId: string, error: unknown): Promise<void> => {
     if (!(error instanceof Failure)) log.error({ err: error, repositoryId }, 'followed stacks were not read');
     for (const { id } of listFollowers(repositoryId)) {
-      entries.delete(id);
+      entriesBySource.delete(id);
       await gitSources.updateStatus(id, (status) => dropRequest(status, toFailureInfo(error)));
     }
   };
 
   const refreshUntilCurrent = async (repositoryId: string): Promise<void> => {
-    while (outdated.delete(repositoryId))
+    while (outdatedRepositoryIds.delete(repositoryId))
       await collectAll(repositoryId)
         .catch((error: unknown) => failRequests(repositoryId, error))
         .catch((err: unknown) => log.error({ err, repositoryId }, 'the state of syncs was not stored'));
-    refreshes.delete(repositoryId);
+    refreshesByRepository.delete(repositoryId);
     onRefreshed();
   };
 
   return {
     /** Returns null if the inputs are blocked, or are not known for the current head and options. */
     get: (id: string): HeadInputs | null => {
-      const [source, entry] = [gitSources.get(id), entries.get(id)];
+      const source = gitSources.get(id);
+      const entry = entriesBySource.get(id);
       if (!source || entry?.inputs?.status !== 'READY' || source.status.inputIssue) return null;
       const isCurrent =
-        !refreshes.has(source.repositoryId) &&
+        !refreshesByRepository.has(source.repositoryId) &&
         entry.options === source.options &&
         entry.commit.id === repositories.get(source.repositoryId)?.head?.id;
       return isCurrent ? { ...entry.inputs, commit: entry.commit } : null;
     },
-    /** A call during a refresh causes one more. */
+    /** Starts a refresh in the background. If one is in progress, another follows it. */
     refresh: (repositoryId: string): void => {
-      outdated.add(repositoryId);
-      if (!refreshes.has(repositoryId)) refreshes.set(repositoryId, refreshUntilCurrent(repositoryId));
+      outdatedRepositoryIds.add(repositoryId);
+      if (!refreshesByRepository.has(repositoryId))
+        refreshesByRepository.set(repositoryId, refreshUntilCurrent(repositoryId));
     },
     /** Frees the contents of the files that need no further sync. */
     releaseDeployed: (): void => {
-      for (const [id, entry] of entries) {
-        const [source, { inputs }] = [gitSources.get(id), entry];
-        if (!source) entries.delete(id);
-        else if (inputs?.status === 'READY' && inputs.hash === source.status.inputHash && isDeployed(source))
+      for (const [id, entry] of entriesBySource) {
+        const source = gitSources.get(id);
+        if (!source) {
+          entriesBySource.delete(id);
+          continue;
+        }
+        const { inputs } = entry;
+        const isCurrent = inputs?.status === 'READY' && inputs.hash === source.status.inputHash;
+        if (isCurrent && isDeployed(source))
           entry.inputs = { status: 'DEPLOYED', hash: inputs.hash, fingerprint: inputs.fingerprint };
       }
     },
     failRequests,
-    waitUntilIdle: (): Promise<unknown> => Promise.all(refreshes.values()),
+    waitUntilIdle: (): Promise<unknown> => Promise.all(refreshesByRepository.values()),
   };
 };

@@ -22,7 +22,7 @@ export const createResolution = (value: string | null): Resolution => ({
 });
 
 /** @throws StackFileError */
-export const readDotEnv = (files: CommitFiles, resolveStored: ResolveVariable): ResolveVariable => {
+const readDotEnv = (files: CommitFiles, resolveStored: ResolveVariable): ResolveVariable => {
   const location = files.locateFile('.env');
   const local = files.findLocalFile(location);
   const kind = local ? local.content && 'file' : files.getEntry(location)?.kind;
@@ -54,5 +54,33 @@ export const readDotEnv = (files: CommitFiles, resolveStored: ResolveVariable): 
         else if (!hasDefault) resolution.missing.push(local ? `one in the value of ${current}` : reference);
       }
     return resolution;
+  };
+};
+
+/**
+ * Reads the file when the first variable is looked up in it, so that a `.env` that only Compose uses cannot block a
+ * stack. A file with errors has no variables.
+ */
+export const createLazyDotEnv = (files: CommitFiles, resolveStored: ResolveVariable) => {
+  let resolveFromFile: ResolveVariable | null = null;
+  let readError: StackFileError | null = null;
+
+  const readOrRecordError = (): ResolveVariable => {
+    try {
+      return readDotEnv(files, resolveStored);
+    } catch (error) {
+      if (!(error instanceof StackFileError)) throw error;
+      readError = error;
+      return () => null;
+    }
+  };
+
+  return {
+    resolve: (name: string): Resolution | null => {
+      resolveFromFile ??= readOrRecordError();
+      return resolveFromFile(name);
+    },
+    /** Returns null if the file is valid or has not been read. */
+    getError: (): StackFileError | null => readError,
   };
 };

@@ -1,12 +1,13 @@
 // Looks up the variables of a followed stack: its own, then the repository's confirmed ones, then those of `.env`. The
 // server's environment is never used.
-import { formatPath, StackFileError } from '../../../../stack-file/value.ts';
+import { formatPath } from '../../../../stack-file/value.ts';
 import type { VariableLookup, VariableUse } from '../../../../stack-file/variables.ts';
 import type { CommitFiles } from './commit-files.ts';
-import { createResolution, type Resolution, type ResolveVariable, readDotEnv } from './dot-env.ts';
+import { createLazyDotEnv, createResolution, type Resolution, type ResolveVariable } from './dot-env.ts';
 import type { CollectRequest } from './request.ts';
 import { hiddenValue, type StoredValueUse, toStoredValueUse } from './stored-values.ts';
 
+/** Whether the variable is part of a file's path: in a service's volumes or `env_file`, or a secret's or config's `file`. */
 const isPathUse = ({ path }: VariableUse): boolean =>
   path[0] === 'services' ? path[2] === 'volumes' || path[2] === 'env_file' : path[2] === 'file';
 
@@ -21,30 +22,21 @@ export const createStackVariables = (
   const storedValues = new Map<string, StoredValueUse>();
   const pathsWithStoredValues = new Set<string>();
   const resolutions = new Map<string, Resolution | null>();
-  let dotEnv: ResolveVariable | StackFileError | null = options.readsDotEnv ? null : () => null;
 
+  /** A variable of the repository has no value for this stack until a user has confirmed it. */
   const resolveStored: ResolveVariable = (name) => {
-    const own = Object.hasOwn(options.variables, name) ? options.variables[name] : undefined;
-    const value = own ?? repositoryVariables.get(name);
+    const stackValue = Object.hasOwn(options.variables, name) ? options.variables[name] : undefined;
+    if (stackValue !== undefined)
+      return { ...createResolution(stackValue), stored: [{ name, value: stackValue }] };
+    const value = repositoryVariables.get(name);
     if (value === undefined) return null;
-    const isUsable = own !== undefined || options.confirmedVariables.includes(name);
-    return {
-      ...createResolution(isUsable ? value : null),
-      stored: isUsable ? [{ name, value }] : [],
-      fromRepository: own === undefined ? [name] : [],
-    };
+    if (!options.confirmedVariables.includes(name))
+      return { ...createResolution(null), fromRepository: [name] };
+    return { ...createResolution(value), stored: [{ name, value }], fromRepository: [name] };
   };
 
-  /** The file is read only once a variable needs it, so that one which Compose alone uses blocks nothing. */
-  const resolveDotEnv: ResolveVariable = (name) => {
-    try {
-      dotEnv ??= readDotEnv(files, resolveStored);
-    } catch (error) {
-      if (!(error instanceof StackFileError)) throw error;
-      dotEnv = error;
-    }
-    return dotEnv instanceof StackFileError ? null : dotEnv(name);
-  };
+  const dotEnv = createLazyDotEnv(files, resolveStored);
+  const resolveDotEnv: ResolveVariable = (name) => (options.readsDotEnv ? dotEnv.resolve(name) : null);
 
   /** Without a host folder, `$PWD` exists only in paths, which are read from the commit or refused. */
   const resolveWorkingFolder = (use: VariableUse | undefined): Resolution => {
@@ -52,29 +44,33 @@ export const createStackVariables = (
     return { ...createResolution(null), missing: ['PWD'] };
   };
 
-  const getVariable: VariableLookup = (name, use) => {
-    if (!resolutions.has(name)) resolutions.set(name, resolveStored(name) ?? resolveDotEnv(name));
-    const resolution = resolutions.get(name) ?? (name === 'PWD' ? resolveWorkingFolder(use) : null);
-    const path = formatPath(use?.path ?? []);
-    if (!resolution) {
-      // With `environment: ${NAME}`, a secret takes the name of its variable from another value.
-      const isNameStored = use?.text === '' && pathsWithStoredValues.has(path);
-      if (use && !use.hasDefault) missing.add(isNameStored ? hiddenValue : name);
-      return null;
-    }
+  const recordMissing = (name: string, use: VariableUse): void => {
+    // With `environment: ${NAME}`, a secret takes the name of its variable from another value.
+    const isNameStored = use.text === '' && pathsWithStoredValues.has(formatPath(use.path));
+    missing.add(isNameStored ? hiddenValue : name);
+  };
+
+  const recordDependencies = (resolution: Resolution, use: VariableUse | undefined): void => {
     for (const variable of resolution.fromRepository) fromRepository.add(variable);
     for (const variable of resolution.missing) missing.add(variable);
     for (const stored of resolution.stored) {
       const storedUse = toStoredValueUse(stored, use);
       storedValues.set(JSON.stringify({ ...storedUse, value: '' }), storedUse);
-      pathsWithStoredValues.add(path);
+      pathsWithStoredValues.add(formatPath(use?.path ?? []));
     }
-    return resolution.value;
+  };
+
+  const getVariable: VariableLookup = (name, use) => {
+    if (!resolutions.has(name)) resolutions.set(name, resolveStored(name) ?? resolveDotEnv(name));
+    const resolution = resolutions.get(name) ?? (name === 'PWD' ? resolveWorkingFolder(use) : null);
+    if (resolution) recordDependencies(resolution, use);
+    else if (use && !use.hasDefault) recordMissing(name, use);
+    return resolution?.value ?? null;
   };
 
   return {
     getVariable,
-    getDotEnvError: (): StackFileError | null => (dotEnv instanceof StackFileError ? dotEnv : null),
+    getDotEnvError: dotEnv.getError,
     listStoredValues: (): StoredValueUse[] => [...storedValues.values()],
     summarize: () => ({
       repositoryVariables: [...fromRepository].sort(),

@@ -27,6 +27,7 @@ const listVersionsWith = async (
   return [...versions];
 };
 
+/** Returns the versions that contain a service's current release, for each service that has crashed since it got it. */
 const findCrashedVersions = async (
   { services, state }: BaselineDeps,
   history: StackHistory,
@@ -35,14 +36,34 @@ const findCrashedVersions = async (
   const { clusterId } = history.subject;
   const networkName = createNetworkNameResolver(current);
   const crashed: Version[] = [];
-  for (const service of current.services.filter(({ id }) => state.tasks(clusterId, id).some(hasFailed))) {
+  const servicesWithFailedTasks = current.services.filter(({ id }) =>
+    state.tasks(clusterId, id).some(hasFailed),
+  );
+  for (const service of servicesWithFailedTasks) {
     const versions = await listVersionsWith(history, service, networkName);
-    const first = versions.at(-1);
-    const read = first && (await services.one(clusterId, service.id));
-    if (first && read?.service.version === service.version && crashesFromStart(read, first.createdAt))
-      crashed.push(...versions);
+    const oldest = versions.at(-1);
+    if (!oldest) continue;
+    const read = await services.one(clusterId, service.id);
+    // The tasks may belong to another release if the service has changed since the stack was read.
+    if (read?.service.version !== service.version) continue;
+    if (crashesFromStart(read, oldest.createdAt)) crashed.push(...versions);
   }
   return crashed;
+};
+
+/** Whether the newest version has the release that runs, and is good or records the removal of the stack. */
+const isReleaseStored = async (
+  history: StackHistory,
+  stack: string,
+  current: StackState,
+): Promise<boolean> => {
+  const [newest] = history.versions;
+  if (!newest) return false;
+  if (!isGoodVersion(newest) && newest.cause !== 'REMOVE') return false;
+  const stored = await history.read(newest);
+  if (!stored) return false;
+  const changedServices = await listReleasedServices(stored, await toCurrentContent(stack, current, null));
+  return changedServices.length === 0;
 };
 
 /**
@@ -63,16 +84,11 @@ export const reviewStack = async (
     await deps.versions.markFailed(history.subject, crashed.filter(isGoodVersion));
     return false;
   }
-  const [newest] = history.versions;
-  const stored =
-    newest && (isGoodVersion(newest) || newest.cause === 'REMOVE') && (await history.read(newest));
-  if (
-    stored &&
-    (await listReleasedServices(stored, await toCurrentContent(stack, current, null))).length === 0
-  )
-    return true;
+  if (await isReleaseStored(history, stack, current)) return true;
   const drift = await findDrift(history, current);
   const baseline = await planBaseline(deps, history, current, drift, { isOverwritten: true, verify: true });
-  if (baseline.observed?.outcome !== 'SUCCEEDED' || isBusy()) return false;
-  return (await saveBaseline(deps, null, history, baseline)) !== null;
+  const hasConverged = baseline.observed?.outcome === 'SUCCEEDED';
+  if (!hasConverged || isBusy()) return false;
+  const saved = await saveBaseline(deps, null, history, baseline);
+  return saved !== null;
 };

@@ -14,14 +14,14 @@ import { until } from '../../../support/until.ts';
 const random = createRandom();
 console.log(`SKEP_TEST_SEED=${random.seed}`);
 
-/** Beyond what roles-concurrent.long.test.ts explains: engines die here, so what is asked of them may not be seen in time. */
-const explained =
+/** Engines die in this test, so it allows timeouts and unknown outcomes that roles-concurrent.long.test.ts does not. */
+const expectedFailureCodes =
   /^(BUSY|LAST_MANAGER|WOULD_LOSE_QUORUM|NO_FAULT_TOLERANCE|UNREACHABLE_MANAGER|LAST_ACTIVE_NODE|NODE_NOT_READY|NODE_NOT_FOUND|NOT_FOUND|NO_LEADER|HOST_OFFLINE|ENGINE_UNREACHABLE|ENGINE_TIMEOUT|ENGINE_ERROR|NOT_OBSERVED|OUTCOME_UNKNOWN|CLUSTER_UNREACHABLE|NO_OTHER_AGENT|NOT_IN_RAFT_YET|NODE_IS_MANAGER|NODE_NOT_DOWN|MANAGER_UNREACHABLE|IN_OTHER_SWARM|ALREADY_IN_SWARM|LEAVE_NEEDS_DEMOTION|NOT_IN_SWARM|EXPIRED|INTERRUPTED|DEMOTION_PUT_OFF)$/;
 
 describe('a storm on five managers, on SIMULATED engines', () => {
   let system: System;
   let cluster: string;
-  const tally = new Map<string, number>();
+  const outcomeCounts = new Map<string, number>();
 
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 8 }, hosts: 5 });
@@ -29,8 +29,8 @@ describe('a storm on five managers, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  /** As it really is, whatever any engine says of it. */
-  const truth = () => {
+  /** Reads the simulation itself, because an engine may report stale state. */
+  const readQuorum = () => {
     const found = system.machines.world?.clusters().find(({ id }) => id === cluster);
     const members = (found?.nodes ?? []).filter(({ isRaftMember }) => isRaftMember);
     const reachable = members.filter(({ isReachable }) => isReachable).length;
@@ -51,10 +51,12 @@ describe('a storm on five managers, on SIMULATED engines', () => {
     const code: string =
       state === 'SUCCEEDED'
         ? state
-        : (targets.find((one: any) => one.failure)?.failure.code ?? failure?.code ?? 'NONE');
-    tally.set(`${mutation} ${code}`, (tally.get(`${mutation} ${code}`) ?? 0) + 1);
-    if (state !== 'SUCCEEDED' && !explained.test(code))
-      throw new Error(`not explained: ${mutation} ${JSON.stringify({ state, failure, targets, steps })}`);
+        : (targets.find((target: any) => target.failure)?.failure.code ?? failure?.code ?? 'NONE');
+    outcomeCounts.set(`${mutation} ${code}`, (outcomeCounts.get(`${mutation} ${code}`) ?? 0) + 1);
+    if (state !== 'SUCCEEDED' && !expectedFailureCodes.test(code))
+      throw new Error(
+        `unexpected failure: ${mutation} ${JSON.stringify({ state, failure, targets, steps })}`,
+      );
   };
 
   const performRandomChange = async (): Promise<void> => {
@@ -64,15 +66,15 @@ describe('a storm on five managers, on SIMULATED engines', () => {
     const all: { id: string; swarm: { localState: string; nodeId: string | null } | null }[] =
       hosts.edges.map(({ node }: any) => node);
     const free = all.filter(({ swarm }) => swarm?.localState === 'INACTIVE');
-    const one = random.pick(all);
+    const picked = random.pick(all);
     const kind = random.pick(['demote', 'demote', 'demote two', 'promote', 'promote', 'leave', 'join']);
     if (kind === 'join' || free.length > 1) {
       const [host] = free;
       if (host) await change('joinHosts', { cluster, hosts: [{ host: host.id }], role: 'MANAGER' });
       return;
     }
-    if (kind === 'leave') return change('leaveSwarm', { hosts: [one.id] });
-    const nodes = (kind === 'demote two' ? [one, random.pick(all)] : [one]).flatMap(({ swarm }) =>
+    if (kind === 'leave') return change('leaveSwarm', { hosts: [picked.id] });
+    const nodes = (kind === 'demote two' ? [picked, random.pick(all)] : [picked]).flatMap(({ swarm }) =>
       swarm?.nodeId ? [swarm.nodeId] : [],
     );
     if (nodes.length === 0) return;
@@ -80,59 +82,60 @@ describe('a storm on five managers, on SIMULATED engines', () => {
   };
 
   it('never breaks the majority', { timeout: 400_000 }, async () => {
-    let acting = true;
-    let looks = 0;
-    let lowest = Number.POSITIVE_INFINITY;
-    const watch = async (): Promise<void> => {
-      while (acting) {
-        const { members, tolerates } = truth();
-        lowest = Math.min(lowest, tolerates);
-        looks += 1;
+    let isRunning = true;
+    let sampleCount = 0;
+    let minTolerance = Number.POSITIVE_INFINITY;
+    const sampleQuorum = async (): Promise<void> => {
+      while (isRunning) {
+        const { members, tolerates } = readQuorum();
+        minTolerance = Math.min(minTolerance, tolerates);
+        sampleCount += 1;
         expect(members).toBeGreaterThan(0);
         expect(tolerates).toBeGreaterThanOrEqual(0);
-        // How often is looked, not a wait for something.
+        // This is the sampling interval, not a wait for a condition.
         await delay(20);
       }
     };
-    /** Breaks an engine only where the majority bears two such losses, for a demotion may be on its way. */
-    const breakThem = async (): Promise<void> => {
+    /** Breaks an engine only while the cluster tolerates two failures, because a demotion may be in progress. */
+    const injectFaults = async (): Promise<void> => {
       const broken = new Map<Member, () => Promise<void>>();
-      /** What is broken counts at once; the world takes seconds to see it. */
-      const bears = (): number => {
-        const { members, reachable } = truth();
+      /** Counts broken engines at once, because the simulation takes seconds to mark them as unreachable. */
+      const getFaultTolerance = (): number => {
+        const { members, reachable } = readQuorum();
         return members - Math.max(members - reachable, broken.size) - (Math.floor(members / 2) + 1);
       };
-      while (acting) {
+      while (isRunning) {
         await delay(400 + random.below(600));
         const member = random.pick(system.members);
-        const mend = broken.get(member) ?? [...broken.values()][0];
-        if (mend && (bears() < 1 || random.below(2) === 0)) {
-          const mended = [...broken].find(([, how]) => how === mend)?.[0];
-          if (mended) broken.delete(mended);
-          await mend();
-        } else if (!broken.has(member) && bears() >= 2) {
+        const [firstBroken = member] = broken.keys();
+        const memberToRepair = broken.has(member) ? member : firstBroken;
+        const repair = broken.get(memberToRepair);
+        if (repair && (getFaultTolerance() < 1 || random.below(2) === 0)) {
+          broken.delete(memberToRepair);
+          await repair();
+        } else if (!broken.has(member) && getFaultTolerance() >= 2) {
           const { host } = member;
-          const [harm, heal] = random.pick([
+          const [inject, heal] = random.pick([
             [host.kill9, host.start],
             [host.pause, host.resume],
             [host.cut, host.heal],
           ] as const);
           broken.set(member, () => heal.call(host));
-          await harm.call(host);
+          await inject.call(host);
         }
       }
-      for (const mend of broken.values()) await mend();
+      for (const repair of broken.values()) await repair();
     };
-    const others = [watch(), breakThem()];
+    const backgroundTasks = [sampleQuorum(), injectFaults()];
     await runConcurrently(3, 45, performRandomChange).finally(() => {
-      acting = false;
+      isRunning = false;
     });
-    await Promise.all(others);
-    console.log(Object.fromEntries([...tally].sort()), { looks, lowest });
-    expect(tally.get('demoteNodes SUCCEEDED') ?? 0).toBeGreaterThan(0);
+    await Promise.all(backgroundTasks);
+    console.log(Object.fromEntries([...outcomeCounts].sort()), { sampleCount, minTolerance });
+    expect(outcomeCounts.get('demoteNodes SUCCEEDED') ?? 0).toBeGreaterThan(0);
     await until(
-      () => truth().tolerates >= 0 && truth().reachable === truth().members,
-      'all are back',
+      () => readQuorum().tolerates >= 0 && readQuorum().reachable === readQuorum().members,
+      'all managers are reachable',
       60_000,
     );
     const { operations } = await system.graphql(
