@@ -1,12 +1,14 @@
-// Validates the leave of a host that shares its node with another host. Only its engine leaves: the node is neither
+// Handles the leave of a host that shares its node with another host. Only its engine leaves: the node is neither
 // demoted nor awaited as Down, because the other host goes on running it.
 
 import { sh } from '../../../shared/shell-quote.ts';
 import { isServingManager } from '../../hosts/copies.ts';
 import type { Host } from '../../hosts/host.ts';
+import type { Run } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { Failure } from '../../platform/failure.ts';
-import { hostSubject } from '../../platform/finding.ts';
+import { waitFor } from '../../operations/wait.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { hostSubject, nodeSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { remedies } from '../../platform/remedies.ts';
@@ -92,4 +94,35 @@ export const validateCopies = async (
     warnings.push(warnAboutCopy(deps, node, host, remaining));
   }
   return warnings;
+};
+
+/** The original opens a new session with the managers after a backoff of up to 8 seconds. */
+const handoverTimeoutMs = 30_000;
+
+/**
+ * Waits until the node no longer has the hostname of the copy that left, because a command with that name would
+ * reach the original. Only warns if the original does not take over, because the copy has left anyway.
+ */
+export const awaitOriginal = async (
+  { hosts, read }: MembershipDeps,
+  run: Run,
+  clusterId: string,
+  { hostId, nodeId }: { hostId: string; nodeId: string },
+): Promise<void> => {
+  const hostname = hosts.find(hostId)?.report?.hostname;
+  if (hosts.listByNode(nodeId).some(({ report }) => report?.hostname === hostname)) return;
+  const hasOtherName = async (): Promise<true | null> => {
+    const state = await read.fresh(clusterId).catch(ignoreFailure);
+    return state?.nodes.some((node) => node.id === nodeId && node.hostname === hostname) ? null : true;
+  };
+  if (await waitFor(run, hasOtherName, { timeoutMs: handoverTimeoutMs, intervalMs: 250 })) return;
+  const title = `the node still has the hostname ${hostname}`;
+  run.warn({
+    code: 'NODE_COPIED',
+    message: `${title}, because its other machine has not reached the managers`,
+    target: nodeId,
+    title,
+    subjects: [nodeSubject({ id: nodeId, hostname: hostname ?? nodeId }, 'waits for its other machine')],
+    nextSteps: [nextStep('See what that machine needs', 'skep problems')],
+  });
 };

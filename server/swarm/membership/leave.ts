@@ -39,7 +39,7 @@ import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
 import type { MembershipDeps } from './deps.ts';
-import { type LeaveAsCopyDeps, type LeavingMember, validateCopies } from './leave-as-copy.ts';
+import { awaitOriginal, type LeaveAsCopyDeps, type LeavingMember, validateCopies } from './leave-as-copy.ts';
 import { checkForcedLeave } from './leave-by-force.ts';
 
 const inputSchema = z.object({
@@ -245,9 +245,12 @@ export const leaveSwarmAction = (
       const findMember = (target: Target) => members.find(({ hostId }) => hostId === target.id);
       for (const target of run.operation.targets) {
         const { hostId, nodeId, sharesNode } = findMember(target) ?? {};
-        // The engine needs force if it considers itself a manager.
-        if (hostId && nodeId && sharesNode)
-          await run.runTarget(target, () => leaveHost(deps, run, hostId, nodeId, true));
+        if (!clusterId || !hostId || !nodeId || !sharesNode) continue;
+        await run.runTarget(target, async () => {
+          // The engine needs force if it considers itself a manager.
+          await leaveHost(deps, run, hostId, nodeId, true);
+          await awaitOriginal(deps, run, clusterId, { hostId, nodeId });
+        });
       }
       if (members.every(({ sharesNode }) => sharesNode)) return;
       if (force) {

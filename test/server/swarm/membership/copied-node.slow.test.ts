@@ -170,6 +170,25 @@ describe('a node that two hosts report', () => {
     await problems.waitForNone();
   });
 
+  it('ends a leave only when the node has lost the hostname of the copy', async () => {
+    const readHostname = async (): Promise<string> =>
+      (await getManagerApi().get(`/nodes/${nodeId}`)).Description.Hostname;
+    await cloneOriginal();
+    await original.host.cut();
+    const hostnameAtEnd = perform('leaveSwarm', { hosts: [copy.hostId], waitSeconds: 120 }).then(
+      readHostname,
+    );
+    await until(async () => (await readHost(copy)).swarm?.nodeId === null, 'the copy has left');
+    await until(
+      async () => (await getManagerApi().get(`/nodes/${nodeId}`)).Status.State === 'down',
+      'no machine runs the node',
+    );
+    expect(await readHostname()).toBe('web-4');
+    await original.host.heal();
+    expect(await hostnameAtEnd).toBe('web-3');
+    await problems.waitForNone();
+  });
+
   it('takes out the copy of a manager without a demotion, and never the manager', async () => {
     expect(await perform('promoteNodes', { nodes: ['web-2', 'web-3'] })).toMatchObject({
       state: 'SUCCEEDED',
