@@ -16,7 +16,7 @@ import type { ClusterDeps } from '../clusters/deps.ts';
 
 export type CopyDeps = Pick<ClusterDeps, 'clusters' | 'hosts'>;
 
-export type CopiedNode = {
+type CopiedNode = {
   /** The host on which Skep saw the node first comes first. */
   hosts: [Host, ...Host[]];
   title: string;
