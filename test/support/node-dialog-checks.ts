@@ -19,7 +19,7 @@ export const countOccurrences = (text: string, part: string): number => text.spl
 export const expectConciseDialog = async (
   dialog: Locator,
   services: readonly string[],
-  databaseRisk: string,
+  risks: readonly string[],
 ): Promise<void> => {
   await getConsent(dialog).check();
   expect(await dialog.evaluate(({ scrollHeight, clientHeight }) => scrollHeight - clientHeight)).toBe(0);
@@ -27,7 +27,7 @@ export const expectConciseDialog = async (
   const names = await dialog.locator('tbody b').allInnerTexts();
   expect(names.sort()).toEqual(services);
   const text = await dialog.innerText();
-  for (const risk of [databaseRisk, 'bind mount /srv/shop/data', 'health check'])
+  for (const risk of ['bind mount /srv/shop/data', ...risks])
     expect(countOccurrences(text, risk), text).toBe(1);
   expect(text).not.toContain('disposable');
   expect(await findViolations(dialog.page())).toEqual([]);

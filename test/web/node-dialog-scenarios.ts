@@ -82,7 +82,11 @@ export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
     });
 
     it.each(databaseRisks)('%s fits into the window, and states each risk once', async (title, risk) => {
-      await expectConciseDialog(await openDialog(title), ['ops_monitor', 'shop_app', 'shop_db'], risk);
+      await expectConciseDialog(
+        await openDialog(title),
+        ['ops_monitor', 'shop_app', 'shop_db'],
+        [risk, 'health check'],
+      );
     });
 
     it('returns from the remedy of a service, and checks again', async () => {

@@ -12,6 +12,7 @@ import { at } from '../../support/at.ts';
 import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
 import { engines } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
+import type { CliRunResult } from '../../support/skep.ts';
 import { until } from '../../support/until.ts';
 
 /** What the server has printed so far, and a way to end it with SIGKILL. */
@@ -29,15 +30,26 @@ export type Installation = {
 /** The first start in a checkout downloads the packages of the images. */
 export const startTimeoutMs = 600_000;
 
+/** Types a line on the workstation, and returns its exit code instead of rejecting. */
+export const runOnWorkstation = (
+  { workstation }: ReferenceSwarm,
+  line: string,
+  input = '',
+): Promise<CliRunResult> =>
+  new Promise((resolve) => {
+    const child = execFile(workstation.program, ['sh', '-ec', line], (error, out, err) =>
+      resolve({ code: error ? (typeof error.code === 'number' ? error.code : -1) : 0, out, err }),
+    );
+    child.stdin?.on('error', () => undefined).end(input);
+  });
+
 const createRunner =
-  ({ workstation }: ReferenceSwarm): Installation['run'] =>
-  (line, input = '') =>
-    new Promise((resolve, reject) => {
-      const child = execFile(workstation.program, ['sh', '-ec', line], (error, out, err) =>
-        error ? reject(new Error(`${line}: exit code ${error.code}\n${out}${err}`)) : resolve({ out, err }),
-      );
-      child.stdin?.on('error', () => undefined).end(input);
-    });
+  (swarm: ReferenceSwarm): Installation['run'] =>
+  async (line, input) => {
+    const { code, out, err } = await runOnWorkstation(swarm, line, input);
+    if (code !== 0) throw new Error(`${line}: exit code ${code}\n${out}${err}`);
+    return { out, err };
+  };
 
 /** The server gets none of the settings of the test run. */
 export const startServer = async ({ workstation }: ReferenceSwarm): Promise<RunningServer> => {

@@ -1,10 +1,29 @@
 // Runs every command that `skep problems` suggests on the reference swarm. A step that stops a service or leaves data
-// behind must say so in its own text, because the user reads that before running it.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+// behind must say so in its own text, because the user reads that before running it. The steps of warnings and
+// refusals are checked for an owner, an operator and a team.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
+import { connectToLabServer, findFirstAdminKey } from '../../support/lab-server-client.ts';
+import {
+  type Caller,
+  collectSteps,
+  expectStepsToRun,
+  listAsks,
+  listRiskyRequests,
+  preview,
+  type Request,
+} from '../../support/next-step-checks.ts';
 import { until } from '../../support/until.ts';
-import { adoptWithCli, type Installation, startInstallation, startTimeoutMs } from './installation.ts';
+import {
+  adoptWithCli,
+  type Installation,
+  runOnWorkstation,
+  startInstallation,
+  startTimeoutMs,
+} from './installation.ts';
 
 type Step = { text: string; command: string | null };
 type Problem = { kind: string; nextStep: Step; alternativeStep: Step | null };
@@ -69,6 +88,67 @@ describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${e
   };
 
   const findDatabaseHost = async () => at(await installation.swarm.listContainers('shop_db'), 0).host;
+
+  const connectCaller = async (key: string): Promise<Caller> => {
+    const { swarm } = installation;
+    const { graphql, perform, close } = await connectToLabServer(swarm.lab, swarm.lab, key);
+    onTestFinished(close);
+    return {
+      cluster: 'production',
+      query: graphql,
+      perform,
+      skep: (line) =>
+        runOnWorkstation(
+          swarm,
+          `skep --key-file - ${line.replace('-c FILE', '-c stacks/shop/stack.yml')}`,
+          key,
+        ),
+    };
+  };
+
+  /** Deploys the stack's own file with one change. */
+  const toDeployment = (pattern: RegExp, replacement: string): Request => {
+    const folder = join(installation.swarm.workstation.stacksFolder, 'shop');
+    const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
+    const content = read('stack.yml').replace(pattern, replacement);
+    const attachments = ['app.env', 'app.conf', 'db-password.txt'].map((path) => ({
+      path,
+      content: read(path),
+    }));
+    return ['deployStack', { stack: 'shop', files: [{ name: 'stack.yml', content }], attachments }];
+  };
+
+  it.each([
+    ['owner', null, /^skep maintenance roll/, []],
+    ['operator', { role: 'OPERATOR' }, /^skep maintenance roll/, ['an admin']],
+    ['team', { role: 'OPERATOR', stacks: ['shop'] }, /--constraint-add/, ['an operator of the cluster']],
+  ] as const)(
+    'of warnings and refusals can be run by the %s, or say whom to ask',
+    async (name, grant, expectedCommand, expectedAsks) => {
+      const owner = await connectCaller(findFirstAdminKey(installation.server.stdout));
+      const caller = grant
+        ? await connectCaller((await owner.perform('createApiKey', { name, grants: [grant] })).payload.key)
+        : owner;
+      const { hostname: dbNode } = await findDatabaseHost();
+      const steps = await collectSteps(caller, [
+        ...listRiskyRequests({ dbNode, manager: 'manager', nodes: await listNodes() }),
+        toDeployment(/(\n {2}db:.*?node\.role==)worker/s, '$1manager'),
+      ]);
+      expect(steps.map(({ command }) => command)).toContainEqual(expect.stringMatching(expectedCommand));
+      await expectStepsToRun(steps, caller, owner);
+      expect(listAsks(steps)).toEqual(expectedAsks);
+
+      // A refusal for host access has a hint instead of steps.
+      const { failure } = await preview(caller, toDeployment(/\/srv\/shop\/data/, '/srv/shop'));
+      if (grant)
+        expect(failure).toMatchObject({
+          code: 'FORBIDDEN',
+          hint: expect.stringMatching(/\b(ask|owner)\b.*skep /i),
+        });
+      else expect(failure?.code).not.toBe('FORBIDDEN');
+    },
+    2 * timeoutMs,
+  );
 
   it(
     'leave the healthy swarm running, with all rows',

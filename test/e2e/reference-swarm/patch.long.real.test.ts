@@ -14,6 +14,7 @@ import {
 import { chooseAction, confirmAction, getConsent } from '../../support/console-actions.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
+import { databaseRisks, dialogViewport, expectConciseDialog } from '../../support/node-dialog-checks.ts';
 import { adoptWithCli, type Installation, startInstallation, startTimeoutMs } from './installation.ts';
 
 describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
@@ -34,7 +35,10 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
       forwarded = await installation.swarm.lab.forward(4000);
       url = `https://127.0.0.1:${forwarded.port}/`;
       browser = await openBrowser();
-      ({ page, faults } = await openBrowserSession(browser, { ignoreHTTPSErrors: true }));
+      ({ page, faults } = await openBrowserSession(browser, {
+        ignoreHTTPSErrors: true,
+        viewport: dialogViewport,
+      }));
       await signIn(page, url, findFirstAdminKey(installation.server.stdout));
     }, startTimeoutMs);
     afterAll(async () => {
@@ -75,6 +79,16 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
       expect((await installation.swarm.checkRows()).lost).toEqual([]);
       expect(faults).toEqual([]);
     };
+
+    it.each(databaseRisks)('%s fits into the window, and states each risk once', async (title, risk) => {
+      await openNode(databaseHost);
+      if (title === 'Patch') await page.getByRole('button', { name: 'Patch this node' }).click();
+      else await page.goto(`${page.url()}?do=${title.toLowerCase()}`);
+      const dialog = page.getByRole('dialog', { name: `${title} ${databaseHost.hostname}?` });
+      // Only the database lacks a health check, and a patch does not move it.
+      const risks = title === 'Patch' ? [risk] : [risk, 'health check'];
+      await expectConciseDialog(dialog, ['ops_monitor', 'shop_app', 'shop_db'], risks);
+    });
 
     it('names the data that stays on a lost or decommissioned node', async () => {
       await page.goto(`${url}nodes/what-if?lose=${databaseHost.hostname}`);
