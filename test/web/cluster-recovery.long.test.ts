@@ -6,6 +6,7 @@ import { browserSkipReason, findViolations } from '../support/browser.ts';
 import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
+import { job, service } from '../support/stack-system.ts';
 import { until } from '../support/until.ts';
 
 describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browserSkipReason ?? ''}`, () => {
@@ -72,6 +73,15 @@ describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browse
 
   it('follows a rebuild to the new cluster, and forgets the old one', async () => {
     const { perform, cluster, system, page, goto } = fixture;
+    const content = JSON.stringify({ services: { web: service('1'), migrate: job('exit 0') } });
+    expect(
+      await perform('deployStack', {
+        cluster,
+        stack: 'shop',
+        files: [{ name: 'stack.yml', content }],
+        resolveImage: 'NEVER',
+      }),
+    ).toMatchObject({ failure: null });
     await goto(`/services?cluster=${cluster}`);
     await page.getByRole('heading', { name: 'Services', level: 1 }).waitFor();
     await at(system.members, 0).agent.stop();
@@ -87,6 +97,11 @@ describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browse
     await page.waitForURL(`**/services?cluster=${id}`);
     await goto(`/deploy/${cluster}`);
     await page.waitForURL(`**/deploy/${id}`);
+    await goto(`/stacks/${id}/shop`);
+    await page
+      .locator('[data-problem=REBUILD_UNFINISHED]')
+      .getByText('did not create shop_migrate')
+      .waitFor();
 
     await goto('/');
     await page.getByText('Rebuilt as test', { exact: true }).waitFor();

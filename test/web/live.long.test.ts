@@ -192,6 +192,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByText('No manager of test answers').waitFor();
       await page.getByRole('row').getByText('Not responding').waitFor();
       await page.getByRole('row', { name: /Ready as of \d/ }).waitFor();
+      expect(await page.getByText('As a result').count()).toBe(0);
       expect(await page.locator('.state.ok, .comb .ok').count()).toBe(0);
       expect(await page.locator('body').innerText()).not.toMatch(/\d of \d up|, live/);
       await page

@@ -8,7 +8,7 @@ import { UsageSection, usageQueryOptions, useUsageRange } from '../usage/usage-s
 
 type NodeChart = NonNullable<NonNullable<NodeUsageQuery['node']>['usageChart']>;
 
-export const NodeUsage = ({ id, cpus }: { id: string; cpus: number }) => {
+export const NodeUsage = ({ id, cpus, isReporting }: { id: string; cpus: number; isReporting: boolean }) => {
   const [range] = useUsageRange();
   const query = useLiveQuery(NodeUsageDocument, { id, range }, usageQueryOptions);
   const listMetrics = useCallback(
@@ -39,6 +39,12 @@ export const NodeUsage = ({ id, cpus }: { id: string; cpus: number }) => {
     [cpus],
   );
   return (
-    <UsageSection key={id} chart={query.data?.node?.usageChart} query={query} listMetrics={listMetrics} />
+    <UsageSection
+      key={id}
+      chart={query.data?.node?.usageChart}
+      query={query}
+      listMetrics={listMetrics}
+      hasCurrentValues={isReporting}
+    />
   );
 };

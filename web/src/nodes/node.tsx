@@ -140,7 +140,11 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           {node ? (
             <>
               <NodeTasks id={node.id} cluster={node.cluster.id} isDown={isDown} />
-              <NodeUsage id={node.id} cpus={node.resources.cpus} />
+              <NodeUsage
+                id={node.id}
+                cpus={node.resources.cpus}
+                isReporting={host?.status !== 'DISCONNECTED'}
+              />
             </>
           ) : (
             <MachineSection node={null} host={host} />

@@ -115,10 +115,13 @@ const ProblemTitle = ({
 /** Longer lists start collapsed. */
 const maxOpenSymptoms = 5;
 
-const Symptoms = ({ problem: { symptoms, clusterId } }: { problem: ProblemSummary }) =>
+/** The silent agents of managers are grouped under their unreadable cluster, but they are its cause. */
+const Symptoms = ({ problem: { kind, symptoms, clusterId } }: { problem: ProblemSummary }) =>
   symptoms.length > 0 && (
     <details className="symptoms" open={symptoms.length <= maxOpenSymptoms}>
-      <summary>As a result ({symptoms.length})</summary>
+      <summary>
+        {kind === 'CLUSTER_UNREACHABLE' ? 'Related' : 'As a result'} ({symptoms.length})
+      </summary>
       <ul>
         {symptoms.map((symptom) => (
           <li key={`${symptom.subject.id} ${symptom.what}`}>

@@ -6,10 +6,11 @@ import { findActionRefusal } from '../actions/find-action-refusal.ts';
 import { ActiveOperationBanner, useActiveOperation } from '../activity/in-progress.tsx';
 import { RemainingApprovals, StackApprovals } from '../approvals/stack-approvals.tsx';
 import { useClusterId } from '../frame/cluster.ts';
+import { useSituation } from '../frame/situation.tsx';
 import { StaleBanner } from '../frame/staleness.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
-import { ProblemList } from '../overview/problems.tsx';
+import { ProblemList, ProblemsSection } from '../overview/problems.tsx';
 import { useServices } from '../services/use-services.ts';
 import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -43,6 +44,14 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
   const followError = usePermission()('repository:write', wholeCluster(place.cluster));
   const git = useGitSources(cluster, name);
   const [source] = git.sources;
+  // The other problems of a stack are about its syncs, which have a section of their own.
+  const rebuildProblems = useSituation().problems.filter(
+    ({ kind, clusterId, subject }) =>
+      kind === 'REBUILD_UNFINISHED' &&
+      clusterId === place.cluster &&
+      subject.kind === 'STACK' &&
+      subject.name === name,
+  );
   const isMissing = services.length === 0;
   if (loading || git.loading || (isMissing && running === undefined)) return <Loading what="the stack" />;
   if (isMissing && running)
@@ -59,6 +68,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
         text={source ? 'It follows git, and has no services.' : 'It was removed, or you cannot see it.'}
       >
         <ErrorList errors={errors} onRetry={reload} />
+        <ProblemsSection problems={rebuildProblems} isOnSubjectPage />
         {isVisible && !source && <FailedDeploymentBanner place={place} hasProblems={false} />}
         {source && <GitSourceSection source={source} />}
         {isVisible && (
@@ -147,6 +157,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       {!running && !source?.issue && (
         <FailedDeploymentBanner place={place} hasProblems={problems.length > 0} />
       )}
+      <ProblemsSection problems={rebuildProblems} isOnSubjectPage />
       {source && <GitSourceSection source={source} />}
       {problems.length > 0 && (
         <Section title={problems.every(({ isPlanned }) => isPlanned) ? 'Maintenance' : 'Problems'}>

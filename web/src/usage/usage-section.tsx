@@ -33,7 +33,15 @@ export const useUsageRange = (): [UsageRange, (range: UsageRange) => void] => {
   return [range, (next) => setParam(next === 'HOUR' ? null : next.toLowerCase())];
 };
 
-const MetricChart = ({ timeline, metric }: { timeline: Timeline; metric: ChartMetric }) => {
+const MetricChart = ({
+  timeline,
+  metric,
+  hasCurrentValues,
+}: {
+  timeline: Timeline;
+  metric: ChartMetric;
+  hasCurrentValues: boolean;
+}) => {
   const { title, unit, lines, limit } = metric;
   const caption = metric.caption ?? (limit?.current ? `of ${formatValue(unit, limit.current)}` : '');
   const peak = findPeak(metric);
@@ -43,7 +51,7 @@ const MetricChart = ({ timeline, metric }: { timeline: Timeline; metric: ChartMe
       <p>
         {lines.map(({ name, series }) => (
           <span key={name ?? title}>
-            {series?.current == null ? '—' : formatValue(unit, series.current)}{' '}
+            {!hasCurrentValues || series?.current == null ? '—' : formatValue(unit, series.current)}{' '}
             <small>{name?.toLowerCase() ?? caption}</small>
           </span>
         ))}
@@ -79,10 +87,13 @@ export const UsageSection = <Chart extends Timeline>({
   chart: loaded,
   query,
   listMetrics,
+  hasCurrentValues = true,
 }: {
   chart: Chart | null | undefined;
   query: Pick<LiveQueryResult<unknown>, 'loading' | 'errors'>;
   listMetrics: (chart: Chart) => ChartMetric[];
+  /** False hides the latest sample, which still counts as current for a while after its host went silent. */
+  hasCurrentValues?: boolean;
 }) => {
   const [range, setRange] = useUsageRange();
   // The previous range stays while the next one loads, so that the page does not jump.
@@ -111,7 +122,12 @@ export const UsageSection = <Chart extends Timeline>({
         <>
           <div className="usage-charts" aria-busy={query.loading}>
             {fitted.metrics.map((metric) => (
-              <MetricChart key={metric.title} timeline={fitted.timeline} metric={metric} />
+              <MetricChart
+                key={metric.title}
+                timeline={fitted.timeline}
+                metric={metric}
+                hasCurrentValues={hasCurrentValues}
+              />
             ))}
           </div>
           {hasHistory && <Legend {...fitted} />}
