@@ -29,7 +29,8 @@ const explained: Record<string, RegExp> = {
   // NOT_IN_SWARM: another let it leave and a third brought it back while this waited.
   leaveSwarm:
     /^(BUSY|LAST_MANAGER|WOULD_LOSE_QUORUM|NO_FAULT_TOLERANCE|UNREACHABLE_MANAGER|LAST_ACTIVE_NODE|NOT_IN_SWARM)$/,
-  joinHosts: /^BUSY$/,
+  // Another client brought the host back and demoted it while this waited, so the join promotes it.
+  joinHosts: /^(BUSY|NODE_NOT_READY|JOIN_ADDRESS_GONE)$/,
   removeNodes: /^(BUSY|NODE_IS_MANAGER|NODE_NOT_DOWN|NODE_NOT_FOUND|NOT_FOUND)$/,
 };
 
