@@ -36,6 +36,7 @@ export const fieldsAfter030 = [
   'unchanged',
   'isSkipped',
   'memberships',
+  'renames',
   'replaces',
   'retiredAt',
 ];

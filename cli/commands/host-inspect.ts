@@ -17,13 +17,20 @@ type InspectedHost = HostFieldsFragment & Partial<NonNullable<HostPastQuery['hos
 export const formatHostStatus = ({ status, retiredAt }: HostFieldsFragment): string =>
   `${capitalize(status)}${retiredAt ? ' (retired)' : ''}`;
 
+/** The newest change has the current value, even if the engine still advertises an earlier address. */
+const formatRenames = ({ renames = [] }: InspectedHost, field: 'HOSTNAME' | 'ADDRESS'): string | null => {
+  const changes = renames.filter((rename) => rename.field === field);
+  const earlier = changes.map(({ old, at }) => `${old} until ${formatTimeAgo(at)}`);
+  return changes[0] ? `${changes[0].new} (was ${earlier.join(', ')})` : null;
+};
+
 const formatHost = (host: InspectedHost, clusterNames: ReadonlyMap<string, string>): string => {
   const { retiredAt, replaces = [], memberships = [] } = host;
   const facts = Object.entries({
     ID: host.id,
     Name: host.name,
-    Hostname: host.hostname,
-    Address: getHostAddress(host),
+    Hostname: formatRenames(host, 'HOSTNAME') ?? host.hostname,
+    Address: formatRenames(host, 'ADDRESS') ?? getHostAddress(host),
     Status: formatHostStatus(host),
     Retired: retiredAt && `${formatTimeAgo(retiredAt)}, until it joins a swarm again`,
     Engine: host.engine?.version,

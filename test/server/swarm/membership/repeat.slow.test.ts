@@ -230,6 +230,7 @@ describe('repeated commands and renamed machines (SIMULATED engines)', () => {
     expect(await readAuditRecords(system.graphql, { action: 'hostnameChanged' })).toMatchObject([
       { targets: [{ id: worker.hostId }], changes: [{ path: 'hostname', old, new: 'store-9' }] },
     ]);
+    expect((await skep(`host inspect ${old}`)).out).toContain(`store-9 (was ${old} until `);
     await runHint(nextStep.command, /^skep (.*)/);
     await waitForTask();
   });
