@@ -20,7 +20,7 @@ export type RestartLoop = {
   cause: Cause | null;
   /** The tasks do run for a while. */
   isIntermittent: boolean;
-  /** The tasks run for minutes or hours, so the slot is up most of the time. */
+  /** The tasks run for minutes or hours, or only two have crashed, so the slot is up most of the time. */
   isSlow: boolean;
 };
 
@@ -30,6 +30,8 @@ const exitLoop = { count: 3, maxLifetimeMs: 120_000 };
 const healthLoop = { count: 2, maxLifetimeMs: 300_000 };
 /** Crashes that are further apart count as separate incidents. */
 const slowLoop = { count: 3, maxLifetimeMs: 6 * 3_600_000 };
+/** Two crashes that are further apart may be a coincidence. */
+const maxRepeatMs = 3_600_000;
 const minStableMs = 30_000;
 /** A task that lasts this long, including its restart delay, does work between two restarts. */
 const intermittentAfterMs = 45_000;
@@ -110,6 +112,25 @@ const findSlowSeries = (service: Service, ended: readonly Task[]): Series | null
   };
 };
 
+/** A task also ends with these codes when its engine or its machine stops. */
+const stopExitPattern = /non-zero exit \((?:143|255)\)/;
+
+/** The second crash of a slow loop. A task that fails at its start may only have waited for another service. */
+const findRepeatedCrash = (ended: readonly Task[]): Series | null => {
+  const tasks = takeWhile(
+    ended.slice(0, 2),
+    (task) =>
+      hasFailed(task) &&
+      !wasLostInRestart(task) &&
+      !stopExitPattern.test(task.error ?? '') &&
+      getLifetimeMs(task) > minStableMs,
+  );
+  const [last, previous] = tasks;
+  if (!last || !previous || getLifetimeMs(last) > maxRepeatMs) return null;
+  const lifetimeMs = getLifetimeMs(last);
+  return { tasks, lifetimeMs, stableMs: 2 * lifetimeMs, isSlow: true };
+};
+
 /** @param slotTasks the tasks of one slot, newest first. */
 export const findRestartLoop = (
   service: Service,
@@ -135,14 +156,15 @@ export const findRestartLoop = (
     !isRunning(newest) &&
     sinceLastMs > getRestartDelayMs(service) + Math.max(minStableMs, getStartupGraceMs(service, newest));
   // The loop is over when a task has outlived its predecessors by far, or when no task follows.
-  const series = [findFastSeries(ended), isLate ? null : findSlowSeries(service, ended)].find(
-    (candidate) => candidate && sinceLastMs < (hasNotEnded(newest) ? candidate.stableMs : 2_000),
-  );
+  const series = [
+    findFastSeries(ended),
+    ...(isLate ? [] : [findSlowSeries(service, ended), findRepeatedCrash(ended)]),
+  ].find((candidate) => candidate && sinceLastMs < (hasNotEnded(newest) ? candidate.stableMs : 2_000));
   if (!series) return null;
   const lastEnded = hasFailed(last) ? last : (series.tasks.slice(1, 2).find(wasUnhealthy) ?? last);
   return {
     lastEnded,
-    isIntermittent: !hasFailed(lastEnded) || series.lifetimeMs > intermittentAfterMs,
+    isIntermittent: !hasFailed(lastEnded) || series.isSlow || series.lifetimeMs > intermittentAfterMs,
     isSlow: series.isSlow,
     cause: hasFailed(lastEnded) ? null : explainExitZero(service),
   };

@@ -37,6 +37,9 @@ const slowExits = slowCrashes.replaceAll('failed', 'complete');
 
 it.each<[string, ServiceOptions, Timeline]>([
   ['a single crash', {}, { 700: 'running 600 605, failed 0 600' }],
+  ['two crashes that are hours apart', {}, { 9100: 'running 9000 9005, failed 600 9000, failed 0 600' }],
+  ['two crashes at the start', {}, { 25: 'running 16 21, failed 8 16, failed 0 3' }],
+  ['a recovery from two crashes', {}, { 600: 'running 260 265, failed 130 260, failed 0 130' }],
   ['a slow crash loop that has ended', {}, { 3100: `running 1800 1805, ${slowCrashes}` }],
   [
     'a slow crash loop before an update',
@@ -122,6 +125,21 @@ it.each<[string, string, ServiceOptions, Timeline]>([
       1900: `running 1800 1805, ${slowCrashes}`,
       2399: `running 1800 1805, ${slowCrashes}`,
       2401: `failed 1800 2400, ${slowCrashes}`,
+    },
+  ],
+  [
+    'the second crash after 40 seconds',
+    'CRASH_LOOP WARNING',
+    {},
+    { 100: 'running 85 90, failed 40 85, failed 0 40' },
+  ],
+  [
+    'the second crash after two minutes',
+    'CRASH_LOOP WARNING',
+    {},
+    {
+      262: 'ready 260 260, failed 130 260, failed 0 130',
+      380: 'running 260 265, failed 130 260, failed 0 130',
     },
   ],
   [
