@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import { usageError } from './cli-error.ts';
 import { type ExitStatus, exitCodes } from './exit-codes.ts';
 import type { ActionOptions } from './run-action.ts';
-import { suggestServices } from './service-names.ts';
+import { suggestServices, suggestStack } from './service-names.ts';
 import { openSession, type Session } from './session.ts';
 import { resolveSettings, type ServerOptions } from './settings.ts';
 import { asText, collect, parseDuration, parseEnum } from './values.ts';
@@ -166,10 +166,17 @@ export const addSubcommand = <Options extends object>(
         const hint = await suggestServices(session, command);
         if (hint) session.hint(hint);
       }
+      if (runtime.exit.status === 'failed' || runtime.exit.status === 'refused') {
+        const hint = await suggestStack(session, command);
+        if (hint) session.hint(hint);
+      }
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'NOT_FOUND') {
         const hint = await suggestServices(session, command);
         if (hint) Object.assign(error, { hint });
+        const stackHint = await suggestStack(session, command);
+        if (stackHint)
+          Object.assign(error, { hint: [stackHint, Object(error).hint ?? []].flat().join('\n') });
       }
       throw error;
     } finally {

@@ -9,9 +9,10 @@ export const isSameMachine = (first: string, second: string): boolean => {
   return a === b || a.startsWith(`${b}.`) || b.startsWith(`${a}.`);
 };
 
-/** Returns the Levenshtein distance. */
+/** Returns the Levenshtein distance, in which two swapped neighbours count as one edit. */
 const editDistance = (from: string, to: string): number => {
   let row = Array.from({ length: to.length + 1 }, (_, column) => column);
+  let previousRow = row;
   for (const [rowIndex, letter] of [...from].entries()) {
     const next = [rowIndex + 1];
     for (let column = 1; column <= to.length; column += 1)
@@ -20,9 +21,12 @@ const editDistance = (from: string, to: string): number => {
           (next[column - 1] ?? 0) + 1,
           (row[column] ?? 0) + 1,
           (row[column - 1] ?? 0) + (to[column - 1] === letter ? 0 : 1),
+          letter === to[column - 2] && from[rowIndex - 1] === to[column - 1]
+            ? (previousRow[column - 2] ?? 0) + 1
+            : Number.POSITIVE_INFINITY,
         ),
       );
-    row = next;
+    [previousRow, row] = [row, next];
   }
   return row.at(-1) ?? 0;
 };

@@ -118,7 +118,7 @@ describe('a command that does not exist', () => {
     ['node drain web-1', 'skep drain NODE'],
     ['host decommission web-1', 'skep decommission NODE'],
     ['service exec web sh', 'skep exec TASK COMMAND'],
-    ['deploy -c stack.yml shop', 'skep stack deploy STACK'],
+    ['deploy -c stack.yml shop', 'skep stack deploy -c FILE STACK'],
     ['rollback shop', 'skep service rollback SERVICE or skep stack rollback STACK'],
     ['cluster init', 'skep swarm init'],
     ['node df web-1', 'skep host df HOST'],
@@ -136,6 +136,8 @@ describe('a command that does not exist', () => {
     ['cluster backup', 'skep backup'],
     ['restore', 'skep-server restore, on the server'],
     ['--cluster one status', 'skep problems'],
+    ['undrain w1', 'skep node update --availability active NODE'],
+    ['patch w1', 'skep maintenance roll NODE --graceful'],
   ])('%s names %s, and nothing else', (line, command) =>
     expect(printError(line).split('\n').slice(1)).toEqual([`Hint: Use ${command}`, '']),
   );

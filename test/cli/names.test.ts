@@ -110,6 +110,14 @@ describe('names, on SIMULATED engines', () => {
     );
 
     it.each([
+      ['service logs shop-web', 'shop_web'],
+      ['stack rollback shpo', 'shop'],
+      ['stack ps shpo', 'shop'],
+    ])('%s suggests the name with the closest spelling', async (line, name) => {
+      expect((await skep(line)).err).toContain(`Did you mean ${name}?`);
+    });
+
+    it.each([
       ['rollback shp', 3],
       ['rollback shp --to 2', 3],
       ['rollback shp --dry-run', 3],
