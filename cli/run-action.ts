@@ -7,7 +7,7 @@ import { createOperationFinder } from './find-operation.ts';
 import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow-operation.ts';
 import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
 import { printFailedTaskLogs } from './output/failed-task-logs.ts';
-import { formatFailureAdvice, formatFailureCauses } from './output/format-failure.ts';
+import { formatFailureAdvice, formatFailureCauses, formatFailureCodes } from './output/format-failure.ts';
 import { formatJson } from './output/format-json.ts';
 import { describeDryRun } from './output/format-operation.ts';
 import { createProgressReporter } from './output/progress.ts';
@@ -237,16 +237,19 @@ export const reportResult = async <Payload>(
   lines: (operation: OperationFieldsFragment, answer: Payload) => readonly string[] = () => [],
 ): Promise<ExitStatus> => {
   const status = exitStatusFromOperation(operation);
-  printWarnings(session, listWarningsToPrint(operation), printedWarnings);
+  const warnings = listWarningsToPrint(operation);
+  if (status === 'succeeded') printWarnings(session, warnings, printedWarnings);
   if (session.format === 'json') session.out(formatJson(payload));
   else if (status === 'succeeded') {
-    if (operation.dryRun) session.out(describeDryRun(operation));
+    if (operation.dryRun) session.out(describeDryRun(operation, !session.quiet));
     else for (const line of lines(operation, payload)) session.out(line);
   }
   if (status === 'succeeded') return status;
   session.err(formatFailureCauses(operation).join('\n'));
   await printFailedTaskLogs(session, operation);
   for (const line of formatFailureAdvice(operation)) session.err(line);
+  printWarnings(session, warnings, printedWarnings);
+  for (const line of formatFailureCodes(operation)) session.err(line);
   return status;
 };
 

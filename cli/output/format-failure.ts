@@ -13,8 +13,9 @@ import {
   hasOwnTitle,
   isSameSubject,
   type Subject,
+  withHeading,
 } from './format-finding.ts';
-import { formatImpactLines, toKebabCase } from './format-operation.ts';
+import { formatManagerLines, toKebabCase } from './format-operation.ts';
 
 type Operation = OperationFieldsFragment;
 type Failure = Finding & { code: string };
@@ -53,7 +54,10 @@ const listSubjects = ({ action, targets }: Operation, failure: Failure | null, c
   const others = (failure && targets.length === 1 ? [] : targets).flatMap((target): Subject[] => {
     if (!target.failure || own.some((subject) => isSameSubject(subject, target))) return [];
     const ownCause = getCause(target.failure);
-    const detail = ownCause === cause ? null : `${targetOutcomes[target.state] ?? 'failed'}: ${ownCause}`;
+    // The message of a target that was restored continues its name.
+    const isRestored = target.state === 'SKIPPED' && target.failure.code === 'ROLLED_BACK';
+    const outcome = isRestored ? '' : `${targetOutcomes[target.state] ?? 'failed'}: `;
+    const detail = ownCause === cause ? null : `${outcome}${ownCause}`;
     return [{ kind: target.kind, name: target.name, detail, nextStep: null }];
   });
   return [...own, ...others].map((subject) => ({ ...subject, name: formatTargetName(subject.name, action) }));
@@ -73,13 +77,14 @@ export const formatFailureCauses = (operation: Operation): string[] => {
       ...formatSubjects({ message: '', ...failure, title: cause, subjects }),
     );
   }
-  for (const guard of guards) lines.push(`Error: ${getCause(guard)}`, ...formatSubjects(guard));
-  if (guards.length === 0) return lines;
-  const stated = guards.flatMap(({ subjects = [] }) => subjects.map(({ name }) => name));
-  return [...lines, ...formatImpactLines(operation, stated)];
+  for (const guard of guards) {
+    const [heading, ...subjects] = withHeading(getCause(guard), formatSubjects(guard));
+    lines.push(`Error: ${heading}`, ...subjects);
+  }
+  return guards.length === 0 ? lines : [...lines, ...formatManagerLines(operation)];
 };
 
-/** The lines that say what to do, followed by the operation's id and its codes. */
+/** The lines that say what to do. */
 export const formatFailureAdvice = (operation: Operation): string[] => {
   const { id, state, failure, guards, targets, dryRun } = operation;
   const blocking = listBlockingGuards(operation);
@@ -96,7 +101,14 @@ export const formatFailureAdvice = (operation: Operation): string[] => {
   }
   if (!dryRun && isOpen(state))
     lines.push(`The operation continues. Follow it: skep op wait ${id}; cancel it: skep op cancel ${id}`);
-  if (!dryRun) lines.push(`Operation: ${id}`);
+  return lines;
+};
+
+/** The last lines: the operation's id and its codes. */
+export const formatFailureCodes = (operation: Operation): string[] => {
+  const { id, state, failure, targets, dryRun } = operation;
+  const blocking = listBlockingGuards(operation);
+  const lines = dryRun ? [] : [`Operation: ${id}`];
   const codes = [failure, ...targets.map((target) => target.failure)].flatMap((each) => each?.code ?? []);
   if (codes.length > 0)
     lines.push(`${formatCodes([...codes, ...blocking.map(({ guard }) => guard)])} (${state})`);
@@ -104,4 +116,6 @@ export const formatFailureAdvice = (operation: Operation): string[] => {
 };
 
 export const describeFailure = (operation: Operation): string =>
-  [...formatFailureCauses(operation), ...formatFailureAdvice(operation)].join('\n');
+  [formatFailureCauses, formatFailureAdvice, formatFailureCodes]
+    .flatMap((format) => format(operation))
+    .join('\n');

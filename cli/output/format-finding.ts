@@ -75,6 +75,15 @@ export const formatSubjects = (finding: Finding): string[] => {
     });
 };
 
+/** Returns the heading and the lines below it. An only line that starts with the cause takes its place. */
+export const withHeading = (
+  cause: string,
+  lines: readonly string[],
+): [heading: string, ...lines: string[]] => {
+  const only = lines.length === 1 ? lines[0]?.trim() : undefined;
+  return only?.startsWith(`${cause}:`) ? [only] : [cause, ...lines];
+};
+
 export const formatCodes = (codes: readonly string[]): string => `Code: ${[...new Set(codes)].join(', ')}`;
 
 /** The title of a refusal for missing permissions leaves it to the client to name what was refused. */

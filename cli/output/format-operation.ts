@@ -12,11 +12,7 @@ export const toKebabCase = (word: string): string => word.toLowerCase().replaceA
 export const hasWarning = ({ warnings }: OperationFieldsFragment, code: string, id: string | null): boolean =>
   warnings.some((warning) => warning.code === code && warning.target === id);
 
-/** @param statedServices the names of services that already have a line in the output. */
-export const formatImpactLines = (
-  { impact }: OperationFieldsFragment,
-  statedServices: readonly string[] = [],
-): string[] => {
+export const formatManagerLines = ({ impact }: OperationFieldsFragment): string[] => {
   if (!impact) return [];
   const lines: string[] = [];
   const addChange = (label: string, before: number | null, after: number | null): void => {
@@ -30,6 +26,13 @@ export const formatImpactLines = (
     atLeastZero(impact.toleratesBefore),
     atLeastZero(impact.toleratesAfter),
   );
+  return lines;
+};
+
+/** @param hasWarnings whether the warnings were printed, which say why a service stays down. */
+const formatTaskLines = ({ impact, warnings }: OperationFieldsFragment, hasWarnings: boolean): string[] => {
+  if (!impact) return [];
+  const lines: string[] = [];
   if (impact.tasksMoving !== null) lines.push(`Tasks to move: ${impact.tasksMoving}`);
   if (impact.servicesWithGap?.length)
     lines.push(`Services with downtime: ${impact.servicesWithGap.join(', ')}`);
@@ -37,7 +40,12 @@ export const formatImpactLines = (
     lines.push(`Tasks that no other node can run: ${impact.unplaceable.join(', ')}`);
   if (impact.standaloneContainers)
     lines.push(`Standalone containers (not moved): ${impact.standaloneContainers}`);
-  const services = impact.services?.filter(({ name }) => !statedServices.includes(name)) ?? [];
+  const services = (impact.services ?? []).map((service) =>
+    hasWarnings &&
+    warnings.some(({ code, target }) => code === 'SERVICE_STOPS' && target === service.serviceId)
+      ? { ...service, summary: 'see the warning' }
+      : service,
+  );
   if (services.length > 0) lines.push('', formatServiceImpacts(services));
   return lines;
 };
@@ -51,9 +59,10 @@ const formatTargetLines = ({ targets, action }: OperationFieldsFragment): string
         `${capitalize(kind)}: ${name === id ? id : `${formatTargetName(name, action)} (${id})`}`,
     );
 
-export const describeDryRun = (operation: OperationFieldsFragment): string =>
+export const describeDryRun = (operation: OperationFieldsFragment, hasWarnings = true): string =>
   [
     `Dry run: ${formatAction(operation.action)} would run. Nothing was changed.`,
     ...formatTargetLines(operation),
-    ...formatImpactLines(operation),
+    ...formatManagerLines(operation),
+    ...formatTaskLines(operation, hasWarnings),
   ].join('\n');

@@ -9,6 +9,7 @@ import {
   getCause,
   isSameSubject,
   type Subject,
+  withHeading,
 } from './format-finding.ts';
 
 type Warning = Finding & { code: string };
@@ -26,6 +27,22 @@ const mergeWarnings = (warnings: readonly Warning[]): Warning[] =>
     })),
   );
 
+type WarningBlock = { warning: Warning; codes: string[]; lines: string[] };
+
+/** A line that several warnings share stays with the last, which is the most specific. So does the code of one that has no other. */
+const toBlocks = (warnings: readonly Warning[]): WarningBlock[] => {
+  const blocks: WarningBlock[] = [];
+  for (const warning of mergeWarnings(warnings).toReversed()) {
+    const all = formatSubjects(warning);
+    const owners = blocks.filter((block) => block.lines.some((line) => all.includes(line)));
+    const lines = all.filter((line) => !owners.some((block) => block.lines.includes(line)));
+    const isRepeated = owners.length > 0 && lines.length === 0 && formatSteps(warning).length === 0;
+    if (isRepeated) for (const { codes } of owners) codes.push(warning.code);
+    else blocks.unshift({ warning, codes: [warning.code], lines });
+  }
+  return blocks;
+};
+
 export const printWarnings = (
   { quiet, err }: Pick<Session, 'quiet' | 'err'>,
   warnings: readonly Warning[],
@@ -33,12 +50,14 @@ export const printWarnings = (
 ): void => {
   if (quiet) return;
   const markPrinted = (key: string): boolean => !printed.has(key) && Boolean(printed.add(key));
-  for (const warning of mergeWarnings(warnings)) {
-    const heading = `Warning: ${getCause(warning)} (${warning.code})`;
-    const isNew = markPrinted(heading);
-    const subjects = formatSubjects(warning).filter((line) => markPrinted(`${heading}\n${line}`));
-    if (!isNew && subjects.length === 0) continue;
-    for (const line of [heading, ...subjects, ...formatSteps(warning).filter(markPrinted)]) err(line);
+  for (const { warning, codes, lines } of toBlocks(warnings)) {
+    const key = `${warning.code} ${getCause(warning)}`;
+    const isNew = markPrinted(key);
+    const newLines = lines.filter((line) => markPrinted(`${key}\n${line}`));
+    if (!isNew && newLines.length === 0) continue;
+    const [heading, ...subjects] = withHeading(getCause(warning), newLines);
+    err(`Warning: ${heading} (${[...new Set(codes)].join(', ')})`);
+    for (const line of [...subjects, ...formatSteps(warning).filter(markPrinted)]) err(line);
   }
 };
 

@@ -5,6 +5,8 @@ import { describeFailure } from '../../cli/output/format-failure.ts';
 import { formatJson } from '../../cli/output/format-json.ts';
 import { renderRowsWithTemplate } from '../../cli/output/template-rows.ts';
 import { listWarningsToPrint, printWarnings } from '../../cli/output/warnings.ts';
+import { reportResult } from '../../cli/run-action.ts';
+import type { Session } from '../../cli/session.ts';
 
 const failed: OperationFieldsFragment = {
   id: 'op',
@@ -87,6 +89,43 @@ it('warns once, and only of the risks that no guard states', () => {
     '  cache leaves its volume',
     '  queue leaves its volume',
   ]);
+});
+
+it('states once what several warnings say about a service, with all their codes', () => {
+  const subjects = [{ ...subject('web'), detail: 'stops and stays down: no node fits' }];
+  const titles = { SERVICE_GAP: 'web would be interrupted', SERVICE_STOPS: 'web stops and stays down' };
+  const lines: string[] = [];
+  printWarnings(
+    { quiet: false, err: (line) => void lines.push(line) },
+    Object.entries(titles).map(([code, title]) => ({ code, title, message: 'a sentence', subjects })),
+  );
+  expect(lines).toEqual(['Warning: web stops and stays down: no node fits (SERVICE_STOPS, SERVICE_GAP)']);
+});
+
+it('prints the cause of a refusal and its steps before other warnings', async () => {
+  const lines: string[] = [];
+  const session = { quiet: false, err: (text: string) => void lines.push(...text.split('\n')) };
+  await reportResult(session as Session, { operation: refused, payload: refused });
+  expect(lines.flatMap((line) => /^[A-Z]\w+(?=:)/.exec(line) ?? [])).toEqual([
+    'Error',
+    'Hint',
+    'Warning',
+    'Operation',
+    'Code',
+  ]);
+});
+
+it('says of a restored service only that it was rolled back', () => {
+  const failure = { code: 'ROLLED_BACK', message: 'was rolled back, because api failed', hint: null };
+  const targets = ['web', 'db'].map((name) => ({
+    kind: 'SERVICE',
+    id: name,
+    name,
+    state: 'SKIPPED' as const,
+    unchanged: false,
+    failure,
+  }));
+  expect(describeFailure({ ...failed, targets })).toContain('\n  web was rolled back, because api failed\n');
 });
 
 it('starts with the cause of a partial failure, also if an older server sends only a count', () => {
