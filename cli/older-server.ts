@@ -39,6 +39,10 @@ export const fieldsAfter030 = [
   'renames',
   'replaces',
   'retiredAt',
+  'unknownSince',
+  'rolledBackUpdates',
+  'staleSince',
+  'servicesStaleSince',
 ];
 
 /** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */

@@ -1,8 +1,17 @@
 // What commands do while the managers of a cluster cannot be read.
+import { formatTime } from '../shared/format-time.ts';
+import { ClusterStalenessDocument } from './generated/documents.ts';
 import type { Session } from './session.ts';
 
-export const warnStale = (session: Session, cluster: string): void =>
-  session.err(`Warning: Cannot read ${cluster} now; showing the last known state`);
+/** Servers up to 0.3.0 do not report the time, and the keys for stacks of 0.2.0 may not read it. */
+export const warnStale = async (session: Session, name: string): Promise<void> => {
+  const response = await session.request(ClusterStalenessDocument, {}).catch(() => null);
+  const cluster = response?.clusters.find((candidate) => candidate.name === name);
+  const since = cluster?.staleSince ?? cluster?.servicesStaleSince;
+  session.err(
+    `Warning: Cannot read ${name} now; showing the last known state${since ? `, as of ${formatTime(since)}` : ''}`,
+  );
+};
 
 /** Whether a request failed because no manager can be read. */
 export const isUnreadableError = (error: unknown): boolean =>

@@ -1,4 +1,5 @@
 // Recognizes and describes a failed deployment that nobody has acted on yet.
+import { formatNames } from './wording.ts';
 
 type VersionFacts = { number: number; cause: string; outcome: string; operationId: string };
 type RollbackFacts = Pick<VersionFacts, 'cause' | 'outcome'> & { restoredFrom: number | null };
@@ -33,6 +34,28 @@ export const describeAutomaticRollback = ({ cause, outcome, restoredFrom }: Roll
   return `Skep restored ${restoredFrom === null ? 'the previous state' : `version ${restoredFrom}`}`;
 };
 
+type RolledBackUpdate = { serviceName: string };
+
+const formatServices = (updates: readonly RolledBackUpdate[]): string =>
+  formatNames(
+    updates.map(({ serviceName }) => serviceName),
+    'service',
+  );
+
+/** Returns a text such as `The update of shop_web failed; Swarm rolled it back`. */
+export const describeRolledBackUpdates = (updates: readonly RolledBackUpdate[]): string =>
+  `The update of ${formatServices(updates)} failed; Swarm rolled it back`;
+
 /** Returns a text such as `Version 4 failed; Skep restored version 3`. */
-export const describeFailedDeployment = (failed: { number: number }, latest: RollbackFacts): string =>
-  [`Version ${failed.number} failed`, describeAutomaticRollback(latest)].filter(Boolean).join('; ');
+export const describeFailedDeployment = (
+  failed: { number: number },
+  latest: RollbackFacts,
+  rolledBack: readonly RolledBackUpdate[] = [],
+): string =>
+  [
+    `Version ${failed.number} failed`,
+    describeAutomaticRollback(latest) ??
+      (rolledBack.length > 0 && `Swarm rolled ${formatServices(rolledBack)} back to what ran before`),
+  ]
+    .filter(Boolean)
+    .join('; ');

@@ -77,6 +77,8 @@ const reportRemaining = (
   const remaining = proposal.filter(({ action }) => action === 'skip' || action === 'refuse');
   if (remaining.length === 0) return 'succeeded';
   session.err(`Not approved: ${remaining.map(({ description }) => description).join(', ')}`);
+  if (remaining.some(({ action }) => action === 'refuse'))
+    session.hint('if you lack a permission for it, ask an owner to run this command');
   const rootFlags = formatRootFlags(proposal);
   if (rootFlags) session.hint(`to give someone root on the hosts, add ${rootFlags}`);
   return hasChanged ? 'failed' : 'refused';

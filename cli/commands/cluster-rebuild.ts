@@ -1,6 +1,6 @@
 // `skep cluster rebuild`, for a cluster whose managers are all lost.
 import type { Command } from 'commander';
-import { usageError } from '../cli-error.ts';
+import { CliError, notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, repeatableOption, repeatableParsedOption } from '../command.ts';
 import { RebuildClusterDocument, StepsAfterRebuildDocument } from '../generated/documents.ts';
 import { formatSteps } from '../output/format-recovery.ts';
@@ -26,6 +26,19 @@ const createPairOption = (flag: string, form: string, description: string) =>
 
 const splitNames = (values: readonly string[] = []): string[] =>
   values.flatMap((value) => value.split(',')).filter((name) => name.trim() !== '');
+
+/** A finished rebuild has renamed its target, so the same command no longer finds it. */
+const resolveTarget = async (session: Session, into?: string, lost?: string): Promise<string> => {
+  try {
+    return (await resolveCluster(session, into)).id;
+  } catch (error) {
+    if (!(error instanceof CliError) || error.code !== 'NOT_FOUND') throw error;
+    throw notFoundError(
+      error.message,
+      `If the rebuild has finished, ${into} is now named ${lost}. See what is left to do: skep problems\n${error.hint}`,
+    );
+  }
+};
 
 /** The rebuild has succeeded, so a failure of this request must not change the exit code. */
 const printRemainingSteps = async (session: Session, id: string): Promise<void> => {
@@ -73,7 +86,7 @@ export const addClusterRebuild = (runtime: CliRuntime, cluster: Command): void =
         secrets: readValues(options.secret),
         configs: readValues(options.config),
         cluster: (await resolveCluster(session, ref)).id,
-        into: (await resolveCluster(session, options.into)).id,
+        into: await resolveTarget(session, options.into, ref),
         confirm: options.confirm ?? '',
         poweredOff: splitNames(options.poweredOff),
         startEmpty: splitNames(options.startEmpty),

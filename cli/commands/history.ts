@@ -8,12 +8,14 @@ import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import {
   ServiceVersionsDocument,
   StacksDocument,
+  type StacksQuery,
   StackVersionsDocument,
   VersionContentDocument,
   VersionDiffDocument,
   type VersionRowFragment,
 } from '../generated/documents.ts';
 import { assertStackGranted } from '../grants.ts';
+import { printFailedDeployments } from '../output/failed-deployments.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
@@ -46,7 +48,10 @@ const formatDriftWarning = (
   stack: string,
   { number, cause }: VersionRowFragment,
   services: string[],
+  isNewest: boolean,
 ): string => {
+  if (!isNewest && cause !== 'REMOVE')
+    return `Warning: these services were changed outside the stack file since version ${number}: ${services.join(', ')}. See: skep stack history ${stack} --diff ${number}`;
   const command = cause === 'REMOVE' ? `services ${stack}` : `rollback ${stack} --to ${number} --dry-run`;
   return `Warning: version ${number} is not what runs now. These services differ: ${services.join(', ')}. See: skep stack ${command}`;
 };
@@ -61,10 +66,14 @@ export const fetchVersions = async (
   return (await session.request(document, { cluster, name })).versions ?? [];
 };
 
+/** Returns null if they cannot be read. */
+const fetchStacks = async (session: Session, cluster: string): Promise<StacksQuery['stacks']> =>
+  (await session.request(StacksDocument, { cluster }).catch(() => null))?.stacks ?? null;
+
 /** @throws CliError FORBIDDEN, NOT_FOUND */
 const assertStackExists = async (session: Session, cluster: string, name: string): Promise<void> => {
   await assertStackGranted(session, cluster, name, 'failed');
-  const { stacks } = await session.request(StacksDocument, { cluster }).catch(() => ({ stacks: null }));
+  const stacks = await fetchStacks(session, cluster);
   if (stacks?.every((stack) => stack.name !== name))
     throw notFoundError(`There is no stack ${name}.`, 'List stacks: skep stack ls');
 };
@@ -104,7 +113,14 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
         printList(session, versions, versions.some(({ commit }) => commit) ? withCommit : columns);
         const drifted = versions.findLast(({ differingServices }) => differingServices?.length);
         if (drifted?.differingServices && !session.quiet)
-          session.err(formatDriftWarning(name, drifted, drifted.differingServices));
+          session.err(formatDriftWarning(name, drifted, drifted.differingServices, drifted === newest));
+        if (noun === 'stack')
+          printFailedDeployments(
+            session,
+            (await fetchStacks(session, cluster))?.filter(
+              (stack) => stack.name === name && !stack.failedDeployment,
+            ) ?? [],
+          );
         return 'succeeded';
       }
       const number = requested ?? newest.number;

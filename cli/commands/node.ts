@@ -1,4 +1,5 @@
 // `skep node`: manages nodes, with the commands and flags of the Docker CLI.
+
 import type { Command } from 'commander';
 import { showFound, usageError } from '../cli-error.ts';
 import {
@@ -51,6 +52,7 @@ import {
 import { type ActionResult, performAction, reportResult, reportUnchanged, runAction } from '../run-action.ts';
 import { runInSequence } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
+import { warnStale } from '../stale.ts';
 import { parseEnum, parseLabel } from '../values.ts';
 import { addLogs } from './logs.ts';
 import { addNodeTop } from './top.ts';
@@ -97,10 +99,7 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
         host ? row.id === host.node?.id : row.managerStatus?.leader === true;
       const hasSeveralClusters = new Set(nodes.map((row) => row.cluster.id)).size > 1;
       const staleClusters = new Set(nodes.filter((row) => row.stale).map((row) => row.cluster.name));
-      if (staleClusters.size > 0)
-        session.err(
-          `Warning: Cannot read ${[...staleClusters].join(', ')} now; showing the last known state`,
-        );
+      for (const name of staleClusters) await warnStale(session, name);
       const columns: Column<NodeRow>[] = [
         ['ID', (row) => `${row.id} ${isSelf(row) ? '*' : ' '}`],
         ['HOSTNAME', (row) => row.hostname],

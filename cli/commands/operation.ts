@@ -14,6 +14,7 @@ import {
   UndoOperationDocument,
 } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
+import { printFailedTaskLogs } from '../output/failed-task-logs.ts';
 import { describeFailure } from '../output/format-failure.ts';
 import { formatSteps, formatSubjects, getCause } from '../output/format-finding.ts';
 import { formatJson } from '../output/format-json.ts';
@@ -33,6 +34,15 @@ const columns: Column<OperationFieldsFragment>[] = [
   ['STARTED', ({ startedAt }) => formatTimeAgo(startedAt)],
   ['REASON', ({ reason }) => reason ?? ''],
 ];
+
+/** Names the step's object if the operation has several. */
+const formatStepName = (
+  { targets, action }: OperationFieldsFragment,
+  { name, target }: OperationFieldsFragment['steps'][number],
+): string => {
+  const found = targets.length > 1 && target && targets.find((item) => [item.id, item.name].includes(target));
+  return found ? `${name} ${formatTargetName(found.name, action)}` : name;
+};
 
 const formatOperation = (operation: OperationFieldsFragment): string =>
   [
@@ -57,8 +67,8 @@ const formatOperation = (operation: OperationFieldsFragment): string =>
     }),
     'Steps:',
     ...operation.steps.map(
-      ({ name, state, detail }) =>
-        ` ${name}:\t${state}${detail === null ? '' : ` (${translateLegacyText(detail)})`}`,
+      (step) =>
+        ` ${formatStepName(operation, step)}:\t${step.state}${step.detail === null ? '' : ` (${translateLegacyText(step.detail)})`}`,
     ),
     ...operation.warnings.flatMap((warning) => [
       `Warning:\t${getCause(warning)} (${warning.code})`,
@@ -130,6 +140,7 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
       const { operation } = await session.request(OperationByIdDocument, { id });
       if (!operation) throw notFoundError(`There is no operation ${id}.`, 'List operations: skep op ls');
       session.out(session.format === 'json' ? formatJson(operation) : formatOperation(operation));
+      if (session.format !== 'json') await printFailedTaskLogs(session, operation);
       return 'succeeded';
     },
   );

@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { capitalize } from '../../shared/wording.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import {
+  ClusterNamesDocument,
   ProblemChangedDocument,
   type ProblemFieldsFragment,
   ProblemsDocument,
@@ -19,14 +20,18 @@ import type { Session } from '../session.ts';
  * Formats one row per problem, followed by its cause and next step. The command is on its own line so that it
  * is easy to copy.
  */
-const formatProblems = (all: readonly ProblemFieldsFragment[]): string => {
+const formatProblems = (
+  all: readonly ProblemFieldsFragment[],
+  clusterNames: ReadonlyMap<string | null, string>,
+): string => {
   const problems = all.filter(({ causedById }) => causedById === null);
   const [header = '', ...rows] = formatTable(
-    ['SEVERITY', 'PROBLEM', 'SINCE'],
-    problems.map(({ severity, isPlanned, what, since }) => [
+    ['SEVERITY', 'PROBLEM', 'SINCE', ...(clusterNames.size > 0 ? ['CLUSTER'] : [])],
+    problems.map(({ severity, isPlanned, what, since, clusterId }) => [
       isPlanned ? 'planned' : severity.toLowerCase(),
       what,
       formatTimeAgo(since),
+      clusterNames.get(clusterId) ?? '',
     ]),
   ).split('\n');
   const formatStepLines = (step: Step): string[] =>
@@ -49,6 +54,16 @@ const formatProblems = (all: readonly ProblemFieldsFragment[]): string => {
       ].map((line) => `           ${toSingleLine(line)}`),
   );
   return [header, ...rows.flatMap((row, index) => [row, ...(details[index] ?? [])])].join('\n');
+};
+
+/** Returns no names unless the list mixes several clusters. */
+const fetchClusterNames = async (
+  session: Session,
+  problems: readonly ProblemFieldsFragment[],
+): Promise<Map<string, string>> => {
+  const ids = new Set(problems.flatMap(({ clusterId, causedById }) => (causedById ? [] : (clusterId ?? []))));
+  const clusters = ids.size > 1 ? (await session.request(ClusterNamesDocument, {})).clusters : [];
+  return new Map(clusters.map(({ id, name }) => [id, name]));
 };
 
 const labelByChangeKind = { ADDED: 'new', UPDATED: 'changed', REMOVED: 'over' } as const;
@@ -88,7 +103,8 @@ export const addProblems = (runtime: CliRuntime, program: Command): void => {
       const problems = all.filter((problem) => isSelected(problem, cluster));
       if (session.quiet) for (const { id } of problems) session.out(toSingleLine(id));
       else if (session.format === 'json') session.out(formatJson(problems));
-      else session.out(problems.length === 0 ? 'No problems.' : formatProblems(problems));
+      else if (problems.length === 0) session.out('No problems.');
+      else session.out(formatProblems(problems, await fetchClusterNames(session, problems)));
       if (options.watch) await watchProblems(session, cluster, eventCursor);
       return problems.some(({ severity }) => severity !== 'NOTE') ? 'differs' : 'succeeded';
     },

@@ -128,7 +128,7 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
         isStale ||= page?.stale ?? false;
         return page;
       });
-      if (isStale) warnStale(session, name);
+      if (isStale) await warnStale(session, name);
       printServices(session, services, filter);
       return 'succeeded';
     },
@@ -152,7 +152,7 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
           (await session.request(ServiceTasksDocument, { cluster, id })).service ?? serviceNotFoundError(id),
         );
       await showFound(results, async (services) => {
-        if (services.some(({ stale }) => stale)) warnStale(session, name);
+        if (services.some(({ stale }) => stale)) await warnStale(session, name);
         const tasks = services.flatMap((item) => item.tasks ?? []);
         const found = await printTasks(session, tasks, [cluster], options);
         const isPlain = !session.quiet && session.format !== 'json' && session.template === undefined;
@@ -181,7 +181,7 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
         isStale ||= found?.stale ?? false;
         results.push(found ?? serviceNotFoundError(id));
       }
-      if (isStale) warnStale(session, name);
+      if (isStale) await warnStale(session, name);
       const networks =
         options.pretty && !isStale ? await fetchNetworkNames(session, cluster) : new Map<string, string>();
       await showFound(results, (found) =>

@@ -48,7 +48,7 @@ export const addStackExport = (runtime: CliRuntime, stack: Command): void => {
       const variables = { cluster, stack: name, withConfigs: outputDir !== undefined };
       const { exportStack: exported } = await session.request(ExportStackDocument, variables);
       if (!exported) throw notFoundError(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
-      if (exported.stale) warnStale(session, clusterName);
+      if (exported.stale) await warnStale(session, clusterName);
       for (const { message } of exported.limitations) session.err(`Warning: ${message}`);
       if (outputDir !== undefined) {
         const paths = (await import('../output/write-export.ts')).writeExport(outputDir, exported);

@@ -60,7 +60,7 @@ const stackColumns: Column<StackRow>[] = [
 const fetchStacks = async (session: Session) => {
   const { id: cluster, name } = await resolveCluster(session);
   const stacks = (await session.request(StacksDocument, { cluster })).stacks ?? [];
-  if (stacks.some(({ isStale }) => isStale)) warnStale(session, name);
+  if (stacks.some(({ isStale }) => isStale)) await warnStale(session, name);
   return { cluster, stacks };
 };
 
@@ -306,7 +306,7 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
     async (session, [name = ''], options) => {
       const { id: cluster, name: clusterName } = await resolveCluster(session);
       const { stacks } = await session.request(StackTasksDocument, { cluster });
-      if (stacks?.some(({ isStale }) => isStale)) warnStale(session, clusterName);
+      if (stacks?.some(({ isStale }) => isStale)) await warnStale(session, clusterName);
       const found = stacks?.find((candidate) => candidate.name === name);
       if (!found) throw notFoundError(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
       const tasks = found.services.flatMap((service) => service.tasks ?? []);

@@ -1,5 +1,6 @@
 // Lists tasks like `docker service ps`.
 
+import { formatTime } from '../../shared/format-time.ts';
 import { groupBy } from '../../shared/group-by.ts';
 import {
   type ServiceRowFragment,
@@ -34,13 +35,18 @@ const createTaskColumns = async (
     (state === 'RUNNING' ? ports : [])
       .map(({ published, target, protocol }) => `*:${published}->${target}/${protocol.toLowerCase()}`)
       .join(',');
+  /** Templates keep Docker's text, because scripts parse it. */
+  const formatState = ({ state, updatedAt, unknownSince }: TaskFieldsFragment): string =>
+    unknownSince && session.template === undefined
+      ? `Not known since ${formatTime(unknownSince)} (node down)`
+      : `${capitalize(state)} ${formatTimeAgo(updatedAt)}`;
   return [
     ['ID', (task) => (trunc ? task.id.slice(0, 12) : task.id)],
     ['NAME', (task) => `${getServiceName(task)}.${task.slot ?? task.nodeId ?? ''}`],
     ['IMAGE', (task) => (trunc ? (task.image ?? '').replace(/@sha256:.*/, '') : (task.image ?? ''))],
     ['NODE', (task) => (resolve ? task.hostname : task.nodeId) ?? ''],
     ['DESIRED STATE', (task) => capitalize(task.desiredState)],
-    ['CURRENT STATE', (task) => `${capitalize(task.state)} ${formatTimeAgo(task.updatedAt)}`],
+    ['CURRENT STATE', formatState],
     ['ERROR', (task) => task.error ?? ''],
     ['PORTS', formatPorts],
   ];

@@ -27,7 +27,7 @@ const apiSubjects: readonly ApiSubject[] = [
   { file: 'maintenance.md', title: 'Maintenance and fleet documents', pattern: /maintenance|fleet|drift/i },
   { file: 'services.md', title: 'Services and logs', pattern: /service|^log|task/i },
   { file: 'git.md', title: 'Git', pattern: /repositor|^git|follow|hostKey|(pause|resume)Stack/i },
-  { file: 'stacks.md', title: 'Stacks', pattern: /stack|^version/i },
+  { file: 'stacks.md', title: 'Stacks', pattern: /stack|^version|^RolledBackUpdate/i },
   {
     file: 'resources.md',
     title: 'Networks, volumes, secrets and registries',

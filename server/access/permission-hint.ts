@@ -3,6 +3,7 @@ import { coversPlace, formatGrant, type GrantSpec, type Place } from '../../shar
 import { quoteForShell } from '../../shared/shell-quote.ts';
 import { findSimpleGrant, type Grants } from './grants.ts';
 import { roles, stackPermissions } from './permissions.ts';
+import { nameRole } from './step-access.ts';
 
 /** `name` is what the command takes: the id of a key whose name is not unique. */
 export type HintRecipient = { kind: 'key' | 'account' | 'oidc'; name: string; grants: Grants };
@@ -37,7 +38,7 @@ const widenGrants = (
   const target = candidates.find(({ stacks }) => stacks !== null) ?? candidates[0];
   if (!target)
     return grants.some(({ stacks }) => stacks !== null)
-      ? 'use a key or an account that is not limited to stacks'
+      ? `ask ${nameRole(required)}, or use a key or an account that is not limited to stacks`
       : 'use a key or an account that is not limited to clusters';
   const hasStackGrants = usable.some(({ stacks }) => stacks !== null);
   // A team that also sees the whole cluster gets another stack, not the permission for the cluster.

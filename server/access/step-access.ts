@@ -65,21 +65,41 @@ const viewRequirements: Partial<Record<StepView['kind'], Requirement>> = {
   NODES: inCluster('cluster:read'),
 };
 
-const listCommandRequirements = (command: string): Requirement[] =>
-  [...command.matchAll(/(?:^|&& |; |\$\()skep (?:--cluster \S+ )?([^&;]*)/g)].flatMap(([, words = '']) => [
-    commandRequirements.find(([pattern]) => pattern.test(words))?.[1] ?? inCluster('cluster:read'),
-    ...(/^decommission .*--forget/.test(words) ? [inCluster('host:update')] : []),
-  ]);
+/** Returns the permission that a change of this service's tasks needs for its host access, or null. */
+export type GetHostAccessPermission = (service: string) => Permission | null;
+
+/** Matches the commands that change what the tasks of a service run, or where. The service is their last word. */
+const taskChangePattern =
+  /^service (?:rollback|update (?:.* )?--(?!force|label-|replicas |update-|rollback-|publish-|endpoint-mode|cluster )).* (\S+)$/;
 
 /** Returns nothing for a step that is only text, or a command for a shell on a host. */
-const listRequirements = ({ command, view }: NextStep): Requirement[] => {
+const listRequirements = (
+  { command, view }: NextStep,
+  getHostAccess?: GetHostAccessPermission,
+): Requirement[] => {
+  const commands = [...(command ?? '').matchAll(/(?:^|&& |; |\$\()skep (?:--cluster \S+ )?([^&;]*)/g)].map(
+    ([, words = '']) => words.trim(),
+  );
   const viewRequirement = view && viewRequirements[view.kind];
-  return [...listCommandRequirements(command ?? ''), ...(viewRequirement ? [viewRequirement] : [])];
+  const changedServices = [
+    ...commands.flatMap((words) => taskChangePattern.exec(words)?.[1] ?? []),
+    ...(view?.kind === 'SERVICE_EDITOR' && view.ref ? [view.ref] : []),
+  ];
+  return [
+    ...commands.map(
+      (words) =>
+        commandRequirements.find(([pattern]) => pattern.test(words))?.[1] ?? inCluster('cluster:read'),
+    ),
+    ...(commands.some((words) => /^decommission .*--forget/.test(words)) ? [inCluster('host:update')] : []),
+    ...(viewRequirement ? [viewRequirement] : []),
+    ...changedServices.flatMap((name) => getHostAccess?.(name) ?? []).map(inStack),
+  ];
 };
 
-const nameRole = (requirements: readonly Requirement[]): string => {
-  const isCoveredBy = (role: readonly Permission[]): boolean =>
-    requirements.every(({ permission }) => role.includes(permission));
+/** Names the lowest role that has all these permissions. */
+export const nameRole = (permissions: readonly string[]): string => {
+  const isCoveredBy = (role: readonly string[]): boolean =>
+    permissions.every((permission) => role.includes(permission));
   if (isCoveredBy(roles.operator)) return 'an operator of the cluster';
   return isCoveredBy(roles.admin) ? 'an admin' : 'an owner';
 };
@@ -88,8 +108,13 @@ const nameRole = (requirements: readonly Requirement[]): string => {
  * @param place where the step acts. If it is unknown, any grant counts.
  * @returns null if the grants allow the step. If Skep cannot tell what a step needs, its own `ask` stays.
  */
-export const findWhomToAsk = (grants: Grants, step: NextStep, place?: Place): string | null => {
-  const requirements = listRequirements(step);
+export const findWhomToAsk = (
+  grants: Grants,
+  step: NextStep,
+  place?: Place,
+  getHostAccess?: GetHostAccessPermission,
+): string | null => {
+  const requirements = listRequirements(step, getHostAccess);
   if (requirements.length === 0) return step.ask ?? null;
   const isGranted = (requirement: Requirement): boolean => {
     // Lists show what the caller may see, so they also work after a refusal that has no cluster or stack.
@@ -98,15 +123,17 @@ export const findWhomToAsk = (grants: Grants, step: NextStep, place?: Place): st
       requirement.inStack && (!place || isRead || isInStackScope(stacks, place.stack));
     return grants.some(
       (grant) =>
-        includesPermission(grant, requirement.permission) &&
+        (includesPermission(grant, requirement.permission) ||
+          (requirement.permission === 'service:privileged' && includesPermission(grant, 'service:engine'))) &&
         (!place || (isRead && place.cluster === null) || coversCluster(grant, place.cluster)) &&
         (grant.stacks === null || coversStack(grant.stacks)),
     );
   };
-  return requirements.every(isGranted) ? null : nameRole(requirements);
+  return requirements.every(isGranted) ? null : nameRole(requirements.map(({ permission }) => permission));
 };
 
 const anyTeam: Grants = [{ role: 'owner', permissions: [], clusters: null, stacks: ['*'] }];
 
 /** Like `findWhomToAsk`, for a step that no grant for stacks allows. */
-export const findWhomTeamsAsk = (step: NextStep): string | null => findWhomToAsk(anyTeam, step);
+export const findWhomTeamsAsk = (step: NextStep, getHostAccess: GetHostAccessPermission): string | null =>
+  findWhomToAsk(anyTeam, step, undefined, getHostAccess);

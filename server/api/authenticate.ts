@@ -1,5 +1,6 @@
 // Authenticates the sender of a request, with the same rules for HTTP, SSE and WebSockets.
 import type { IncomingMessage } from 'node:http';
+import { formatTime } from '../../shared/format-time.ts';
 import type { Permission } from '../access/permissions.ts';
 import { type Principal, toActor } from '../access/principals.ts';
 import { createRateLimiter, type FailedAttemptLimiter } from '../access/rate-limits.ts';
@@ -10,7 +11,6 @@ import { onAccessEnd } from '../graphql/access-end.ts';
 import type { Caller, Deps } from '../graphql/context.ts';
 import { needsPermission } from '../operations/needs-permission.ts';
 import { Failure } from '../platform/failure.ts';
-import { formatTime } from '../platform/format-time.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { OriginPolicy } from './origins.ts';
 

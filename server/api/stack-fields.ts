@@ -69,6 +69,7 @@ const legacyTypes: ReadonlySet<string> = new Set([
   'NetworkSubnet',
   'ServiceDiscovery',
   'Stack',
+  'RolledBackUpdate',
   'StackApproval',
   'StackRequirement',
   'StackExport',

@@ -203,6 +203,7 @@ export const openFeatures = async ({
     dataPathFaults,
     dataTracker: swarm.dataTracker,
     nodeChanges: swarm.nodeChanges,
+    approvals: swarm.approvals,
     repositories,
     gitSources: following.services.gitSources,
     silences,

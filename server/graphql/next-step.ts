@@ -3,6 +3,7 @@
 import type { Place } from '../../shared/grants.ts';
 import { findWhomToAsk } from '../access/step-access.ts';
 import { completeMutation, type NextStep, type StepView, stepViewKinds } from '../platform/next-step.ts';
+import { findHostAccessPermission } from '../swarm/services/host-access-permission.ts';
 import { builder } from './builder.ts';
 
 const MutationCall = builder.objectRef<NonNullable<NextStep['mutation']>>('MutationCall').implement({
@@ -58,8 +59,10 @@ export const NextStepRef = builder.objectRef<NextStep & { place?: Place }>('Next
       nullable: true,
       description:
         'Null if you may run the step. Otherwise whom to ask, such as `an owner`; `command` is what to pass on.',
-      resolve: (step, _, { principals, requester }) =>
-        findWhomToAsk(principals.getGrants(requester.actor), step, step.place),
+      resolve: (step, _, context) =>
+        findWhomToAsk(context.principals.getGrants(context.requester.actor), step, step.place, (service) =>
+          findHostAccessPermission(context, step.place?.cluster ?? null, service),
+        ),
     }),
   }),
 });

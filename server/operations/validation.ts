@@ -1,6 +1,7 @@
 // Validates an operation and checks its guards.
 import { Failure } from '../platform/failure.ts';
 import { mergeFindings } from '../platform/finding.ts';
+import { formatNames } from '../platform/format-names.ts';
 import type { Trace } from '../platform/trace.ts';
 import type { AnyAction, ValidationResult, ValidationWithEffect } from './action.ts';
 import type { Guard, GuardName, Operation } from './operation.ts';
@@ -58,6 +59,21 @@ export const validateOperation = (
     }
   });
 
+/** Each service has a line of its own, so their titles are not repeated one after another. */
+const mergeGroup = (guard: GuardName, group: readonly Guard[]): Guard => {
+  const merged = { guard, ...mergeFindings(group) };
+  const { subjects = [] } = merged;
+  const names = [...new Set(subjects.map(({ name }) => name))];
+  const hasOneTitle = new Set(group.map(({ title }) => title)).size === 1;
+  if (hasOneTitle || names.length < 2 || !subjects.every(({ kind, detail }) => kind === 'SERVICE' && detail))
+    return merged;
+  const listed = formatNames(names, 3);
+  return {
+    ...merged,
+    title: guard === 'LOCAL_DATA' ? `the data of ${listed} is at risk` : `${listed} are at risk`,
+  };
+};
+
 /** Merges guards of the same name. Those without subjects stay apart, because clients may show only the subjects. */
 export const mergeGuards = (guards: readonly Guard[]): Guard[] =>
   [...new Set(guards.map(({ guard }) => guard))].flatMap((guard) =>
@@ -66,7 +82,7 @@ export const mergeGuards = (guards: readonly Guard[]): Guard[] =>
         guards.filter((other) => other.guard === guard && Boolean(other.subjects?.length) === hasSubjects),
       )
       .filter((group) => group.length > 0)
-      .map((group) => ({ guard, ...mergeFindings(group) })),
+      .map((group) => mergeGroup(guard, group)),
   );
 
 /** The failure for a requester who lost the permission while the operation was queued. */

@@ -52,6 +52,7 @@ import {
 import { rebalanceClusterAction } from '../features/rebalance/rebalance.ts';
 import type { RebuildDeps } from '../features/rebuild/deps.ts';
 import { rebuildClusterAction } from '../features/rebuild/rebuild.ts';
+import { isReplacedCluster } from '../features/recovery/lost-hosts.ts';
 import { approveStackAction } from '../features/stacks/approvals/approve.ts';
 import { revokeStackApprovalsAction } from '../features/stacks/approvals/revoke.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
@@ -208,7 +209,11 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     withCopyCheck(deps, updateNodeLabelsAction(deps)),
     withCopyCheck(deps, joinHostsAction(deps)),
     leaveSwarmAction(
-      { ...deps, describeStoredData: describeStoredData.bind(null, deps.dataTracker) },
+      {
+        ...deps,
+        describeStoredData: describeStoredData.bind(null, deps.dataTracker),
+        isReplacedCluster: isReplacedCluster.bind(null, deps),
+      },
       warnAboutNodeRemoval.bind(null, deps),
     ),
     recoverClusterAction(deps),

@@ -133,7 +133,7 @@ export const describeChanges = (
     ),
     ...describeLabelChanges(fieldChanges),
   ];
-  if (phrases.length === 0 || phrases.length > 2 || action.startsWith('rollback'))
+  if (phrases.length === 0 || phrases.length > 2 || /^rollback|RolledBack$/.test(action))
     return { text: done, values: summarizeValues(completed, verbosity) };
   // `drained w-1` does not state the availability before.
   const isStated = fieldChanges.map(

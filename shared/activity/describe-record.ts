@@ -10,14 +10,19 @@ export type DescribedRecord = CompletedAction & { phase: string };
 export const formatActor = ({ kind, name }: { kind: string; name: string }): string =>
   kind === 'EXTERNAL' ? 'Someone outside Skep' : name;
 
-/** A discovery is recorded as an outside change, but it is Skep that finds the cluster. */
+/** These are recorded as outside changes, but their author is known. */
+const authorByAction: ReadonlyMap<string, string> = new Map([
+  ['clusterDiscovered', 'Skep'],
+  ['updateRolledBack', 'Swarm'],
+]);
+
 export const formatRecordActor = ({
   action,
   actor,
 }: {
   action: string;
   actor: { kind: string; name: string };
-}): string => (action === 'clusterDiscovered' ? 'Skep' : formatActor(actor));
+}): string => authorByAction.get(action) ?? formatActor(actor);
 
 /** Signing in or out and preflight checks change nothing. */
 export const isChange = ({ action }: { action: string }): boolean =>

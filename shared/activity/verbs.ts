@@ -140,6 +140,7 @@ const eventVerbs: Readonly<Record<string, Verb>> = {
   signIn: ['sign in', 'signing in', 'signed in', ''],
   signOut: ['sign out', 'signing out', 'signed out', ''],
   swarmChanged: ['change', 'changing', 'changed', 'the settings of {}'],
+  updateRolledBack: ['roll back', 'rolling back', 'rolled back', 'the failed update of {}'],
   various: ['do', 'doing', 'did', 'different things'],
   webhookDisabled: ['switch off', 'switching off', 'switched off', 'the webhook {}'],
 };

@@ -6,6 +6,7 @@ import type { DataPathFaults } from '../../hosts/preflight/data-path-faults.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
+import type { ApprovalStore } from '../../swarm/approvals/store.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
@@ -15,6 +16,7 @@ import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { GitSources } from '../git/follow/store.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
+import { isReplacedCluster } from '../recovery/lost-hosts.ts';
 import type { RebuildRecords } from '../recovery/rebuild-records.ts';
 import type { Usage } from '../usage/usage.ts';
 import { addCutOffWriters } from './cut-off-writers.ts';
@@ -38,7 +40,7 @@ import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-left
 import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
-import { detectUnfinishedRebuilds } from './detect-rebuilds.ts';
+import { detectUnfinishedRebuilds, refineForRebuilds } from './detect-rebuilds.ts';
 import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
@@ -65,6 +67,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   rejectedAgents: RejectedAgents;
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
+  approvals: ApprovalStore;
   nodeChanges: NodeChangeHistory;
   diagnoseDisk: DiagnoseDisk;
   getServerCertificate: GetServerCertificate;
@@ -113,6 +116,7 @@ export const createFindingCollector = (
   sources.gitSources.onChange(wake);
   sources.webhooks.onChange(wake);
   sources.rebuilds.onChange(wake);
+  sources.approvals.onChange(wake);
   const unsubscribe = state.onChange(wake);
 
   const collect = async (now: Date, operations: readonly Operation[]): Promise<Finding[]> => {
@@ -191,7 +195,8 @@ export const createFindingCollector = (
       refineOutage(sources, finding),
     );
     const withSyncs = addSyncFindings(sources, followed, operations, refined);
-    return detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
+    const all = detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
+    return refineForRebuilds(sources, operations, all);
   };
 
   /**
@@ -204,6 +209,7 @@ export const createFindingCollector = (
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
     if (kind === 'REBUILD_UNFINISHED') return false;
+    if (subject.kind !== 'HOST' && isReplacedCluster(sources, clusterId)) return false;
     if (kind === 'SYNC_FAILED') return isSyncUndecided(sources.gitSources.get(subject.id));
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;

@@ -1,6 +1,7 @@
 // Detects API keys that expire soon. Only a key that is in use gets a warning; any other is a note.
+
+import { formatTime } from '../../../shared/format-time.ts';
 import { type ApiKey, isSignInLinkKey } from '../../access/api-keys.ts';
-import { formatTime } from '../../platform/format-time.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Finding } from './problem.ts';
 

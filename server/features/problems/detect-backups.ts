@@ -1,6 +1,7 @@
 // Detects backups that are missing, fail or are late, and a changed audit log that a backup has found.
+
+import { formatTime } from '../../../shared/format-time.ts';
 import { sh } from '../../../shared/shell-quote.ts';
-import { formatTime } from '../../platform/format-time.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { BackupSchedule } from '../backup/schedule.ts';
 import type { Finding } from './problem.ts';

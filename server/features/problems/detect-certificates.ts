@@ -1,8 +1,8 @@
 // Detects certificates that will expire because nothing renews them: those of nodes that stay down, and the
 // server's own.
 import { X509Certificate } from 'node:crypto';
+import { formatTime } from '../../../shared/format-time.ts';
 import { sh } from '../../../shared/shell-quote.ts';
-import { formatTime } from '../../platform/format-time.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';

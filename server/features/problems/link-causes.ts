@@ -6,17 +6,19 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
-import type { SwarmState } from '../../swarm/services/state.ts';
+import {
+  findHostAccessPermission,
+  type HostAccessSources,
+} from '../../swarm/services/host-access-permission.ts';
 import { explainPinnedStop, suggestContinuing, suggestWaiting } from './planned-stops.ts';
 import { type Finding, getProblemId, type ProblemKind } from './problem.ts';
 import { toStackExplanation } from './stack-view.ts';
 
 export type LinkedFinding = Omit<Finding, 'unavailableNodeIds'>;
 
-type LinkDeps = {
+type LinkDeps = HostAccessSources & {
   clusters: Pick<Clusters, 'find' | 'list'>;
   hosts: Pick<Hosts, 'find' | 'findByMember'>;
-  state: Pick<SwarmState, 'service'>;
 };
 
 /** What a machine shows while it restarts. */
@@ -118,10 +120,10 @@ export const linkCauses = (
       .flatMap((cluster) => (cluster.readError && isCutOff(cluster, deps) ? [cluster.id] : [])),
   );
   return mapInSlices(findings, (finding) => {
-    const { unavailableNodeIds: _, destinationNodeIds, stackExplanation, ...rest } = finding;
+    const { unavailableNodeIds: _, destinationNodeIds, stackExplanation, alternative, ...rest } = finding;
     const { kind, clusterId, subject, next } = finding;
     const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
-    if (!cluster) return rest;
+    if (!cluster) return { ...rest, ...(alternative && { alternative }) };
     const service = subject.kind === 'SERVICE' ? deps.state.service(cluster.id, subject.id) : null;
     const stack = service ? getStackName(service) : finding.stack;
     const nodeIds = listAbsentNodeIds(finding, cluster, deps);
@@ -148,11 +150,14 @@ export const linkCauses = (
     const continuing = awaited && suggestContinuing(awaited);
     return {
       ...rest,
+      // The alternative for a node that is down is to remove it, and this one is expected back.
+      ...(alternative && !(isPlanned && kind === 'NODE_DOWN') && { alternative }),
       ...(stack && {
         stack,
         stackExplanation: toStackExplanation(
           { ...(stackExplanation ?? finding), ...waiting },
           listDownHostnames(cluster, nodeIds),
+          (name) => findHostAccessPermission(deps, cluster.id, name),
         ),
       }),
       ...(causedBy && { causedBy }),

@@ -70,7 +70,8 @@ export const problemKinds = {
   FLEET_DRIFT: 'A cluster differs from its fleet document.',
   FETCH_OVERDUE: 'A git repository cannot be fetched, so its new commits are not deployed.',
   SYNC_FAILED: 'A commit of a stack that follows git failed to deploy, or waits for something.',
-  REBUILD_UNFINISHED: 'A rebuild has stopped halfway, or has left something to do.',
+  REBUILD_UNFINISHED: 'A rebuild is running, has stopped halfway, or has left something to do.',
+  OLD_SWARM_RUNNING: 'A machine is back in the swarm that a rebuild has replaced, so services may run twice.',
   ...reminderCodes,
 } as const;
 export type ProblemKind = keyof typeof problemKinds;
@@ -119,7 +120,10 @@ export type Problem = {
 };
 
 /** A consequence of another problem. It may be too recent to be a problem itself. */
-export type Symptom = Pick<Problem, 'id' | 'severity' | 'subject' | 'stack' | 'what' | 'summary'>;
+export type Symptom = Pick<
+  Problem,
+  'id' | 'severity' | 'subject' | 'stack' | 'what' | 'summary' | 'isPlanned'
+>;
 
 /** A condition that is observed now. It becomes a problem if it outlasts its grace period. */
 export type Finding = Omit<Problem, 'id' | 'since' | 'isCovered' | 'symptomCount' | 'silencedUntil'> & {
@@ -149,6 +153,7 @@ export const getProblemId = ({ topic, kind, subject }: Pick<Finding, 'topic' | '
  */
 export const affectsAllStacks = ({ kind, subject, severity }: Problem): boolean =>
   kind === 'MANAGER_ADDRESS_CHANGED' ||
+  kind === 'OLD_SWARM_RUNNING' ||
   (subject.kind === 'CLUSTER' && severity === 'ERROR' && kind !== 'SUBNET_FULL');
 
 const getSeverityRank = ({ severity }: Problem): number => severities.indexOf(severity);

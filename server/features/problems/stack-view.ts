@@ -1,6 +1,6 @@
 // Shows a problem to a caller whose grant is limited to stacks: without other stacks, and with steps that it can take.
 
-import { findWhomTeamsAsk } from '../../access/step-access.ts';
+import { findWhomTeamsAsk, type GetHostAccessPermission } from '../../access/step-access.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { Explanation, Problem } from './problem.ts';
@@ -12,13 +12,13 @@ const clusterCommandPattern = /(?:^|&& |; )skep (?!service |stack |repo )/;
 const stackFileFlagPattern = /^skep service update --(mount|label-add) (.+) \S+$/;
 
 /** A command for the cluster is left out, because only the problem of the whole cluster names its risks for other stacks. */
-const toStackStep = (step: NextStep): NextStep => {
+const toStackStep = (step: NextStep, getHostAccess: GetHostAccessPermission): NextStep => {
   const [, flag, value] = stackFileFlagPattern.exec(step.command ?? '') ?? [];
   if (flag)
     return nextStep(
       `${step.text} in the stack file${flag === 'mount' ? '' : `, with ${value} under deploy.labels`}, and deploy it`,
     );
-  const ask = findWhomTeamsAsk(step);
+  const ask = findWhomTeamsAsk(step, getHostAccess);
   if (ask === null || !clusterCommandPattern.test(step.command ?? '')) return step;
   // The step only shows a maintenance, for which the team can wait without asking.
   if (step.view?.kind === 'MAINTENANCE') return nextStep(step.text);
@@ -29,13 +29,14 @@ const toStackStep = (step: NextStep): NextStep => {
 export const toStackExplanation = (
   { summary, cause, next, alternative }: Explanation,
   downHostnames: readonly string[],
+  getHostAccess: GetHostAccessPermission,
 ): Explanation => {
   const outage = `${formatNames(downHostnames, 3)} ${downHostnames.length === 1 ? 'is' : 'are'} down`;
   return {
     ...(summary !== undefined && { summary }),
     cause: downHostnames.length === 0 || cause.includes(outage) ? cause : `${cause}; ${outage}`,
-    next: toStackStep(next),
-    ...(alternative && { alternative: toStackStep(alternative) }),
+    next: toStackStep(next, getHostAccess),
+    ...(alternative && { alternative: toStackStep(alternative, getHostAccess) }),
   };
 };
 

@@ -22,7 +22,7 @@ import { takeOver } from './take-over.ts';
 /** A step without its input, which may have secrets. */
 type StoredStep = Pick<RebuildStep, 'stage' | 'key' | 'mutation'>;
 /** `steps` is in the order of the targets. The last target, the takeover, has no step. */
-export type StoredPlan = { options: RebuildOptions; steps: StoredStep[] };
+export type StoredPlan = { options: RebuildOptions; steps: StoredStep[]; lostNodeIds?: string[] };
 
 const maxConcurrentStarts = 4;
 
@@ -72,7 +72,7 @@ const executeStep = async (
 /** Services need their registry credentials, and the record lets a second run accept them. */
 const begin = async (
   { rebuilds, clusters, registries, declarations, clock }: RebuildDeps,
-  { cluster, into, poweredOff, skip, startEmpty, placements }: RebuildOptions,
+  { options: { cluster, into, poweredOff, skip, startEmpty, placements }, lostNodeIds = [] }: StoredPlan,
 ): Promise<void> => {
   await rebuilds.update(cluster, (before) => ({
     from: cluster,
@@ -84,6 +84,7 @@ const begin = async (
     followUps: declarations.find(cluster) ? [{ kind: 'FLEET' }] : [],
     ...(before?.into === into && before),
     options: { poweredOff, skip, startEmpty, placements },
+    lostNodeIds: [...new Set([...(before?.lostNodeIds ?? []), ...lostNodeIds])],
   }));
   const existing = new Set(registries.list(into).map(({ registry }) => registry));
   for (const { registry } of registries.list(cluster))
@@ -103,7 +104,7 @@ export const executeRebuild = async (deps: RebuildDeps, run: Run, plan: StoredPl
     });
   };
   await run.persist();
-  await begin(deps, plan.options);
+  await begin(deps, plan);
   for (const stage of stages) {
     const indexes = plan.steps.flatMap((step, index) => (step.stage === stage ? [index] : []));
     // A stage that began before a restart is finished, because its children exist.

@@ -9,6 +9,7 @@ import type { DeployedService } from '../stacks/stack-state.ts';
 import type { RebuildContext } from './context.ts';
 import { findFutureNode, listScheduledUses } from './data-places.ts';
 import type { RebuildDeps } from './deps.ts';
+import { fitsNoNode } from './place-service.ts';
 
 export const pauseReason = 'the cluster was rebuilt';
 
@@ -26,7 +27,9 @@ const listRequiredFlags = (context: RebuildContext, service: LostService): strin
   const mounts = classifyMounts(spec.TaskTemplate?.ContainerSpec?.Mounts ?? [], spec.Labels);
   const usedIds = getReferencedIds(spec);
   return [
-    ...(needsNode && hasLocalData({ mounts }) ? [sh`--place ${name}=NODE`] : []),
+    ...((needsNode && hasLocalData({ mounts })) || fitsNoNode(context, service)
+      ? [sh`--place ${name}=NODE`]
+      : []),
     ...lost.files
       .filter(({ id, data }) => usedIds.includes(id) && data === null && !newIds.has(id))
       .map((file) => sh`--${file.kind.toLowerCase()} ${file.name}=FILE`),

@@ -5,7 +5,6 @@ import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { matchesAllConstraints, matchesConstraint, parseConstraint } from '../../swarm/nodes/constraints.ts';
 import { classifyMounts, formatMount, hasLocalData } from '../../swarm/nodes/impact/local-data.ts';
-import { isRunning } from '../../swarm/nodes/tasks.ts';
 import { isPerSlot } from '../../swarm/services/inventory/find-missed-data.ts';
 import type { LostService } from '../recovery/lost-state.ts';
 import type { RebuildContext } from './context.ts';
@@ -97,12 +96,22 @@ const hasUnlocatedData = ({ service: { spec, tasks, runningTasks }, places }: Re
   (runningTasks > 0 || tasks.length === 0) &&
   hasLocalData({ mounts: classifyMounts(spec.TaskTemplate?.ContainerSpec?.Mounts ?? [], spec.Labels) });
 
+const getNewConstraints = (context: RebuildContext, { spec }: LostService): string[] =>
+  (spec.TaskTemplate?.Placement?.Constraints ?? []).map((text) => withNewNodeId(context, text));
+
+/** The rebuild would wait for such a service, also if it was between two runs or crashes. A scheduled one would never run. */
+export const fitsNoNode = (context: RebuildContext, service: LostService): boolean => {
+  const constraints = getNewConstraints(context, service);
+  const needsNode = service.isScheduled || (service.spec.Mode?.Replicated?.Replicas ?? 0) > 0;
+  return (
+    needsNode && !context.nodes.some((node) => isActive(node) && matchesAllConstraints(constraints, node))
+  );
+};
+
 export const placeService = (request: Request): Placement | Failure => {
   const { context, service, getState } = request;
   const { options, nodes } = context;
-  const constraints = (service.spec.TaskTemplate?.Placement?.Constraints ?? []).map((text) =>
-    withNewNodeId(context, text),
-  );
+  const constraints = getNewConstraints(context, service);
   const chosen = options.placements.findLast((placement) => placement.service === service.name);
   if (chosen) return placeOnChosenNode(request, constraints, chosen.node);
 
@@ -118,8 +127,16 @@ export const placeService = (request: Request): Placement | Failure => {
   const ambiguity = findAmbiguity(request, places);
   if (gone.length > 0 && !mayStartEmpty)
     return refuse(service, `would start without the ${formatNames(describePlaces(gone))}`);
+  const misfit = fitsNoNode(context, service)
+    ? refuse(
+        service,
+        `fits no node of ${context.into.name}: ${constraints.join(', ') || 'none is active'}`,
+        false,
+      )
+    : null;
   // Docker places each run of a scheduled service anew, so it has no node to return to.
-  if (service.isScheduled) return { constraints, added: [], removed: [], abandoned: describePlaces(gone) };
+  if (service.isScheduled)
+    return misfit ?? { constraints, added: [], removed: [], abandoned: describePlaces(gone) };
   if (hasUnlocatedData(request) && !mayStartEmpty)
     return refuse(service, 'has local data, and Skep does not know on which node');
   if (ambiguity && !mayStartEmpty) return refuse(service, ambiguity);
@@ -133,12 +150,7 @@ export const placeService = (request: Request): Placement | Failure => {
       `has its data on ${formatNames(excluded)}, where its constraints or the node’s state do not let it run`,
       false,
     );
-  if (eligible.length === 0 && !isGlobal && service.tasks.some(isRunning))
-    return refuse(
-      service,
-      `fits no node of ${context.into.name}: ${constraints.join(', ') || 'none is active'}`,
-      false,
-    );
+  if (misfit) return misfit;
 
   const abandoned = describePlaces(ambiguity ? places : gone);
   if (homes.length === 0 || isGlobal) return { constraints, added: [], removed: [], abandoned };

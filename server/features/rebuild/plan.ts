@@ -13,16 +13,16 @@ export type RebuildPlan = PlanPart & { context: RebuildContext };
 
 const maxListedRefusals = 20;
 
-/** Joins the refusals, so that the user can resolve all of them at once. */
+/** Joins the refusals, one on each line, so that the user can resolve all of them at once. */
 export const joinRefusals = (refusals: readonly Failure[]): Failure | null => {
   const listed = refusals.slice(0, maxListedRefusals);
-  const more = refusals.length > listed.length ? `; and ${refusals.length - listed.length} more` : '';
+  const more = refusals.length > listed.length ? `\nand ${refusals.length - listed.length} more` : '';
   const hints = [...new Set(listed.flatMap(({ hint }) => hint ?? []))];
   if (!listed[0] || refusals.length === 1) return listed[0] ?? null;
   return new Failure(
     listed[0].code,
-    listed.map(({ message }) => message).join('; ') + more,
-    hints.join('. Also '),
+    listed.map(({ message }) => message).join('\n') + more,
+    hints.join('\n'),
   );
 };
 

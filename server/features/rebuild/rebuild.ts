@@ -74,6 +74,9 @@ export const rebuildClusterAction = (deps: RebuildDeps) => {
       const planned = await planRebuild(deps, plan.options, values ?? parseFileValues({}));
       const result = await validateRebuild(deps, planned, operation);
       plan.steps = planned.steps.map(({ stage, key, mutation }) => ({ stage, key, mutation }));
+      plan.lostNodeIds = planned.context.machines
+        .filter(({ state }) => state === 'SILENT')
+        .map(({ node }) => node.id);
       operation.targets = [
         ...planned.steps.map(({ kind, name }) => toTarget(kind, name)),
         toTarget(

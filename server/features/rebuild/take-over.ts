@@ -6,6 +6,7 @@ import type { Run } from '../../operations/action.ts';
 import { markDissolved } from '../../swarm/membership/dissolve.ts';
 import { pauseSource } from '../git/follow/pause.ts';
 import type { GitSource } from '../git/follow/source.ts';
+import { listLostHosts } from '../recovery/lost-hosts.ts';
 import { type RebuildContext, replaceIds } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
 import { getConstraints, listFollowUps, pauseReason } from './follow-ups.ts';
@@ -117,9 +118,17 @@ const takeName = async (
   run.changed(into.id, [{ path: 'name', old: into.name, new: name }]);
 };
 
+/** The silence of a retired host is no alarm. */
+const retireLostHosts = async (deps: RebuildDeps, run: Run, { from }: RebuildContext): Promise<void> => {
+  const record = deps.rebuilds.find(from.id);
+  for (const { id, retiredAt } of record ? listLostHosts(deps, record) : [])
+    if (!retiredAt) await deps.hosts.change(id, { retiredAt: deps.clock.now() }, run.operation.id);
+};
+
 export const takeOver = async (deps: RebuildDeps, run: Run, context: RebuildContext): Promise<void> => {
   const { from, into, newIds } = context;
   await markDissolved(deps, run, from.id);
+  await retireLostHosts(deps, run, context);
   await deps.versions.move(from.id, into.id, (json) => JSON.stringify(replaceIds(json, newIds)));
   await moveApprovals(deps, context);
   await extendWebhooks(deps, run, context);

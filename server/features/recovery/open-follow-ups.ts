@@ -118,7 +118,8 @@ export const listOpenFollowUps = async (deps: FollowUpDeps, record: RebuildRecor
 /** Deletes what is done, so that a later change, such as the removal of a service, does not bring it back. */
 export const pruneFollowUps = async (deps: FollowUpDeps, record: RebuildRecord): Promise<void> => {
   const followUps = await listOpenFollowUps(deps, record);
-  const isObsolete = followUps.length === 0 && !deps.clusters.find(record.from);
+  const mayReturn = Boolean(record.lostNodeIds?.length && deps.clusters.find(record.into));
+  const isObsolete = followUps.length === 0 && !mayReturn && !deps.clusters.find(record.from);
   if (!isObsolete && followUps.length === (record.followUps?.length ?? 0)) return;
   // A record that has changed meanwhile is checked on the next call.
   await deps.rebuilds.update(record.from, (current) =>

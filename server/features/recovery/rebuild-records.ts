@@ -1,5 +1,5 @@
 // Stores into which cluster a lost one is rebuilt, so that a rebuild can continue there and nowhere else, and what the
-// rebuild has left to the user. A record outlives the lost cluster until that work is done.
+// rebuild has left to the user. A record outlives the lost cluster.
 import type { Database } from '../../platform/database/database.ts';
 import { writeSetting } from '../../platform/database/metadata.ts';
 import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
@@ -31,6 +31,8 @@ export type RebuildRecord = {
     placements: { service: string; node: string }[];
   };
   followUps?: FollowUp[];
+  /** The old nodes whose machines the user has confirmed as powered off. They can return at any time. */
+  lostNodeIds?: string[];
 };
 
 export type RebuildRecords = Awaited<ReturnType<typeof openRebuildRecords>>;

@@ -1,19 +1,26 @@
 // Describes what is left to do after a rebuild, with one step for each stack, service or setting.
 import { sh } from '../../../shared/shell-quote.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Hosts } from '../../hosts/registry.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
+import { listLostHosts } from './lost-hosts.ts';
 import { diffConstraints, type FollowUpDeps, type PlacementFollowUp } from './open-follow-ups.ts';
 import { formatRebuildCommand } from './rebuild-command.ts';
 import type { FollowUp, RebuildRecord } from './rebuild-records.ts';
 
-export type RemainingWorkDeps = FollowUpDeps & { repositories: Pick<RepositoryService, 'get'> };
+export type RemainingWorkDeps = FollowUpDeps & {
+  repositories: Pick<RepositoryService, 'get'>;
+  hosts: Pick<Hosts, 'list'>;
+};
 
-/** `name` is that of the stack or service. */
-type RemainingWork = {
-  kind: 'continue' | 'stack' | 'service' | 'autolock' | 'fleet' | 'forget';
+/** `name` is that of the stack, service or host. */
+export type RemainingWork = {
+  kind: 'stop' | 'host' | 'continue' | 'stack' | 'service' | 'autolock' | 'fleet' | 'forget';
   name?: string;
+  hostId?: string;
   what: string;
   cause: string;
   next: NextStep;
@@ -53,7 +60,7 @@ const describeStack = (context: Context, stack: string, followUps: readonly Foll
   const causes = [
     ...(missing.length > 0 ? [`did not create ${listNames(missing)}`] : []),
     ...(placements.length > 0
-      ? [`changed the constraints of ${listNames(placements)}, which a deployment of the old file reverts`]
+      ? [`left ${listNames(placements)} with other constraints, which a deployment of the old file reverts`]
       : []),
     ...(followUps.some(({ kind }) => kind === 'PAUSED') ? ['paused the syncs from git'] : []),
   ];
@@ -159,6 +166,36 @@ const describeForget = ({ into }: Context, from: Cluster): RemainingWork => ({
   ),
 });
 
+const describeLostHost = ({ into }: Context, { id, name, status, report }: Host): RemainingWork => {
+  const isConnected = status === 'CONNECTED';
+  if (isConnected && report?.swarm)
+    return {
+      kind: 'stop',
+      name,
+      hostId: id,
+      what: `${name} is back in the old swarm, so services of ${into.name} may run twice`,
+      cause: `${into.name} was rebuilt while ${name} was powered off`,
+      next: nextStep(
+        `Let ${name} leave the old swarm. This stops its tasks; volumes stay`,
+        sh`skep swarm leave --force --host ${name}`,
+        { name: 'leaveSwarm', input: { hosts: [id], force: true } },
+      ),
+    };
+  const forget = sh`skep host forget ${name}`;
+  return {
+    kind: 'host',
+    name,
+    hostId: id,
+    what: `the lost host ${name} is still listed`,
+    cause: 'it still has the old swarm, so services would run twice if it started',
+    next: nextStep(
+      `Keep ${name} off for good, or erase its disk. Then forget it`,
+      isConnected ? `${sh`skep host revoke ${name}`} && ${forget}` : forget,
+      isConnected ? null : { name: 'forgetHost', input: { id } },
+    ),
+  };
+};
+
 /** A dissolved cluster has no problems of its own, so nothing else would report its missing services. */
 const describeUnfinished = (context: Context, from: Cluster): RemainingWork => ({
   kind: 'continue',
@@ -177,17 +214,22 @@ export const describeRemainingWork = (
   if (!into || into.dissolvedAt) return [];
   const hasOthers = deps.clusters.list().some(({ id, dissolvedAt }) => id !== into.id && !dissolvedAt);
   const context = { ...deps, record, into, clusterFlag: hasOthers ? ` ${sh`--cluster ${into.name}`}` : '' };
-  if (!record.isTakenOver) return from?.dissolvedAt ? [describeUnfinished(context, from)] : [];
+  const forHosts = listLostHosts(deps, record).map((host) => describeLostHost(context, host));
+  const urgent = forHosts.filter(({ kind }) => kind === 'stop');
+  if (!record.isTakenOver) return from?.dissolvedAt ? [...urgent, describeUnfinished(context, from)] : [];
   const byStack = new Map<string | null, FollowUp[]>();
   for (const followUp of followUps) {
     const stack = 'stack' in followUp ? followUp.stack : null;
     byStack.set(stack, [...(byStack.get(stack) ?? []), followUp]);
   }
   return [
+    ...urgent,
     ...[...byStack].flatMap(([stack, items]) =>
       stack === null ? [] : [describeStack(context, stack, items)],
     ),
     ...(from ? (byStack.get(null) ?? []).flatMap((item) => describeOther(context, from, item)) : []),
-    ...(from ? [describeForget(context, from)] : []),
+    ...forHosts.filter(({ kind }) => kind === 'host'),
+    // Skep refuses to forget a cluster whose manager is connected.
+    ...(from && urgent.length === 0 ? [describeForget(context, from)] : []),
   ];
 };

@@ -88,6 +88,9 @@ export const createUsage = ({
     return found && isFresh(found) ? found : null;
   };
 
+  const getLiveRecord = (hostId: string): HostRecord | null =>
+    hosts.find(hostId)?.status === 'DISCONNECTED' ? null : getFreshRecord(hostId);
+
   type Total = { usage: ServiceUsage; hosts: string[]; labels: ServiceLabels };
   let totals: { atMs: number; byService: Map<string, Total> } | null = null;
   const toServiceKey = (clusterId: string, serviceId: string): string => `${clusterId} ${serviceId}`;
@@ -175,6 +178,11 @@ export const createUsage = ({
       const host = getFreshRecord(hostId);
       return host && { at: host.at, ...host.measurements };
     },
+    /** Like `getHostUsage`, but null as soon as the agent is gone. Problems outlast its restart instead. */
+    getLiveHostUsage: (hostId: string): HostUsage | null => {
+      const host = getLiveRecord(hostId);
+      return host && { at: host.at, ...host.measurements };
+    },
     getUnreadableDisk: (hostId: string): UnreadableDisk | null =>
       getFreshRecord(hostId)?.unreadableDisk ?? null,
     /** Returns the host's tasks by id. */
@@ -189,7 +197,7 @@ export const createUsage = ({
       return clocks.length < maxClockSamples ? null : Math.max(...clocks);
     },
     getTaskUsage: (hostId: string, taskId: string): TaskUsage | null => {
-      const host = getFreshRecord(hostId);
+      const host = getLiveRecord(hostId);
       const task = host?.tasks.get(taskId);
       return host && task ? { at: host.at, ...task.amounts } : null;
     },

@@ -165,7 +165,11 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     });
   };
 
-  const planService = async (impact: ServiceImpact, nodeIds: ReadonlySet<string>): Promise<void> => {
+  const planService = async (
+    impact: ServiceImpact,
+    nodeIds: ReadonlySet<string>,
+    services: readonly ServiceImpact[],
+  ): Promise<void> => {
     const { serviceId, name, mode, isTied, localData } = impact;
     if (mode !== 'REPLICATED') return;
     const hasData = localData.length > 0;
@@ -181,7 +185,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
         guard: 'WORKLOAD_INCOMPLETE',
         message: `${name} can run on no other node${advice}`,
         ...describeStop(impact),
-        nextSteps: purpose === 'DRAIN' ? [suggestMaintenance(targets)] : [],
+        nextSteps: purpose === 'DRAIN' ? [suggestMaintenance(targets, services)] : [],
       });
       return;
     }
@@ -207,7 +211,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
           : toLocalDataGuard(
               impact,
               purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : '',
-              suggestKeepingData(impact, targets, options),
+              suggestKeepingData(impact, targets, options, services),
             ),
       );
     }
@@ -261,7 +265,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
   for (const batch of batches) {
     const nodeIds = batch.map(({ id }) => id);
     const { services } = await computeImpact(state, { kind: 'DRAIN', nodeIds, graceful: true });
-    await Promise.all(services.map((impact) => planService(impact, new Set(nodeIds))));
+    await Promise.all(services.map((impact) => planService(impact, new Set(nodeIds), services)));
   }
   return { ...moves, guards: mergeGuards(moves.guards) };
 };

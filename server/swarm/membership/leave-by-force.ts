@@ -10,7 +10,11 @@ import { listManagers } from '../clusters/health/manager-states.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
 import type { MembershipDeps } from './deps.ts';
 
-type Deps = Pick<MembershipDeps, 'clusters' | 'hosts'>;
+export type ForcedLeaveDeps = {
+  /** Whether a rebuild has replaced the cluster, so that nothing depends on it even if it works. */
+  isReplacedCluster: (clusterId: string | null) => boolean;
+};
+type Deps = Pick<MembershipDeps, 'clusters' | 'hosts'> & ForcedLeaveDeps;
 
 /**
  * Whether the host's engine reports that it has no leader, or that it cannot start in its former role as a
@@ -72,6 +76,7 @@ export const checkForcedLeave = (
   clusterId: string | null,
   members: readonly { hostId: string; nodeId: string | null }[],
 ): void => {
+  if (deps.isReplacedCluster(clusterId)) return;
   const leaving = new Set(members.flatMap(({ hostId, nodeId }) => (nodeId === null ? [] : [hostId])));
   for (const id of leaving) {
     const host = deps.hosts.find(id);

@@ -40,7 +40,7 @@ import { demoteToLeave } from '../nodes/roles.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
 import type { MembershipDeps } from './deps.ts';
 import { awaitOriginal, type LeaveAsCopyDeps, type LeavingMember, validateCopies } from './leave-as-copy.ts';
-import { checkForcedLeave } from './leave-by-force.ts';
+import { checkForcedLeave, type ForcedLeaveDeps } from './leave-by-force.ts';
 
 const inputSchema = z.object({
   hosts: z.array(z.string().min(1)).min(1, 'must name at least one host').max(1_000),
@@ -133,12 +133,13 @@ export const awaitDown = async (
 
 /** Leaves by force, then waits for Down if a readable cluster still lists the node. */
 const leaveHostByForce = async (
-  deps: MembershipDeps,
+  deps: MembershipDeps & ForcedLeaveDeps,
   run: Run,
   clusterId: string | null,
   { hostId, nodeId }: { hostId: string; nodeId: string },
 ): Promise<void> => {
   await leaveHost(deps, run, hostId, nodeId, true);
+  if (deps.isReplacedCluster(clusterId)) return;
   const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
   if (!cluster || cluster.dissolvedAt || cluster.split || cluster.readError || !cluster.nodes.has(nodeId))
     return;
@@ -148,7 +149,7 @@ const leaveHostByForce = async (
 export const leaveSwarmMutation = defineMutation('leaveSwarm', 'host:leave', inputSchema);
 
 export const leaveSwarmAction = (
-  deps: LeaveAsCopyDeps & NodeEffectDeps,
+  deps: LeaveAsCopyDeps & NodeEffectDeps & ForcedLeaveDeps,
   warnAboutRemoval: WarnAboutRemoval,
 ) => {
   const { clusters, hosts, agentConnections, read } = deps;

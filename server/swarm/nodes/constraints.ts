@@ -100,8 +100,12 @@ export const describeMismatch = (text: string, hostnames?: ReadonlyMap<string, s
   const negation = isEqual ? 'not ' : '';
   const role = value.toLowerCase();
   if (lower === 'node.role') return predicate('is', `${negation}a ${role}`, `${negation}${role}s`);
-  if (lower === 'node.hostname') return predicate('is', `${negation}${value}`);
-  const hostname = lower === 'node.id' && hostnames?.get(value);
-  if (hostname) return predicate('is', `${negation}${hostname}`);
+  const hostname = lower === 'node.hostname' ? value : lower === 'node.id' && hostnames?.get(value);
+  // A machine can be named like a role.
+  if (hostname)
+    return predicate(
+      'is',
+      `${negation}${/^(?:manager|worker)s?$/i.test(hostname) ? 'the node ' : ''}${hostname}`,
+    );
   return predicate('does', `not match ${key}${isEqual ? '==' : '!='}${value}`);
 };

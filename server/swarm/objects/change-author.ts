@@ -13,6 +13,8 @@ export type ChangeAuthor = {
    * externally, and null if nothing is external.
    */
   external: readonly Change[] | null;
+  /** The changes with which the managers have taken back a failed update that no operation waits for. */
+  rollback?: readonly Change[];
 };
 
 type UpdateStatus = { state: string; message: string | null } | null;
@@ -68,5 +70,8 @@ export const findChangeAuthor = (
     (change) => findFieldOperation(getTopLevelField(change)) === null && !rolledBack,
   );
   const operationId = [...operations.values()].findLast((found) => found !== null) ?? null;
+  // Only an automatic rollback discards the previous spec.
+  if (rolledBack && operationId === null && userChanges.length > 0 && !after.canRollBack)
+    return { operationId, external: null, rollback: userChanges };
   return { operationId, external: external.length > 0 ? external : null };
 };

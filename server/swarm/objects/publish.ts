@@ -131,15 +131,16 @@ export const createPublishObjects = ({
             changes: type === 'UPDATED' ? changes : [],
             operationId: author.operationId,
           });
-          if (author.external === null) return;
+          const recorded = author.rollback ?? author.external;
+          if (recorded === null) return;
           await audit.append(tx, emit, {
             phase: 'OBSERVED',
-            action: `${kind.toLowerCase()}${actionSuffixes[type]}`,
+            action: author.rollback ? 'updateRolledBack' : `${kind.toLowerCase()}${actionSuffixes[type]}`,
             actor: externalActor,
             clusterId,
             stack,
             targets: [{ kind, id: after.id, name: after.name }],
-            changes: author.external,
+            changes: recorded,
             input: {
               observedBetween: { from: previous.readTimes.get(after.id) ?? previous.at, to: ended },
               versions: { from: before?.version ?? null, to: after.version },

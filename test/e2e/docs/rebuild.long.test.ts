@@ -52,9 +52,9 @@ it('docs/rebuild.md', async () => {
     ({ severity }) => severity === 'WARNING',
   );
   const deploy = nextStep.command.replace('FILE', 'stack.yml');
-  await prepare(shell, deploy);
+  expect(await prepare(shell, `${deploy} 2>&1`)).not.toContain('shop_migrate was removed');
   await waitForProblem(system, 'REBUILD_UNFINISHED', ({ cause }) =>
-    cause.startsWith('the rebuild changed the constraints of shop_db'),
+    cause.startsWith('the rebuild left shop_db with other constraints'),
   );
   shell.save('stack.yml', stackFile.replace('node.role==worker', 'node.role==worker, node.hostname==web-2'));
   await prepare(shell, deploy);
@@ -62,6 +62,6 @@ it('docs/rebuild.md', async () => {
     async () => !(await listProblems(system)).some(({ what }) => what === 'shop is not fully restored'),
     'the file has the constraint',
   );
-  await prepare(shell, 'skep cluster forget production-lost');
+  await prepare(shell, 'skep host forget web-1 && skep cluster forget production-lost');
   await waitForProblemToEnd(system, 'REBUILD_UNFINISHED');
 });

@@ -140,6 +140,20 @@ describe('whom to ask', () => {
     expect(asked).toEqual([null, forOperator, forTeam]);
   });
 
+  it.each([
+    [
+      'skep node update --label-add a=b w1 && skep service update --constraint-add x==y --force shop_app',
+      'an owner',
+    ],
+    ['skep service rollback shop_app', 'an owner'],
+    ['skep service update --force shop_app', null],
+    ['skep service update --label-add a=b shop_app', null],
+    ['skep service update --constraint-add x==y shop_db', null],
+  ])('considers the host access of the service in %s', (command, expected) => {
+    const getHostAccess = (name: string) => (name === 'shop_app' ? ('service:privileged' as const) : null);
+    expect(findWhomToAsk(operator, nextStep('Do it', command), undefined, getHostAccess)).toBe(expected);
+  });
+
   it('is nobody for a list of the caller’s own objects, also after a refusal without a place', () => {
     const grants = [{ ...grant('operator', ['shop']), clusters: ['c'] }];
     const nowhere = { cluster: null, stack: null };

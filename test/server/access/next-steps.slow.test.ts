@@ -59,7 +59,11 @@ const toShop = (changes: object = {}) =>
   });
 
 beforeAll(async () => {
-  system = await startSystem({ engines: { kind: 'simulated', version: '29.0', speed: 10 }, hosts: 3 });
+  system = await startSystem({
+    engines: { kind: 'simulated', version: '29.0', speed: 10 },
+    hosts: 3,
+    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services,services:privileged' }),
+  });
   cluster = await system.formSwarm();
   const owner = toCaller(system.server.adminKey);
   const createCaller = async (name: string, grant: object): Promise<Caller> =>
@@ -120,6 +124,10 @@ it('offers a maintenance before disposable data, alike in the guard and the warn
     ],
   });
   const guard = guards.find(({ code }) => code === 'LOCAL_DATA');
+  expect(guard).toMatchObject({ title: 'the data of shop_app, shop_db is at risk' });
+  expect(JSON.stringify(guard?.nextSteps)).toMatch(
+    /Copy the data of shop_app .*dealt with the data of shop_app/,
+  );
   expect(guard?.subjects.filter(isDatabase)).toEqual(warning?.subjects);
   expect(failure).toMatchObject({
     code: 'LOCAL_DATA',
@@ -155,4 +163,23 @@ it('names no service of another stack to a team, in its own change or in that of
     expect(JSON.stringify(warnings)).toContain('another service');
     expect(JSON.stringify(warnings)).not.toContain('proxy');
   }
+});
+
+it('names an owner for a step that moves a service with a bind mount, until the mount is approved', async () => {
+  const { owner, operator } = callers;
+  const web = toService('node.role==worker', { volumes: ['/srv/files:/data'] });
+  const deployment = { cluster, ...toDeployment('files', { web }) };
+  expect(await owner.perform('deployStack', deployment)).toMatchObject({ failure: null });
+  const request: Request = ['updateService', { service: 'files_web', forceUpdate: true }];
+  const findPin = async () =>
+    (await collectSteps(operator, [request])).find(({ command }) => command?.includes('--constraint-add')) ??
+    expect.fail('no step keeps it with its data');
+  const denied = await findPin();
+  expect(denied.ask).toBe('an owner');
+  await expectStepsToRun([denied], operator, owner);
+
+  expect(await owner.skep('stack approve files --yes')).toMatchObject({ code: 0 });
+  const allowed = await findPin();
+  expect(allowed.ask).toBeNull();
+  await expectStepsToRun([allowed], operator, owner);
 });

@@ -16,7 +16,12 @@ it.each<[Partial<HintRecipient>, Partial<Grant>[], string[], RegExp]>([
     /^an owner .*operator:permission=task:exec,permission=secret:write$/,
   ],
   [{ name: '-a $(b)' }, [{}], ['task:exec'], /permission=task:exec -- '-a \$\(b\)'$/],
-  [{}, [{ stacks: ['zebra'] }], ['node:promote'], /^use a key or an account that is not limited to stacks$/],
+  [
+    {},
+    [{ stacks: ['zebra'] }],
+    ['node:promote'],
+    /^ask an operator of the cluster, or use a key or an account that is not limited to stacks$/,
+  ],
   [{}, [{ stacks: ['zeb*'] }], ['task:exec'], / --grant 'operator:stack=zeb\*,permission=task:exec'$/],
   [
     {},

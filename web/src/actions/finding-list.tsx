@@ -23,7 +23,7 @@ export const FindingList = ({ findings, clusterId }: Props) =>
         return (
           <li key={`${code} ${message}`} data-code={code}>
             <Mark is={isRisk ? 'bad' : 'warn'} />
-            {isFolded && subjects.length > 0 ? (
+            {(isFolded && subjects.length > 0) || code === 'PREVIEW_INCOMPLETE' ? (
               <details className="past">
                 <summary>{heading}</summary>
                 {details}

@@ -4,12 +4,12 @@ import { NodeTasksDocument, type NodeTasksQuery } from '../../generated/document
 import { ObservedState, useStaleSince } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { ServiceName, taskUsageColumns } from '../services/columns.tsx';
-import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
+import { formatTaskState, getTaskMark, isCurrentTask, isKnownRunning } from '../services/task-state.ts';
 import { useServiceNames } from '../services/use-service-names.ts';
 import type { PlaceFilter } from '../session/grants.ts';
 import { ShellLink } from '../shell/link.tsx';
 import { getShortImage } from '../stacks/state.ts';
-import { capitalize, formatEnum } from '../ui/format.ts';
+import { capitalize } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
@@ -20,8 +20,6 @@ type TaskRow = Task & {
   service: { name: string; stack: string | null };
   href: string;
   place: PlaceFilter;
-  /** The task's node is down, so its state is unknown. */
-  isLost: boolean;
 };
 
 const columns: readonly Column<TaskRow>[] = [
@@ -41,9 +39,7 @@ const columns: readonly Column<TaskRow>[] = [
     title: 'State',
     cell: (task) => (
       <>
-        <ObservedState is={task.isLost ? 'off' : getTaskMark(task)}>
-          {task.isLost ? 'Not known' : capitalize(formatEnum(task.state))}
-        </ObservedState>
+        <ObservedState is={getTaskMark(task)}>{capitalize(formatTaskState(task))}</ObservedState>
         {task.error && <small>{task.error}</small>}
       </>
     ),
@@ -71,9 +67,8 @@ const columns: readonly Column<TaskRow>[] = [
   },
   {
     title: '',
-    cell: ({ id, state, service: { name }, slot, href, place, isLost }) =>
-      state === 'RUNNING' &&
-      !isLost && (
+    cell: ({ id, state, service: { name }, slot, href, place, unknownSince }) =>
+      isKnownRunning({ state, unknownSince }) && (
         <ShellLink service={href} place={place} task={id} name={slot === null ? name : `${name}.${slot}`} />
       ),
     isNumber: true,
@@ -84,7 +79,7 @@ export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string
   const { data, errors, loading, reload } = useLiveQuery(
     NodeTasksDocument,
     { id },
-    { topics: ['service'], pollSeconds: 10 },
+    { topics: ['service', 'node'], pollSeconds: 10 },
   );
   const tasks = (data?.node?.tasks ?? []).filter((task) => isCurrentTask(task) || task.state === 'RUNNING');
   const isStale = useStaleSince('nodes') !== null;
@@ -95,7 +90,7 @@ export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string
   const rows = tasks.map((task): TaskRow => {
     const service = task.serviceId ? getService(task.serviceId) : { name: 'No service', stack: null };
     const href = `/services/${cluster}/${encodeURIComponent(service.name)}`;
-    return { ...task, service, href, place: { cluster, stack: service.stack }, isLost: isDown };
+    return { ...task, service, href, place: { cluster, stack: service.stack } };
   });
   return (
     <Section

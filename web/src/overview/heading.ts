@@ -37,7 +37,7 @@ export const describeOutage = (
 };
 
 const listFailedStacks = (stacks: readonly StackRow[]): string[] =>
-  stacks.flatMap(({ id, failedDeployment }) => (failedDeployment ? id : []));
+  stacks.flatMap(({ id, failedDeployment, rolledBackAt }) => (failedDeployment || rolledBackAt ? id : []));
 
 const isHigh = (load: Load | undefined): load is Load =>
   load !== undefined && getUsageState(load.percent) !== 'ok';

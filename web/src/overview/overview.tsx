@@ -35,11 +35,11 @@ import { StacksSection } from './stacks-section.tsx';
 const StacksOverview = lazyComponent(() => import('./stacks-overview.tsx'));
 
 const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
-  const { problems: allProblems } = useSituation();
+  const { problems: allProblems, clusters } = useSituation();
   const { id, name, state } = cluster;
-  // Problems without a cluster belong to the server and apply to every cluster.
+  // Problems without a cluster belong to the server and apply to every cluster. So do those whose cluster has no page.
   const problems = selectRootProblems(allProblems).filter(
-    ({ clusterId }) => clusterId === id || clusterId === null,
+    ({ clusterId }) => clusterId === id || !clusters.some((other) => other.id === clusterId),
   );
   const urgent = problems.filter(({ severity }) => severity !== 'NOTE');
   const advice = problems.filter(({ severity }) => severity === 'NOTE');

@@ -11,12 +11,12 @@ import { ShellLink } from '../shell/link.tsx';
 import { getShortImage } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
-import { capitalize, formatEnum, plural } from '../ui/format.ts';
+import { capitalize, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { taskUsageColumns } from './columns.tsx';
-import { getTaskMark, isCurrentTask, isRestarting } from './task-state.ts';
+import { formatTaskState, getTaskMark, isCurrentTask, isKnownRunning, isRestarting } from './task-state.ts';
 
 type Task = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
 /** `past` holds the tasks that this one replaced, newest first. */
@@ -55,7 +55,8 @@ const findPreviousNode = ({ past: [previous], nodeId }: TaskRow): string | null 
 
 const hasFailed = (task: Task): boolean => getTaskMark(task) === 'bad';
 
-const describeTaskCause = ({ cause, error, outOfMemory, exitCode, message }: Task): string => {
+const describeTaskCause = ({ cause, error, outOfMemory, exitCode, message, unknownSince }: Task): string => {
+  if (unknownSince !== null) return 'Its node is down';
   if (cause) return localizeTimes(cause.text);
   if (outOfMemory) return 'It ran out of memory';
   return error ?? (exitCode ? `It ended with code ${exitCode}` : (message ?? ''));
@@ -79,7 +80,7 @@ const PreviousTasks = ({ past, displayedCause }: { past: readonly Task[]; displa
           <li key={task.id} data-task={task.id}>
             <Timestamp at={task.updatedAt} />
             <span>
-              {`${formatEnum(task.state)} on ${task.hostname ?? 'no node'}, ${getShortImage(task.image ?? '–')}`}
+              {`${formatTaskState(task)} on ${task.hostname ?? 'no node'}, ${getShortImage(task.image ?? '–')}`}
               {hasFailed(task) && `: ${describeTaskCause(task)}`}
             </span>
           </li>
@@ -112,7 +113,7 @@ const columns: readonly Column<TaskRow>[] = [
     cell: (task) => (
       <ObservedState is={isRestarting(task, task.past[0]) ? 'bad' : getTaskMark(task)}>
         <span className="nowrap">
-          {isRestarting(task, task.past[0]) ? 'Restarting' : capitalize(formatEnum(task.state))}{' '}
+          {isRestarting(task, task.past[0]) ? 'Restarting' : capitalize(formatTaskState(task))}{' '}
           <span className="w quiet image">{getShortImage(task.image ?? '–')}</span>
         </span>
       </ObservedState>
@@ -134,7 +135,7 @@ const columns: readonly Column<TaskRow>[] = [
     title: 'What happened',
     cell: (task) => (
       <span className="why">
-        {task.state === 'RUNNING' ? (
+        {isKnownRunning(task) ? (
           <>
             Created <TimeSpan at={task.createdAt} /> ago
             {findPreviousNode(task)
@@ -155,8 +156,10 @@ const columns: readonly Column<TaskRow>[] = [
   },
   {
     title: '',
-    cell: ({ id, state, name, href, place }) =>
-      state === 'RUNNING' && <ShellLink service={href} place={place} task={id} name={name} />,
+    cell: (task) =>
+      isKnownRunning(task) && (
+        <ShellLink service={task.href} place={task.place} task={task.id} name={task.name} />
+      ),
     isNumber: true,
   },
 ];
@@ -164,7 +167,7 @@ const columns: readonly Column<TaskRow>[] = [
 /** More rows would push the charts and logs out of sight. */
 const maxFoldedRows = 8;
 
-const needsAttention = (task: Task): boolean => isCurrentTask(task) && task.state !== 'RUNNING';
+const needsAttention = (task: Task): boolean => isCurrentTask(task) && !isKnownRunning(task);
 
 export const ServiceTasks = ({
   service: { clusterId, id, name, stack },

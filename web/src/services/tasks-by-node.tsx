@@ -8,11 +8,10 @@ import { getNodeState } from '../nodes/state.ts';
 import { useHasWholeCluster } from '../session/viewer.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useFilter } from '../ui/filter.tsx';
-import { formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import type { StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { getTaskMark, isCurrentTask, isRestarting } from './task-state.ts';
+import { formatTaskState, getTaskMark, isCurrentTask, isRestarting } from './task-state.ts';
 
 type Service = NonNullable<TasksByNodeQuery['services']>['edges'][number]['node'];
 type Task = { id: string; name: string; href: string; mark: StateName; state: string };
@@ -45,7 +44,7 @@ const groupTasksByNode = (services: readonly Service[], cluster: string): Map<st
         name: task.slot === null ? service : `${service}.${task.slot}`,
         href: `/services/${cluster}/${encodeURIComponent(service)}`,
         mark: isRestarting(task, previous) ? 'bad' : getTaskMark(task),
-        state: isRestarting(task, previous) ? 'restarting' : formatEnum(task.state),
+        state: isRestarting(task, previous) ? 'restarting' : formatTaskState(task),
       });
       tasks.set(nodeKey, nodeTasks);
     }

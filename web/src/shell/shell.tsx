@@ -1,9 +1,11 @@
 // The page of a shell in a task: first the form, then the terminal, and finally how the shell ended.
+
 import { useMemo, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { ShellTasksDocument, type ShellTasksQuery } from '../../generated/documents.ts';
 import { useClusterId } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { isKnownRunning } from '../services/task-state.ts';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
@@ -60,7 +62,7 @@ const ShellPage = ({ cluster, service }: { cluster: string; service: Service }) 
   const [session, setSession] = useState<ShellSession | null>(null);
   const [isFormVisible, setFormVisible] = useState(true);
   const tasks = useMemo(() => toShellTasks(service), [service]);
-  const running = tasks.filter(({ state }) => state === 'RUNNING');
+  const running = tasks.filter(isKnownRunning);
   const selectedTask = running.find(({ id }) => id === options.task) ?? running[0];
 
   const openShell = (): void => {

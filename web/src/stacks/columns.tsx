@@ -29,6 +29,8 @@ export type StackRow = {
   deployment?: DeploymentPartsFragment | null;
   /** It is `deployment`, or the version before that automatic rollback. */
   failedDeployment?: DeploymentPartsFragment | null;
+  /** When Swarm rolled back a failed update of one of its services. */
+  rolledBackAt?: string | undefined;
   /** Null if unknown. */
   cpuPercent: number | null;
   memoryBytes: number | null;
@@ -146,8 +148,12 @@ export const stackColumns: readonly Column<StackRow>[] = [
   },
   {
     title: 'Last deployment',
-    cell: ({ deployment, failedDeployment, changedAt }) =>
-      deployment ? (
+    cell: ({ deployment, failedDeployment, rolledBackAt, changedAt }) =>
+      rolledBackAt && !failedDeployment ? (
+        <span className="quiet long">
+          <TimeSpan at={rolledBackAt} /> ago, <span className="bad">failed</span>; Swarm rolled it back
+        </span>
+      ) : deployment ? (
         <DeploymentLine
           version={failedDeployment ?? deployment}
           latest={failedDeployment ? deployment : undefined}

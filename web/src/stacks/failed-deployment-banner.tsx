@@ -1,6 +1,10 @@
 // Keeps a failed deployment visible on the page of its stack, with its cause, its log lines and its file.
 import type { ReactNode } from 'react';
-import { describeFailedDeployment, findFailedDeployment } from '../../../shared/failed-deployment.ts';
+import {
+  describeFailedDeployment,
+  describeRolledBackUpdates,
+  findFailedDeployment,
+} from '../../../shared/failed-deployment.ts';
 import { DeploymentFailureDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
@@ -8,15 +12,18 @@ import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { labelMessage } from '../ui/label-message.ts';
 import { Banner } from '../ui/notice.tsx';
-import { getEditorPath } from './state.ts';
+import { getEditorPath, type ListedService } from './state.ts';
+import { useRolledBackUpdates } from './use-rolled-back-updates.ts';
 import { useStackVersions } from './use-versions.ts';
 
 /** @param hasProblems whether the page lists problems, which already show the cause and the log lines. */
 export const FailedDeploymentBanner = ({
   place,
+  services = [],
   hasProblems,
 }: {
   place: { cluster: string; stack: string };
+  services?: readonly ListedService[];
   hasProblems: boolean;
 }): ReactNode => {
   const { cluster, stack } = place;
@@ -31,12 +38,30 @@ export const FailedDeploymentBanner = ({
     { id: failed?.operationId ?? '' },
     { topics: [], pause: !failed || !hasDetails || checkPermission('operation:read') !== null },
   );
-  if (!failed || !latest) return null;
+  const rolledBack = useRolledBackUpdates(cluster, services).get(stack) ?? [];
+  if (!failed || !latest) {
+    const [first] = rolledBack;
+    return (
+      first && (
+        <Banner
+          is="warn"
+          title={describeRolledBackUpdates(rolledBack)}
+          actions={
+            <LinkButton href={`/services/${cluster}/${encodeURIComponent(first.serviceName)}`}>
+              View tasks
+            </LinkButton>
+          }
+        >
+          {first.cause && labelMessage('Cause', first.cause)}
+        </Banner>
+      )
+    );
+  }
   const cause = data?.operation?.targets.find(({ state }) => state === 'FAILED')?.failure?.message;
   return (
     <Banner
       is={isRestored ? 'warn' : 'bad'}
-      title={describeFailedDeployment(failed, latest)}
+      title={describeFailedDeployment(failed, latest, rolledBack)}
       actions={
         <LinkButton
           href={getEditorPath(cluster, stack, failed.number)}

@@ -155,7 +155,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       <StaleBanner services={services} />
       {running && <ActiveOperationBanner operation={running} />}
       {!running && !source?.issue && (
-        <FailedDeploymentBanner place={place} hasProblems={problems.length > 0} />
+        <FailedDeploymentBanner place={place} services={services} hasProblems={problems.length > 0} />
       )}
       <ProblemsSection problems={rebuildProblems} isOnSubjectPage />
       {source && <GitSourceSection source={source} />}

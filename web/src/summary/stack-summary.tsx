@@ -2,7 +2,7 @@
 
 import { type ReactNode, useMemo } from 'react';
 import { serviceColumns } from '../services/columns.tsx';
-import { isCurrentTask } from '../services/task-state.ts';
+import { isCurrentTask, isKnownRunning } from '../services/task-state.ts';
 import { stackLabel } from '../session/grants.ts';
 import type { ListedService } from '../stacks/state.ts';
 import { ErrorList } from '../ui/notice.tsx';
@@ -18,7 +18,7 @@ import { VolumesCard } from './volumes-card.tsx';
 type ServiceRow = ListedService & { runningSince: string | undefined };
 
 const findOldestTaskTime = ({ tasks }: ServiceFacts): string | undefined =>
-  tasks?.findLast((task) => task.state === 'RUNNING' && isCurrentTask(task))?.createdAt;
+  tasks?.findLast((task) => isKnownRunning(task) && isCurrentTask(task))?.createdAt;
 
 const columns: readonly Column<ServiceRow>[] = [
   ...serviceColumns.filter(({ title }) => title !== 'Port' && title !== 'Changed'),

@@ -1,6 +1,8 @@
 // Lists the volumes and data folders of services, with the nodes that have them.
+
 import type { ReactNode } from 'react';
 import { NodeLink } from '../nodes/node-link.tsx';
+import { isKnownRunning } from '../services/task-state.ts';
 import { getNameInStack } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
 import { Card, CardList } from './card.tsx';
@@ -18,7 +20,7 @@ const listPlaces = (services: readonly ServiceFacts[]): Place[] => {
   for (const service of services)
     for (const data of service.data) {
       const hasTask =
-        service.tasks?.some(({ nodeId, state }) => nodeId === data.nodeId && state === 'RUNNING') ?? true;
+        service.tasks?.some((task) => task.nodeId === data.nodeId && isKnownRunning(task)) ?? true;
       const place = { ...data, service: getNameInStack(service), hasTask };
       const key = `${data.source} ${data.nodeId}`;
       const other = places.get(key);

@@ -32,9 +32,11 @@ const SymptomRef = builder.objectRef<Symptom>('ProblemSymptom').implement({
     severity: t.expose('severity', { type: SeverityEnum }),
     subject: t.expose('subject', { type: SubjectRef }),
     what: t.exposeString('what'),
-    summary: t.exposeString('summary', {
+    summary: t.string({
       nullable: true,
-      description: 'For a service, a few words on why, such as `no node can run it`.',
+      description:
+        'For a service, a few words on why, such as `no node can run it`. Null if a maintenance explains it.',
+      resolve: ({ summary, isPlanned }) => (isPlanned ? null : summary),
     }),
   }),
 });

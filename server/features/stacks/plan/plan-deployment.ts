@@ -118,6 +118,10 @@ export const planDeployment = async (
   const drift = await findDrift(history, current);
   const fileDrift = await findDriftFromFile(history, current, drift);
   markOverwrites(plan.steps, current, fileDrift);
+  // A rebuild brings versions that are older than their cluster. Nobody has removed the services that it left out.
+  const writtenAt = findLastWritten(history)?.createdAt;
+  if (writtenAt && writtenAt < (deps.clusters.find(clusterId)?.createdAt ?? writtenAt))
+    for (const step of plan.steps) if (step.does === 'CREATE') step.overwrites = [];
   const warnings = [
     ...plan.warnings,
     ...plan.steps

@@ -119,7 +119,7 @@ export const createUsageHistory = ({
         stepSeconds: resolutions[range].stepMinutes * 60,
         current:
           subject.kind === 'host'
-            ? usage.getHostUsage(subject.key)
+            ? usage.getLiveHostUsage(subject.key)
             : (workloads.get(subject.key)?.values ?? null),
         readMarks: async () => (since ? marks.read(subject, since) : []),
       };

@@ -83,7 +83,7 @@ builder.objectField(HostRef, 'usage', (t) =>
     description: currentDescription,
     resolve: ({ id }, _, { usage }) => {
       usage.markWatched([id]);
-      return usage.getHostUsage(id);
+      return usage.getLiveHostUsage(id);
     },
   }),
 );
@@ -105,7 +105,7 @@ builder.objectField(NodeRef, 'usage', (t) =>
       const host = hosts.findByNode(id);
       if (!host) return null;
       usage.markWatched([host.id]);
-      return usage.getHostUsage(host.id);
+      return usage.getLiveHostUsage(host.id);
     },
   }),
 );

@@ -1,12 +1,14 @@
 // Selects the agents that can represent a cluster: those of its trusted, connected managers, the leader
 // first.
 
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
 import type { Reconnects } from '../../../hosts/agents/reconnects.ts';
 import { isLeaderlessCopy } from '../../../hosts/copies.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, remedy } from '../../../platform/failure.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import { type Cluster, isFormerManager } from '../cluster.ts';
 import { formatUnlockHint } from '../health/locked-managers.ts';
 
@@ -112,7 +114,13 @@ export const createManagers = ({
         hosts.list().some(isConnectedMember)
           ? `no manager’s engine in ${cluster.name} answers its agent`
           : `no manager of ${cluster.name} has a connected agent`,
-        'check the managers’ engines and agents, or wait until they are back',
+        remedy(
+          'check the managers’ engines and agents, or wait until they are back',
+          nextStep(
+            'Wait until the managers are back, or see what they need',
+            sh`skep cluster advice ${cluster.name}`,
+          ),
+        ),
       );
     },
     /**

@@ -51,7 +51,7 @@ export const toAccessRefusal = (
   ];
   const hints = [
     ...approveCommands.map(
-      (command) => `an approval replaces the permission for host access; ask for one: ${command}`,
+      (command) => `an approval replaces the permission for host access; ask an owner to run: ${command}`,
     ),
     permissions.length > 0 ? principals.getPermissionHint(actor, permissions, place) : '',
     buildAllowHint(

@@ -1,6 +1,7 @@
 // The next steps of warnings and guards about data and drains. All functions are pure.
 import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
+import { formatNames } from '../../../platform/format-names.ts';
 import { inOwnCluster, type NextStep, nextStep, repeatStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { concurrentWritersLabel, disposableLabel } from './local-data.ts';
@@ -50,8 +51,22 @@ export const suggestStartFirst = (name: string): NextStep =>
 
 export const copyDataStep = nextStep('Copy the data to the other nodes or to shared storage first');
 
-export const suggestMaintenance = (nodes: readonly NamedNode[]): NextStep => {
-  const text = 'Use a maintenance, which keeps services with their data';
+const listNames = (services: readonly NamedService[]): string =>
+  formatNames(services.map(({ name }) => name).sort(), 3);
+
+export const suggestCopyingData = (services: readonly NamedService[]): NextStep =>
+  nextStep(`Copy the data of ${listNames(services)} to the other nodes or to shared storage first`);
+
+/** @param services all that a drain of the nodes affects. A maintenance is refused for those that it cannot keep. */
+export const suggestMaintenance = (
+  nodes: readonly NamedNode[],
+  services: readonly ServiceImpact[],
+): NextStep => {
+  const obstacles = services.filter((service) => service.fate === 'LEAVES_DATA' && !canStayWithData(service));
+  const text =
+    obstacles.length === 0
+      ? 'Use a maintenance, which keeps services with their data'
+      : `After you have dealt with the data of ${listNames(obstacles)}, use a maintenance, which keeps the other services with their data`;
   if (nodes.length > maxNamedNodes) return nextStep(text, 'skep maintenance roll NODES --graceful');
   return nextStep(
     text,

@@ -29,6 +29,7 @@ import {
   copyDataStep,
   gracefulMaintenanceStep,
   type NamedNode,
+  suggestCopyingData,
   suggestDisposable,
   suggestMaintenance,
   suggestStartFirst,
@@ -80,15 +81,21 @@ export const warnAboutLocalData = (
   ...warnAboutDataRisks(services),
 ];
 
-/** Returns the safest way to take nodes away from a service with local data. */
+/**
+ * Returns the safest way to take nodes away from a service with local data.
+ * @param services all that the change affects.
+ */
 export const suggestKeepingData = (
   service: ServiceImpact,
   nodes: readonly NamedNode[],
   { graceful, isTemporary, isRemoval }: DrainOptions,
+  services: readonly ServiceImpact[],
 ): NextStep => {
-  if (isRemoval || !canStayWithData(service)) return copyDataStep;
-  if (!isTemporary) return suggestMaintenance(nodes);
-  return graceful ? copyDataStep : gracefulMaintenanceStep;
+  const mustMove = (item: ServiceImpact): boolean => isRemoval === true || !canStayWithData(item);
+  const moving = services.filter((item) => item.fate === 'LEAVES_DATA' && mustMove(item));
+  if (mustMove(service)) return suggestCopyingData(moving.includes(service) ? moving : [service]);
+  if (!isTemporary) return suggestMaintenance(nodes, services);
+  return graceful ? suggestCopyingData([service]) : gracefulMaintenanceStep;
 };
 
 /** @param nodes the nodes that are drained. */
@@ -135,7 +142,7 @@ export const toDrainEffect = (
     warnings: [
       ...warnAboutLocalData(analysis, (service) => ({
         text: graceful ? moveDataFirst.text : gracefulAdvice,
-        steps: [suggestKeepingData(service, nodes, options)],
+        steps: [suggestKeepingData(service, nodes, options, analysis.services)],
       })),
       ...warnIfAny(
         'SERVICE_GAP',

@@ -9,6 +9,7 @@ import { OperationTargetRef } from '../../../operations/schema/operation.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { type NodeView, toNodeView } from '../node.ts';
+import { hasNotEnded } from '../tasks.ts';
 import { NodeFilterInput } from './filter.ts';
 import { NodeConnection, NodeRef } from './node.ts';
 import { paginateNodes } from './queries.ts';
@@ -64,5 +65,17 @@ builder.objectField(TaskRef, 'hostname', (t) =>
     nullable: true,
     description: 'The node that runs the task. Null if it has none yet or the node is gone.',
     resolve: ({ nodeId }, _, context) => findVisibleNode(nodeId, context)?.hostname ?? null,
+  }),
+);
+builder.objectField(TaskRef, 'unknownSince', (t) =>
+  t.field({
+    type: 'DateTime',
+    nullable: true,
+    description:
+      'When its node went Down, if the task had not ended. `state` is then only what the node last reported. Otherwise null.',
+    resolve: (task, _, context) => {
+      const node = hasNotEnded(task) ? findVisibleNode(task.nodeId, context) : null;
+      return node?.status.state === 'DOWN' ? new Date(node.downSince ?? node.updatedAt) : null;
+    },
   }),
 );

@@ -27,7 +27,8 @@ const describeTaskError = (
   if (hasExitedEarly(service, tasks, task)) return earlyExitReason;
   if (!task.error) return null;
   if (wasRejectedForAddress(task)) return describeFullSubnet() ?? task.error;
-  if (/unhealthy container(?::|$)/.test(task.error)) return `its health check failed: ${task.error}`;
+  const unhealthy = /unhealthy container(:.*)?$/s.exec(task.error);
+  if (unhealthy) return `its health check failed${unhealthy[1]?.trimEnd() ?? ''}`;
   const { memoryLimitBytes } = service.resources;
   return memoryLimitBytes && (task.endedByOomKill || /non-zero exit \(137\)(?:: [^:]*)?$/.test(task.error))
     ? `${task.error}: ${task.endedByOomKill ? '' : 'killed, most likely because '}${describeMemoryLimitExceeded(memoryLimitBytes)}`

@@ -1,7 +1,8 @@
 // Adds `Task.cause`, which explains why a task is not running.
 import { builder, deprecateId } from '../../../graphql/builder.ts';
-import { NextStepRef } from '../../../graphql/next-step.ts';
+import { NextStepRef, withPlace } from '../../../graphql/next-step.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
+import { getStackName } from '../../clusters/object-rules/stack-scope.ts';
 import type { ExcludedNode } from '../../nodes/explain-placement.ts';
 import { placementRules, type Refusal } from '../../nodes/placement.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
@@ -47,17 +48,16 @@ builder.objectField(TaskRef, 'cause', (t) =>
     type: TaskCauseRef,
     nullable: true,
     description: 'Why the task does not run. Null if it runs or ended as it should.',
-    resolve: (task, _, { clusters, scopeOf, requester, state, explainTask, principals }) => {
+    resolve: async (task, _, { clusters, scopeOf, requester, state, explainTask, principals }) => {
       const cluster = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => task.serviceId !== null && state.tasks(id, task.serviceId).length > 0,
       );
-      return cluster
-        ? explainTask.explain(
-            cluster.id,
-            task,
-            principals.getStackScope(requester.actor, 'cluster:read', cluster.id),
-          )
-        : null;
+      if (!cluster) return null;
+      const scope = principals.getStackScope(requester.actor, 'cluster:read', cluster.id);
+      const reason = await explainTask.explain(cluster.id, task, scope);
+      const service = state.service(cluster.id, task.serviceId ?? '');
+      const place = { cluster: cluster.id, stack: service && getStackName(service) };
+      return reason && { ...reason, next: withPlace(reason.next, place) };
     },
   }),
 );

@@ -114,7 +114,10 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
     const isDrained = ({ name, state }: any): boolean => name === 'drain' && state === 'SUCCEEDED';
     await until(async () => (await readOperation(id)).steps.some(isDrained), 'it is drained', timeoutMs);
     await powerOff();
-    expect(await until(findNodeDown, 'the node is down', timeoutMs)).toMatchObject({ isPlanned: true });
+    expect(await until(findNodeDown, 'the node is down', timeoutMs)).toMatchObject({
+      isPlanned: true,
+      alternativeStep: null,
+    });
     await outlastDelay();
     await powerOn();
     expect(await perform('proceedMaintenance', { operation: id, nodes: [hostname] })).toMatchObject({

@@ -149,17 +149,27 @@ it('suggests a missing label for the node on which the service ran last', () => 
 
 it('tells a team to correct a mount in its stack file', () => {
   const next = nextStep('Correct it', 'skep service update --mount MOUNT shop_web');
-  expect(toStackExplanation({ cause: 'a mount is wrong', next }, []).next).toEqual(
+  expect(toStackExplanation({ cause: 'a mount is wrong', next }, [], () => null).next).toEqual(
     nextStep('Correct it in the stack file, and deploy it'),
   );
 });
 
 it('tells a team whom to ask for a change of a node, without its command', () => {
   const next = nextStep('Add the label', 'skep node update --label-add disk=ssd b');
-  expect(toStackExplanation({ cause: 'no node fits', next }, []).next).toEqual({
+  expect(toStackExplanation({ cause: 'no node fits', next }, [], () => null).next).toEqual({
     ...nextStep('Add the label'),
     ask: 'an operator of the cluster',
   });
+});
+
+it('tells a team to ask an owner if the step also changes a service with host access', () => {
+  const next = nextStep(
+    'Move it back',
+    'skep node update --label-add a=b w1 && skep service update --constraint-add node.labels.a==b shop_app',
+  );
+  expect(toStackExplanation({ cause: 'it moved', next }, [], () => 'service:privileged').next.ask).toBe(
+    'an owner',
+  );
 });
 
 it('names the next step: a command that works verbatim', () => {

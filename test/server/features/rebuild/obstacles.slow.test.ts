@@ -6,13 +6,14 @@ import { createService } from '../../../support/services.ts';
 import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
-import { waitForProblem } from '../../../support/wait-for-problem.ts';
+import { type ListedProblem, listProblems, waitForProblem } from '../../../support/wait-for-problem.ts';
 
 describe('the obstacles of a rebuild, on simulated engines', () => {
   let system: System;
   let skep: CliRunner;
   let spare: Member;
   let rebuild: string;
+  const skips = '--skip cleanup --skip report';
   const getWorker = () => at(system.machines.world?.engines() ?? [], 1);
 
   beforeAll(async () => {
@@ -23,9 +24,18 @@ describe('the obstacles of a rebuild, on simulated engines', () => {
     expect(await skep('network create public')).toMatchObject({ code: 0 });
     await createService(manager, { name: 'web' });
     await createService(manager, { name: 'broken', command: ['sh', '-c', 'exit 3'] });
+    for (const name of ['cleanup', 'report'])
+      await createService(manager, {
+        name,
+        command: ['sh', '-c', 'exit 0'],
+        template: {
+          RestartPolicy: { Condition: 'any', Delay: 3_600e9 },
+          Placement: { Constraints: [`node.hostname==${manager.hostname}`] },
+        },
+      });
     await until(
       async () =>
-        (await system.graphql('{ services { edges { node { id } } } }')).services.edges.length === 2,
+        (await system.graphql('{ services { edges { node { id } } } }')).services.edges.length === 4,
       'the services are known',
     );
     getWorker().leakNetwork('public');
@@ -39,10 +49,16 @@ describe('the obstacles of a rebuild, on simulated engines', () => {
     expect(await skep(`swarm init --host ${hostname} --name next --advertise-addr ${address}`)).toMatchObject(
       { code: 0 },
     );
-    rebuild = `cluster rebuild test --into next --confirm test --powered-off ${manager.hostname}`;
+    rebuild = `cluster rebuild test --into next --confirm test --powered-off ${manager.hostname} ${skips}`;
     await until(async () => (await skep(`${rebuild} --dry-run`)).code === 0, 'the agents are back');
   });
   afterAll(() => system?.stop());
+
+  it('refuses periodic services that fit no node, each on a line of its own', async () => {
+    const { code, err } = await skep(`${rebuild.replace(skips, '')} --dry-run`);
+    expect(code).toBe(3);
+    expect(err).toMatch(/^Error: cleanup fits no node of next: .*\nreport fits no node of next: /);
+  });
 
   it('creates no service while a host has a network of the old swarm', async () => {
     const { code, err } = await skep(rebuild);
@@ -55,7 +71,8 @@ describe('the obstacles of a rebuild, on simulated engines', () => {
   });
 
   it('lists the stopped rebuild as a problem, with the command that continues it', async () => {
-    expect(await waitForProblem(system, 'REBUILD_UNFINISHED')).toMatchObject({
+    const hasStopped = ({ cause }: ListedProblem): boolean => cause.startsWith('it stopped');
+    expect(await waitForProblem(system, 'REBUILD_UNFINISHED', hasStopped)).toMatchObject({
       severity: 'ERROR',
       nextStep: { command: `skep ${rebuild}` },
     });
@@ -77,5 +94,9 @@ describe('the obstacles of a rebuild, on simulated engines', () => {
     );
     expect(progress).toMatch(/^\[\d\/\d\] create service broken$/m);
     expect(progress).not.toContain('RUNNING');
+    await waitForProblem(system, 'REBUILD_UNFINISHED', ({ nextStep }) =>
+      nextStep.command.startsWith('skep op wait'),
+    );
+    expect((await listProblems(system)).map(({ kind }) => kind)).not.toContain('AGENT_SILENT');
   });
 });

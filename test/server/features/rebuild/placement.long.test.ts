@@ -21,6 +21,7 @@ describe('the placements of a rebuild, on simulated engines', () => {
       into: 'next',
       confirm: 'test',
       poweredOff: [getHost(0).hostname],
+      startEmpty: ['nightly'],
       ...input,
     });
 
@@ -136,6 +137,7 @@ describe('the placements of a rebuild, on simulated engines', () => {
       'the service failed is missing in test',
       'the service shards is missing in test',
       'test no longer has autolock',
+      `the lost host ${getHost(0).hostname} is still listed`,
       'the lost cluster test-lost is still listed',
     ]);
     await runStep('shards', (command) => command.replace('=NODE', `=${hostname.toUpperCase()}`));
@@ -150,15 +152,18 @@ describe('the placements of a rebuild, on simulated engines', () => {
     await waitForRemaining([
       'the service failed is missing in test',
       'test no longer has autolock',
+      `the lost host ${getHost(0).hostname} is still listed`,
       'the lost cluster test-lost is still listed',
     ]);
     expect(await runStep('failed')).toContain('exit 1');
     await runStep('autolock');
     await waitForRemaining([
       'the service failed is missing in test',
+      `the lost host ${getHost(0).hostname} is still listed`,
       'the lost cluster test-lost is still listed',
     ]);
-    await runStep('still listed');
+    await runStep('lost host');
+    await runStep('lost cluster');
     await waitForRemaining([]);
   });
 });

@@ -360,7 +360,9 @@ describe('rebuildCluster, on simulated engines', () => {
     await problems.waitFor('REBUILD_UNFINISHED');
     await restartServer();
     const { cause, nextStep } = await problems.waitFor('REBUILD_UNFINISHED');
-    expect(cause).toMatch(/did not create shop_migrate; .* constraints of shop_db, .* paused the syncs/);
+    expect(cause).toMatch(
+      /did not create shop_migrate; .* shop_db with other constraints, .* paused the syncs/,
+    );
     expect(nextStep).toEqual({
       text: `In the file of shop, add the constraint ${constraint} to shop_db. Then push it and sync. This runs shop_migrate`,
       command: 'skep stack resume shop && skep repo sync infra shop',
@@ -368,6 +370,7 @@ describe('rebuildCluster, on simulated engines', () => {
     const { cluster } = await system.graphql('{ cluster(id: "test") { stepsAfterRebuild { command } } }');
     expect(cluster.stepsAfterRebuild).toEqual([
       { command: nextStep.command },
+      { command: `skep host forget ${manager.host.hostname}` },
       { command: 'skep cluster forget test-lost' },
     ]);
 
@@ -381,6 +384,28 @@ describe('rebuildCluster, on simulated engines', () => {
     );
     expect(await problems.runStep(nextStep)).toMatchObject({ code: 0 });
     await until(async () => !(await problems.find('REBUILD_UNFINISHED')), 'shop is restored');
+  });
+
+  it('never advises to start the lost manager, and stops it if it returns after its cluster was forgotten', async () => {
+    const skep = createAdminCli(system);
+    const problems = createProblemLog(system, skep);
+    const { hostname } = manager.host;
+    expect((await skep('cluster rebuild test --into test-2 --confirm test')).err).toContain(
+      'test-2 is now named test',
+    );
+    await succeed('forgetCluster', { cluster: fixture.cluster });
+    await problems.waitForNone();
+    expect((await skep('problems')).out).toContain(`skep host forget ${hostname}`);
+
+    await manager.host.start();
+    await manager.agent.start();
+    const { severity, nextStep } = await problems.waitFor('OLD_SWARM_RUNNING');
+    expect([severity, nextStep.command]).toEqual(['ERROR', `skep swarm leave --force --host ${hostname}`]);
+    await until(async () => (await listClusters()).length === 2, 'the old swarm is discovered');
+    expect(await problems.runStep(nextStep)).toMatchObject({ code: 0 });
+    await problems.waitForNone();
+    expect((await createEngineApi(manager.host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
+    expect(await skep(`cluster forget ${fixture.cluster}`)).toMatchObject({ code: 0 });
   });
 
   it('stores neither the secret nor a readable driver option', async () => {

@@ -78,7 +78,7 @@ describe('all managers are lost, on simulated engines', () => {
     await expect(system.graphql('{ stacks(cluster: "test") { name } }')).rejects.toThrow(/no manager/);
     await expect(system.graphql('{ services(cluster: "test") { stale } }')).rejects.toThrow(/no manager/);
     const output = await pasteOrFail(shell, 'skep service ls; skep stack ls; skep service inspect shop_web');
-    expect(output.match(/showing the last known state/g)).toHaveLength(3);
+    expect(output.match(/showing the last known state, as of [\d-]+ \d\d:\d\d UTC/g)).toHaveLength(3);
     expect(output).toMatch(/shop_web +replicated +2\/2/);
     expect(output).toContain(`PASSWORD=${envValue}`);
     expect(await pasteOrFail(shell, 'skep service logs shop_web.1')).toContain('hello from web');

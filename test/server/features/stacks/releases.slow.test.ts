@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesForConcurrentTests, enginesLabel } from '../../../support/engines.ts';
 import { gracefulCommand } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import {
   crashingService,
   listWarningCodes,
@@ -186,6 +187,24 @@ describe.concurrent(`the target of a rollback, on ${enginesLabel}`, () => {
     await lab.perform('rollbackService', { cluster: lab.cluster, service: 'half_web' });
     expect(await lab.rollBack('half')).toMatchObject(succeeded);
     expect([await lab.listReleases('half_web'), await lab.listReleases('half_api')]).toEqual([['1'], ['1']]);
+  });
+
+  it('is shown with an update by docker that Swarm has rolled back, until the next deployment', async () => {
+    const skep = createAdminCli(lab.system);
+    await lab.deploy('undone', { web: service('1') });
+    await lab.changeWithDocker('undone_web', (spec) => {
+      spec.TaskTemplate.ContainerSpec.Command = ['sh', '-c', 'sleep 20; exit 3'];
+      spec.UpdateConfig = { FailureAction: 'rollback', Monitor: 60e9 };
+    });
+    await waitForUpdate('undone_web', 'rollback_completed');
+    const warning = /undone: The update of undone_web failed; Swarm rolled it back. Cause: .*exit code 3/;
+    await until(async () => warning.test((await skep('stack ls')).err), 'the rollback is shown');
+    expect((await skep('stack history undone')).err).toMatch(warning);
+    expect((await skep('audit --summary --stack undone')).out).toMatch(
+      /Swarm +rolled back the failed update of undone_web/,
+    );
+    await lab.deploy('undone', { web: service('1') });
+    expect((await skep('stack ls')).err).not.toContain('undone');
   });
 
   it('is not a release that crashes from its start', async () => {

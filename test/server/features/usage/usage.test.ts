@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { rmSync, statfsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
 import { scrape } from '../../../support/metrics.ts';
 import { createService, listTasks } from '../../../support/services.ts';
 import { createAdminCli } from '../../../support/skep.ts';
@@ -159,5 +160,26 @@ describe('usage on simulated engines', () => {
         cause: expect.stringContaining('/var/lib/docker (ELOOP)'),
       },
     ]);
+  });
+
+  it('reports neither the figures nor the tasks of a machine that is off as current', async () => {
+    const { host, agent, hostId } = at(system.members, 1);
+    await createService(at(system.members, 0).host, { name: 'monitor', mode: { Global: {} } });
+    const printTasks = async (): Promise<string> => (await createAdminCli(system)('service ps monitor')).out;
+    await until(async () => (await printTasks()).match(/Running \d/g)?.length === 3, 'its tasks run');
+    await system.withFrozenClock(async () => {
+      expect(await usageOf(1)).not.toBeNull();
+      await agent.stop();
+      await until(
+        async () =>
+          (await system.graphql(`{ host(id: "${hostId}") { status } }`)).host.status === 'DISCONNECTED',
+        'its agent is gone',
+      );
+      expect(await usageOf(1)).toBeNull();
+    });
+    await host.powerOff();
+    const notKnown = new RegExp(`${host.hostname} .*Not known since [\\d: -]+ UTC`);
+    await until(async () => notKnown.test(await printTasks()), 'its task is not known');
+    expect((await printTasks()).match(/Running \d/g)).toHaveLength(2);
   });
 });
