@@ -113,7 +113,8 @@ const findSlowSeries = (service: Service, ended: readonly Task[]): Series | null
 };
 
 /** A task also ends with these codes when its engine or its machine stops. */
-const stopExitPattern = /non-zero exit \((?:143|255)\)/;
+const mayHaveBeenStopped = ({ error, endedByOomKill }: Task): boolean =>
+  !endedByOomKill && /non-zero exit \((?:137|143|255)\)$/.test(error ?? '');
 
 /** The second crash of a slow loop. A task that fails at its start may only have waited for another service. */
 const findRepeatedCrash = (ended: readonly Task[]): Series | null => {
@@ -122,7 +123,7 @@ const findRepeatedCrash = (ended: readonly Task[]): Series | null => {
     (task) =>
       hasFailed(task) &&
       !wasLostInRestart(task) &&
-      !stopExitPattern.test(task.error ?? '') &&
+      !mayHaveBeenStopped(task) &&
       getLifetimeMs(task) > minStableMs,
   );
   const [last, previous] = tasks;

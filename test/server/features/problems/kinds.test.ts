@@ -1,9 +1,16 @@
 // The problems of servers, periodic services and one-time services over time.
 import { expect, it } from 'vitest';
+import { findRestartLoop } from '../../../../server/features/problems/detect-restart-loops.ts';
 import { detectServiceProblems } from '../../../../server/features/problems/detect-services.ts';
 import { createProblemTracker } from '../../../../server/features/problems/lifecycle.ts';
 import type { Problem } from '../../../../server/features/problems/problem.ts';
-import { observeService, type ServiceOptions, toDate } from '../../../support/task-history.ts';
+import {
+  buildService,
+  observeService,
+  parseHistory,
+  type ServiceOptions,
+  toDate,
+} from '../../../support/task-history.ts';
 
 /** The task history at each second at which the problems are refreshed. */
 type Timeline = Record<number, string>;
@@ -217,4 +224,17 @@ it('reports a bad release as one problem with one severity, and offers the rollb
 it('dates an outage from its own failure, not from one that the service had recovered from', async () => {
   const problems = await play({}, { 402: 'ready 400 400, failed 103 400, failed 100 103' });
   expect(problems).toMatchObject([{ since: toDate(400) }]);
+});
+
+it.each([
+  [1, true],
+  [137, false],
+  [143, false],
+  [255, false],
+])('counts two exits with code %i as a loop: %s', (code, isLoop) => {
+  const tasks = parseHistory('running 260 265, failed 130 260, failed 0 130').map((task) => ({
+    ...task,
+    error: task.error && `task: non-zero exit (${code})`,
+  }));
+  expect(findRestartLoop(buildService({}), tasks, toDate(300)) !== null).toBe(isLoop);
 });
