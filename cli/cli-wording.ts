@@ -56,6 +56,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   removeStack: 'stack rm',
   renameCluster: 'cluster rename',
   renameHost: 'host rename',
+  replaceHost: 'host replace',
   resumeMaintenance: 'maintenance resume',
   resumeStack: 'stack resume',
   revealJoinToken: 'swarm join-token',

@@ -181,7 +181,7 @@ export const fetchAllHosts = (session: Session): Promise<HostFieldsFragment[]> =
   fetchAllPages(async (after) => (await session.request(HostsDocument, { filter: null, after })).hosts);
 
 /** A name is unique, so it wins over the hostname of another machine. A retired host makes no hostname ambiguous. */
-const pickHost = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment => {
+export const pickHost = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment => {
   const exact = hosts.find(({ id }) => id === name) ?? hosts.find((host) => host.name === name);
   if (exact) return exact;
   const hasActiveMatch = hosts.some(

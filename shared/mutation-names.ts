@@ -55,6 +55,7 @@ export type MutationName =
   | 'removeStack'
   | 'renameCluster'
   | 'renameHost'
+  | 'replaceHost'
   | 'resumeMaintenance'
   | 'resumeStack'
   | 'revealJoinToken'

@@ -25,7 +25,8 @@ export const permissions = {
   'host:leave': 'Let hosts leave their cluster.',
   'host:preflight': 'Check ports between hosts (preflight).',
   'host:enrol': 'Create, see and revoke enrolments for new hosts.',
-  'host:update': 'Rename, update, revoke and forget hosts.',
+  'host:update':
+    'Rename, update, revoke and forget hosts. Replacing one also needs the permission of each step.',
   'host:prune': 'Remove stopped containers, unused images, build cache and volumes from hosts.',
   'cluster:init': 'Create clusters.',
   'cluster:update': 'Adopt, rename, change and forget clusters, and unlock their managers.',

@@ -41,6 +41,7 @@ const slices = [
   'features/maintenance',
   'features/what-if',
   'features/recovery',
+  'features/replacement',
   'features/problems',
   'features/undo',
   'features/webhooks',

@@ -24,6 +24,7 @@ import type { Session } from '../session.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
 import { addHostInspect, formatHostStatus } from './host-inspect.ts';
+import { addHostReplace } from './host-replace.ts';
 
 const columns: Column<HostFieldsFragment>[] = [
   ['ID', ({ id }) => id],
@@ -256,5 +257,6 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       return runAction(session, ReleaseHostDocument, { id, engine }, options, () => [name]);
     },
   );
+  addHostReplace(runtime, host);
   addHostDisk(runtime, host);
 };

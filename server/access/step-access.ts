@@ -43,7 +43,7 @@ const commandRequirements: readonly (readonly [RegExp, Requirement])[] = [
   [/^swarm leave\b/, inCluster('host:leave')],
   [/^swarm init\b/, inCluster('cluster:init')],
   [/^(?:host (?:add|enrol|release)|enrolment)\b/, inCluster('host:enrol')],
-  [/^host (?:update|rename|revoke|forget)\b/, inCluster('host:update')],
+  [/^host (?:update|rename|replace|revoke|forget)\b/, inCluster('host:update')],
   [/^host prune\b/, inCluster('host:prune')],
   [/^preflight\b/, inCluster('host:preflight')],
   [/^network create\b/, inCluster('network:write')],

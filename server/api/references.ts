@@ -34,7 +34,14 @@ const referenceKinds: ReadonlyMap<string, 'cluster' | 'host'> = new Map([
   ...['cluster', 'clusters', 'cluster.id', 'ClusterFilter.ids', 'RebuildClusterInput.into'].map(
     (key) => [key, 'cluster'] as const,
   ),
-  ...['host', 'hosts', 'host.id', 'HostFilter.ids'].map((key) => [key, 'host'] as const),
+  ...[
+    'host',
+    'hosts',
+    'host.id',
+    'HostFilter.ids',
+    'ReplaceHostInput.hostId',
+    'ReplaceHostInput.replacementId',
+  ].map((key) => [key, 'host'] as const),
   ...['Rename', 'Revoke', 'Release', 'Forget'].map((verb) => [`${verb}HostInput.id`, 'host'] as const),
 ]);
 /** These destroy state, so the caller must name the cluster. */

@@ -25,6 +25,7 @@ import '../features/rebalance/schema.ts';
 import '../features/adoption/schema.ts';
 import '../features/what-if/schema.ts';
 import '../features/rebuild/schema.ts';
+import '../features/replacement/schema.ts';
 import '../features/recovery/schema.ts';
 import '../features/problems/schema.ts';
 import '../features/undo/schema.ts';

@@ -39,8 +39,8 @@ import { createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
 import { createRegistries } from './registries/saved.ts';
 import { getCachedImpactState } from './services/impact-state.ts';
+import { checkNodeChange } from './services/inventory/empty-start-warnings.ts';
 import { createDataTracker } from './services/inventory/tracker.ts';
-import { checkWaitingTasks } from './services/inventory/waiting-tasks.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
@@ -156,7 +156,7 @@ export const openSwarm = async ({
   const workload = createWorkloadReader({
     getLastObserved: (cluster) => getCachedImpactState(state, cluster),
     readAnonymousData: dataTracker.readAnonymousData,
-    checkWaitingTasks: (...args) => checkWaitingTasks(dataTracker, ...args),
+    checkWaitingTasks: (...args) => checkNodeChange({ hosts, clusters, state, dataTracker }, ...args),
     clusters,
     managers,
     commands,

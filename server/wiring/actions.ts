@@ -53,6 +53,7 @@ import { rebalanceClusterAction } from '../features/rebalance/rebalance.ts';
 import type { RebuildDeps } from '../features/rebuild/deps.ts';
 import { rebuildClusterAction } from '../features/rebuild/rebuild.ts';
 import { isReplacedCluster } from '../features/recovery/lost-hosts.ts';
+import { replaceHostAction } from '../features/replacement/replace.ts';
 import { approveStackAction } from '../features/stacks/approvals/approve.ts';
 import { revokeStackApprovalsAction } from '../features/stacks/approvals/revoke.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
@@ -123,6 +124,7 @@ import { removeSecretOrConfigAction } from '../swarm/secrets/remove.ts';
 import { acceptDataMoveAction } from '../swarm/services/accept-move.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
 import type { ServicesDeps } from '../swarm/services/deps.ts';
+import { warnAboutJoinData } from '../swarm/services/inventory/join-data-warnings.ts';
 import type { DataTracker } from '../swarm/services/inventory/tracker.ts';
 import {
   removeRegistryCredentialsAction,
@@ -189,6 +191,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     revokeHostAction(deps),
     releaseHostAction(deps),
     forgetHostAction(deps),
+    replaceHostAction(deps),
     updateAgentsAction(deps),
     pruneHostsAction(deps),
     preflightAction(deps),
@@ -207,7 +210,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     withCopyCheck(deps, setNodeAvailabilityAction(deps)),
     withCopyCheck(deps, drainNodesAction(deps)),
     withCopyCheck(deps, updateNodeLabelsAction(deps)),
-    withCopyCheck(deps, joinHostsAction(deps)),
+    withCopyCheck(deps, joinHostsAction({ ...deps, warnAboutJoinData: warnAboutJoinData.bind(null, deps) })),
     leaveSwarmAction(
       {
         ...deps,

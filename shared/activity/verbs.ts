@@ -63,6 +63,7 @@ const mutationVerbs: Readonly<Record<MutationName, Verb>> = {
   removeStack: ['remove', 'removing', 'removed', 'the stack {}'],
   renameCluster: ['rename', 'renaming', 'renamed', 'the cluster {}'],
   renameHost: ['rename', 'renaming', 'renamed', 'the host {}'],
+  replaceHost: ['replace', 'replacing', 'replaced', 'the host {}'],
   resumeMaintenance: ['resume', 'resuming', 'resumed', 'the maintenance'],
   resumeStack: ['resume', 'resuming', 'resumed', 'the syncs of {}'],
   revealJoinToken: ['read', 'reading', 'read', 'a join token'],
@@ -198,6 +199,8 @@ export const describeAction = (action: string, targets: readonly Target[], tense
     return `${switchVerbs[tense]} ${formatTargetNames(services)} to the new ${formatEnum(version.kind)} ${version.name}`;
   const [base, doing, done, template = '{}'] = verbs[action] ?? ['run', 'running', 'ran', `${action} on {}`];
   const verb = { base, doing, done }[tense];
+  if (action === 'replaceHost' && targets.length === 2)
+    return `${verb} the host ${targets.map(({ name }) => name).join(' with ')}`;
   const names = isStackAction(action) ? inferStackName(targets) : formatTargetNames(targets);
   // A denied request has no targets, and a refused one may have only the id of an object that is gone.
   if (names === '' || (template !== '{}' && uuidPattern.test(names)))

@@ -1,5 +1,5 @@
-// Runs a step of a fleet document, undo or rebuild as a child operation. The child is started once, and is found
-// by its idempotency key after a restart.
+// Runs a step of a fleet document, undo, rebuild or replacement as a child operation. The child is started once, and is
+// found by its idempotency key after a restart.
 import { hash } from 'node:crypto';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -38,7 +38,11 @@ const toIdempotencyKey = ({ id }: Operation, key: string): string => {
   return fullKey.length <= maxKeyLength ? fullKey : `${id}:${hash('sha256', key)}`;
 };
 
-const parentNouns: Readonly<Record<string, string>> = { undoOperation: 'undo', rebuildCluster: 'rebuild' };
+const parentNouns: Readonly<Record<string, string>> = {
+  undoOperation: 'undo',
+  rebuildCluster: 'rebuild',
+  replaceHost: 'replacement',
+};
 
 const formatChildReason = ({ id, action, reason }: Operation): string => {
   const parent = `${parentNouns[action] ?? 'fleet'} ${id}`;

@@ -134,8 +134,10 @@ const restartPattern =
 const findRisks = async (context: Context, { kind, subject }: Finding, step: NextStep): Promise<string[]> => {
   const command = step.command ?? '';
   // The steps of these problems are about the data, and explain themselves.
-  if (kind === 'DATA_LEFT_BEHIND' || kind === 'ANONYMOUS_DATA') return [];
-  if (/^skep (?:decommission|node rm) /.test(command)) return findRemovalRisks(context, subject);
+  if (kind === 'DATA_LEFT_BEHIND' || kind === 'ANONYMOUS_DATA' || kind === 'REPLACEMENT_WITHOUT_DATA')
+    return [];
+  if (/^skep (?:decommission|node rm) /.test(command))
+    return findRemovalRisks(context, { ...subject, id: step.view?.ref ?? subject.id });
   if (restartPattern.test(command)) return findUpdateRisks(context, subject.id);
   return step.mutation ? findNodeRisks(context, step.mutation) : [];
 };

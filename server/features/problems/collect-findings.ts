@@ -41,6 +41,7 @@ import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
 import { detectUnfinishedRebuilds, refineForRebuilds } from './detect-rebuilds.ts';
+import { addReplacementFindings } from './detect-replacements.ts';
 import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
@@ -194,7 +195,8 @@ export const createFindingCollector = (
     const refined = (await refineRollbacks(sources, findings)).map((finding) =>
       refineOutage(sources, finding),
     );
-    const withSyncs = addSyncFindings(sources, followed, operations, refined);
+    const withReplacements = addReplacementFindings(sources, refined);
+    const withSyncs = addSyncFindings(sources, followed, operations, withReplacements);
     const all = detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
     return refineForRebuilds(sources, operations, all);
   };
@@ -222,7 +224,8 @@ export const createFindingCollector = (
     const wasRead = cluster.observedAt !== null && cluster.observedAt > startedAt;
     if (subject.kind === 'CLUSTER') return !wasRead && !cluster.readError;
     if (!wasRead || cluster.readError) return true;
-    return subject.kind === 'SERVICE' && state.readAt(cluster.id).tasks === null;
+    const needsTasks = subject.kind === 'SERVICE' || kind === 'REPLACEMENT_WITHOUT_DATA';
+    return needsTasks && state.readAt(cluster.id).tasks === null;
   };
 
   return {

@@ -6,7 +6,7 @@ import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { matchesAllConstraints, matchesConstraint } from '../../swarm/nodes/constraints.ts';
-import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
+import { formatLocalData, formatMount } from '../../swarm/nodes/impact/local-data.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import { type DataHome, findHomeNode } from '../../swarm/services/inventory/homes.ts';
@@ -17,6 +17,8 @@ import type { Finding } from './problem.ts';
 const swapGraceMs = 30_000;
 
 const listNames = (names: readonly string[]): string => formatNames([...new Set(names)], 3);
+
+const isOnNamesake = ({ hostname, move }: DataHome): boolean => move?.hostname === hostname;
 
 /** Docker cannot tie one replica to a node, but it starts a replacement on the node with the fewest replicas. */
 const suggestReplicaReturn = (
@@ -81,6 +83,12 @@ const suggestWayBack = (
 ): NextStep => {
   const leftBehind = homes.filter(({ move }) => move !== null);
   const gone = leftBehind.filter((home) => !findHomeNode(cluster, home)).map(({ hostname }) => hostname);
+  // A join would bring back nothing: the machine with that hostname is the one without the data.
+  if (gone.length > 0 && leftBehind.every(isOnNamesake))
+    return nextStep(
+      `Stop ${service.name}, restore its data on ${listNames(gone)} from a backup, and start it again`,
+      sh`skep service scale ${`${service.name}=0`}`,
+    );
   if (gone.length > 0)
     return nextStep(`Join ${listNames(gone)} to the swarm again, or restore the data from a backup`);
   const targets = [...new Set(homes.flatMap((home) => findHomeNode(cluster, home) ?? []))];
@@ -120,7 +128,7 @@ const suggestWayBack = (
   const prerequisite = inactive[0] && down.length === 0 ? stepView('NODE_ACTIVATION', inactive[0].id) : null;
   return nextStep(
     down.length > 0
-      ? `When ${listNames(down)} is up again, move it back (if you do it now, ${service.name} stops until then)`
+      ? `When ${leftBehind.every(isOnNamesake) ? 'the earlier ' : ''}${listNames(down)} is up again, move it back (if you do it now, ${service.name} stops until then)`
       : 'Move it back',
     commands.join(' && '),
     commands.length === 1 && down.length === 0
@@ -143,6 +151,9 @@ export const detectDataProblems = (
   const isPast = moves.every((move) => move.isPast);
   const summary = isPast ? 'may run without its data' : 'runs without its data';
   const places = listNames(moves.map(({ hostname }) => hostname));
+  const change = leftBehind.every(isOnNamesake)
+    ? `it started on another machine named ${places}, which lacks the ${listNames(leftBehind.map(formatMount))} of the earlier one`
+    : `it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}`;
   return [
     {
       kind: 'DATA_LEFT_BEHIND',
@@ -152,7 +163,7 @@ export const detectDataProblems = (
       what: `${name} ${summary}`,
       summary,
       since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
-      cause: `${isPast ? 'according to its earlier tasks, ' : ''}it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}. What it writes now stays on ${places}`,
+      cause: `${isPast ? 'according to its earlier tasks, ' : ''}${change}. What it writes now stays on ${places}`,
       next: suggestWayBack(cluster, service, homes, tasks),
       destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
       alternative: nextStep('Accept the move', sh`skep service accept-move ${name}`, {

@@ -39,6 +39,9 @@ export const problemKinds = {
   NODE_DISCONNECTED: 'The managers do not know the state of a node.',
   NODE_STALE: 'A host joined again as another node, and its old node is still listed.',
   NODE_COPIED: 'Several hosts report the same node, because a machine was copied. Its tasks run on each.',
+  HOST_REPLACED: 'A new host has the hostname of one that is gone, and seems to be its replacement.',
+  REPLACEMENT_WITHOUT_DATA:
+    'A replacement takes no tasks, because a service would start there without its data.',
   MANAGER_ADDRESS_CHANGED: 'The only manager has a new address, so the other nodes do not reach it.',
   GOSSIP_BROKEN: 'Nodes do not exchange the state of overlay networks (port 7946).',
   DATA_PATH_BLOCKED: 'A preflight found the port of overlay networks blocked between nodes.',

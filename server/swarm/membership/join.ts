@@ -15,13 +15,11 @@ import { readJoinToken } from '../clusters/actions/join-tokens.ts';
 import { anyValue, joinedPath } from '../clusters/changes/attribution.ts';
 import { setAvailability, toEngineAvailability } from '../nodes/availability.ts';
 import { updateLabels } from '../nodes/labels.ts';
-import type { NodeEffectDeps } from '../nodes/node-effect.ts';
 import { orderPromotions, sortTargets } from '../nodes/roles.ts';
-import type { MembershipDeps } from './deps.ts';
 import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
 import { listMembers, updateMember } from './repeated-join.ts';
 import { resolveJoin } from './resolve-join.ts';
-import { validateJoin } from './validate-join.ts';
+import { type JoinDeps, validateJoin } from './validate-join.ts';
 
 /**
  * A join responds in 0.1 to 0.7 seconds, or in 20 with a wrong address. The node then appears within a
@@ -34,7 +32,7 @@ const toJoinStep = (hostId: string): string => `join:${hostId}`;
 
 export const joinHostsMutation = defineMutation('joinHosts', 'host:join', joinInputSchema);
 
-export const joinHostsAction = (deps: MembershipDeps & NodeEffectDeps) => {
+export const joinHostsAction = (deps: JoinDeps) => {
   const { clusters, hosts, commands, read } = deps;
 
   /**

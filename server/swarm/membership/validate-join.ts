@@ -39,6 +39,12 @@ import {
   warnAboutMember,
 } from './repeated-join.ts';
 
+export type JoinDeps = MembershipDeps &
+  NodeEffectDeps & {
+    /** Warns about the services that would start without their data on the hosts that are not members yet. */
+    warnAboutJoinData(plan: JoinPlan, joining: readonly JoiningHost[]): Promise<Warning[]>;
+  };
+
 const checkCanJoin = (deps: MembershipDeps, host: Host): void => {
   // The last report of a host that is offline may be outdated, and it could not leave a swarm.
   if (host.status === 'DISCONNECTED' || host.report?.swarm?.localState !== 'ACTIVE')
@@ -132,7 +138,7 @@ const validateMemberPromotions = async (
 };
 
 export const validateJoin = async (
-  deps: MembershipDeps & NodeEffectDeps,
+  deps: JoinDeps,
   plan: JoinPlan,
   operation: Operation,
 ): Promise<ValidationWithEffect> => {
@@ -168,7 +174,7 @@ export const validateJoin = async (
   guards.push(...(await validateMemberPromotions(deps, id, promoted)));
   const newNodes = await validateNewNodes(deps, plan, operation, state, joining);
   guards.push(...newNodes.guards);
-  warnings.push(...newNodes.warnings);
+  warnings.push(...newNodes.warnings, ...(await deps.warnAboutJoinData(plan, joining)));
   predictUnchanged(
     operation,
     members.filter((member) => !needsChange(member)).map(({ host }) => host),

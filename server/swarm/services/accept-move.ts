@@ -15,8 +15,10 @@ export const acceptDataMoveMutation = defineMutation(
 );
 
 export const acceptDataMoveAction = (deps: ServicesDeps & { dataTracker: DataTracker }) => {
-  const listLeftBehind = (clusterId: string, serviceId: string) =>
-    (deps.dataTracker.listHomes(clusterId).get(serviceId) ?? []).filter(({ move }) => move !== null);
+  const listLeftBehind = (clusterId: string, serviceId: string) => [
+    ...(deps.dataTracker.listHomes(clusterId).get(serviceId) ?? []).filter(({ move }) => move !== null),
+    ...deps.dataTracker.listLostData(requireCluster(deps.clusters, clusterId), serviceId),
+  ];
   return defineAction({
     ...acceptDataMoveMutation,
     affectsTasks: false,
@@ -40,7 +42,7 @@ export const acceptDataMoveAction = (deps: ServicesDeps & { dataTracker: DataTra
           leftBehind.map((home) => ({
             path: 'data',
             old: formatLocalData(home),
-            new: formatLocalData({ ...home, ...home.move }),
+            new: home.move && formatLocalData({ ...home, ...home.move }),
           })),
         );
       }),

@@ -428,6 +428,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'cluster:update',
       selection: `renameCluster(input: { cluster: "nosuch", name: "x", ${dryRun} }) ${operation}`,
     },
+    replaceHost: {
+      permission: 'host:update',
+      selection: `replaceHost(input: { hostId: "nosuch", replacementId: "other", ${dryRun} }) ${operation}`,
+    },
     renameHost: {
       permission: 'host:update',
       selection: `renameHost(input: { id: "nosuch", name: "x", ${dryRun} }) ${operation}`,

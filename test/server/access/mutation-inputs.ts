@@ -109,6 +109,7 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   removeNodes: ({ node }) => ({ nodes: [node], force: true }),
   renameCluster: ({ cluster }) => ({ cluster, name: 'new' }),
   renameHost: ({ host }) => ({ id: host, name: 'new' }),
+  replaceHost: ({ host }) => ({ hostId: host, replacementId: host }),
   resumeMaintenance: ({ operation }) => ({ operation }),
   revealJoinToken: ({ cluster }) => ({ cluster, role: 'WORKER' }),
   revealUnlockKey: ({ cluster }) => ({ cluster }),

@@ -601,6 +601,18 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       input: ({ hosts }) => ({ id: hosts.free }),
     },
     {
+      mutation: 'replaceHost',
+      code: 'NOT_FOUND',
+      of: 'a host that is not there',
+      input: ({ hosts }) => ({ hostId: unknownId, replacementId: hosts.free }),
+    },
+    {
+      mutation: 'replaceHost',
+      code: 'HOST_CONNECTED',
+      of: 'a host whose agent is connected',
+      input: ({ hosts }) => ({ hostId: hosts.worker, replacementId: hosts.free }),
+    },
+    {
       mutation: 'forgetHost',
       code: 'HOST_CONNECTED',
       of: 'a host whose agent is connected',
@@ -768,6 +780,8 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
 
 /** The codes that other files test, such as quorum.test.ts, operations/ and access/. */
 export const codesTestedElsewhere: Record<string, readonly string[]> = {
+  // test/server/features/replacement/; the last three are warnings.
+  replaceHost: ['NODE_NOT_DOWN', 'HOST_OFFLINE', 'LOCAL_DATA', 'DATA_STAYS', 'WAS_MANAGER'],
   // test/server/features/rebuild/
   rebuildCluster: ['CLUSTER_NOT_EMPTY', 'LOCAL_DATA', 'STALE_NETWORK'],
   // stacks/deploy.slow.test.ts; STACK_FILE is a warning.

@@ -5,6 +5,7 @@ import { useSituation } from '../frame/situation.tsx';
 import { CreateSwarmDialog } from '../hosts/create-swarm-dialog.tsx';
 import { ReleaseDialog, RenameDialog } from '../hosts/host-dialogs.tsx';
 import { JoinDialog } from '../hosts/join-dialog.tsx';
+import ReplaceDialog from '../hosts/replace-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { StartMaintenanceDialog } from '../maintenance/start-dialog.tsx';
 import { PreflightDialog } from '../readiness/check-dialog.tsx';
@@ -91,6 +92,13 @@ export const useMachineMenu = (
         disabledReason: checkPermission('host:update'),
         onChoose: () => openDialog((close) => <RenameDialog host={onlyHost} onClose={close} />),
       },
+      onlyHost &&
+        onlyHost.status !== 'CONNECTED' && {
+          title: 'Replace…',
+          text: 'A new host takes its place',
+          disabledReason: checkPermission('host:update'),
+          onChoose: () => openDialog((close) => <ReplaceDialog hostId={onlyHost.id} onClose={close} />),
+        },
       onlyHost?.quarantine && {
         title: 'Release from quarantine',
         disabledReason: checkPermission('host:enrol'),

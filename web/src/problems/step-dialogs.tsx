@@ -1,10 +1,12 @@
 // The steps of problems that have a dialog of their own. They are rare, so they are not part of the first load.
 import type { ReactNode } from 'react';
 import type { Permission } from '../../../shared/permissions.ts';
+import type { Role } from '../clusters/roles.ts';
 import { lazyComponent } from '../frame/lazy-component.tsx';
 import type { ProblemStep, StepOrigin } from './step-link.ts';
 
 const RecoveryDialog = lazyComponent(() => import('../clusters/recovery-dialog.tsx'));
+const ReplaceDialog = lazyComponent(() => import('../hosts/replace-dialog.tsx'));
 const RollbackStackDialog = lazyComponent(() => import('../stacks/rollback-dialog.tsx'));
 const UnlockDialog = lazyComponent(() => import('../clusters/unlock-dialog.tsx'));
 const UnlockKeyDialog = lazyComponent(() => import('../clusters/unlock-key-dialog.tsx'));
@@ -15,6 +17,14 @@ export const findStepDialog = (
   { mutation, view }: ProblemStep,
   { clusterId }: StepOrigin,
 ): StepDialog | null => {
+  if (mutation?.name === 'replaceHost') {
+    const input = mutation.input as { hostId: string; replacementId: string; role: Role };
+    return {
+      label: 'Replace',
+      permission: 'host:update',
+      render: (close) => <ReplaceDialog {...input} onClose={close} />,
+    };
+  }
   if (clusterId === null) return null;
   if (mutation?.name === 'unlockHosts') {
     const { hosts } = mutation.input as { hosts: string[] };

@@ -20,7 +20,7 @@ import {
   updateHomes,
 } from './homes.ts';
 import type { Inventory, InventoryChange } from './inventory.ts';
-import { createRecord, type DataRecord } from './record.ts';
+import { createRecord, type DataRecord, holdsLocalData } from './record.ts';
 
 type Deps = ResourceDeps & { state: SwarmState; inventory: Inventory; clock: Clock };
 
@@ -167,8 +167,22 @@ export const createServiceFollower = (deps: Deps) => {
     for (const [id, { clusterId }] of started) if (!state.hasService(clusterId, id)) started.delete(id);
   };
 
-  /** Makes the places of the service's running tasks its homes. The data that they left stays in the inventory. */
-  const acceptMove = async (clusterId: string, serviceId: string): Promise<void> => {
+  /** Returns the service's data on machines that are neither nodes nor hosts any longer, and that no task has left. */
+  const listLostData = ({ id, nodes }: Cluster, serviceId: string): DataRecord[] =>
+    inventory
+      .listOfService(id, serviceId)
+      .filter((record) => holdsLocalData(record) && record.move === null)
+      .filter(({ nodeId, hostId }) => !nodes.has(nodeId) && !deps.hosts.find(hostId ?? ''));
+
+  /**
+   * Makes the places of the service's running tasks its homes, and gives up its lost data. The data that they left
+   * stays in the inventory.
+   */
+  const acceptMove = async (cluster: Cluster, serviceId: string): Promise<void> => {
+    const clusterId = cluster.id;
+    const givenUp = listLostData(cluster, serviceId).map(
+      (record): DataRecord => ({ ...record, role: 'OTHER', isExempt: true }),
+    );
     const saved = (inventory.listHomes(clusterId).get(serviceId) ?? []).flatMap((home): DataRecord[] => {
       if (!home.move) return [];
       const { kind, slot, mount, serviceName } = home;
@@ -178,10 +192,10 @@ export const createServiceFollower = (deps: Deps) => {
         createRecord({ clusterId, serviceId, serviceName, kind, slot, mount, nodeId, hostname, source }),
       ];
     });
-    await inventory.apply({ saved });
+    await inventory.apply({ saved: [...saved, ...givenUp] });
     const service = state.service(clusterId, serviceId);
     if (service) examined.delete(service);
   };
 
-  return { examineCluster, acceptMove };
+  return { examineCluster, listLostData, acceptMove };
 };

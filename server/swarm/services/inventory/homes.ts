@@ -9,6 +9,8 @@ import { hasNotEnded, isRunning, type Task } from '../../nodes/tasks.ts';
 
 /** A volume or bind source on the node where a slot of a service has used it. */
 export type DataHome = LocalData & {
+  /** The host outlives the ids of its node and cluster. Null or absent if the node has no agent. */
+  hostId?: string | null;
   slot: number | null;
   /** The mount's source in the spec, before templates are expanded. */
   mount: string;
@@ -21,10 +23,12 @@ export type DataHome = LocalData & {
   move: { nodeId: string; hostname: string; source: string; at: string; isPast?: true } | null;
 };
 
+type HostedNode = NodeObservation & { hostId?: string | null };
+
 export type HomeContext = {
   service: ImpactService;
   tasks: readonly Task[];
-  nodes: ReadonlyMap<string, NodeObservation>;
+  nodes: ReadonlyMap<string, HostedNode>;
   resources: ReadonlyMap<string, HostResources>;
 };
 
@@ -56,8 +60,18 @@ const listPlaces = ({ service, nodes, resources }: HomeContext, task: Task): Dat
     .map(({ kind, source: mount }) => {
       const source = expandSource(mount, { service, node, slot: task.slot });
       const isShared = getReportedSharing({ kind, source }, resources.get(node.id));
-      const { id: nodeId, hostname } = node;
-      return { kind, source, nodeId, hostname, slot: task.slot, mount, isShared, move: null };
+      const { id: nodeId, hostname, hostId } = node;
+      return {
+        kind,
+        source,
+        nodeId,
+        hostname,
+        ...(hostId && { hostId }),
+        slot: task.slot,
+        mount,
+        isShared,
+        move: null,
+      };
     });
 };
 
@@ -65,11 +79,17 @@ const listPlaces = ({ service, nodes, resources }: HomeContext, task: Task): Dat
 export const listCurrentPlaces = (context: HomeContext): DataHome[] =>
   context.tasks.filter(isRunning).flatMap((task) => listPlaces(context, task));
 
-/** A host that joins again gets a new node id, and keeps its volumes. */
+/**
+ * A host that joins again gets a new node id, and keeps its volumes. A blank machine can have the same hostname, so
+ * that decides only for a machine without an agent.
+ */
+const isSameMachine = (home: DataHome, other: Pick<DataHome, 'hostId' | 'hostname'>): boolean =>
+  home.hostId ? home.hostId === other.hostId : home.hostname === other.hostname;
+
 export const isSamePlace = (home: DataHome, place: DataHome, nodes: HomeContext['nodes']): boolean =>
   home.source === place.source &&
   (home.nodeId === place.nodeId ||
-    (home.hostname === place.hostname && nodes.get(home.nodeId)?.status.state !== 'READY'));
+    (isSameMachine(home, place) && nodes.get(home.nodeId)?.status.state !== 'READY'));
 
 /** Whether neither the place nor its slot has a home yet. */
 export const isNewPlace = (
@@ -81,16 +101,15 @@ export const isNewPlace = (
     (home) => isSamePlace(home, place, nodes) || (home.slot === place.slot && home.mount === place.mount),
   );
 
-/** A host that has joined again is another node with the same name. */
+/** A host that has joined again is another node. */
 export const findHomeNode = (
   { nodes }: Pick<HomeContext, 'nodes'>,
-  { nodeId, hostname }: DataHome,
+  home: DataHome,
 ): NodeObservation | undefined => {
-  const original = nodes.get(nodeId);
+  const original = nodes.get(home.nodeId);
   if (original?.status.state === 'READY') return original;
   return (
-    [...nodes.values()].find((node) => node.hostname === hostname && node.status.state === 'READY') ??
-    original
+    [...nodes.values()].find((node) => isSameMachine(home, node) && node.status.state === 'READY') ?? original
   );
 };
 

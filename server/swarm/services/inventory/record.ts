@@ -7,7 +7,6 @@ import type { DataHome } from './homes.ts';
 export type DataRecord = DataHome & {
   id: string;
   clusterId: string;
-  /** The host outlives the ids of its node and cluster. Null if the node has no agent. */
   hostId: string | null;
   /** The service may have been removed. Null if Skep has seen no service use the volume. */
   serviceId: string | null;
@@ -19,7 +18,7 @@ export type DataRecord = DataHome & {
   role: 'HOME' | 'ANONYMOUS' | 'OTHER';
   /** Null until it is measured. */
   isEmpty: boolean | null;
-  /** Whether the service declares it as disposable, or as network storage on a host that did not report it. */
+  /** Whether it is disposable, given up with its machine, or declared as network storage that no host reported. */
   isExempt: boolean;
   /** Where an anonymous volume is mounted. Agents up to 0.2.0 do not report it. */
   path: string | null;

@@ -125,8 +125,9 @@ export const createDataTracker = async (
       const nodes = new Set(outdated.flatMap(({ nodeId }) => cluster.nodes.get(nodeId ?? '') ?? []));
       return refresh(cluster.id, [...nodes], mayBeEmpty);
     },
+    listLostData: follower.listLostData,
     acceptMove: (cluster: Cluster, serviceId: string): Promise<void> =>
-      limit(() => follower.acceptMove(cluster.id, serviceId)).then(wake),
+      limit(() => follower.acceptMove(cluster, serviceId)).then(wake),
     onChange: inventory.onChange,
     start: (): void => {
       followLoop.start(() => exclusively(followChanges));

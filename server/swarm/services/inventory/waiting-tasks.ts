@@ -10,9 +10,9 @@ import {
   type ServiceModel,
 } from '../../nodes/impact/cluster-model.ts';
 import type { StorageMount } from '../../nodes/impact/local-data.ts';
-import { isGlobal } from '../../nodes/impact/state.ts';
+import { type ImpactService, isGlobal } from '../../nodes/impact/state.ts';
 import { type DataAdvice, warnAboutMissedData } from '../../nodes/impact/warnings.ts';
-import { findMissedData, isPerSlot, type MissedData } from './find-missed-data.ts';
+import { findMissedData, isPerSlot, type MissedData, type MountStart } from './find-missed-data.ts';
 import type { DataRecord } from './record.ts';
 import type { DataTracker } from './tracker.ts';
 
@@ -21,16 +21,24 @@ import type { DataTracker } from './tracker.ts';
  * that hold data.
  */
 type WaitingStart = {
-  service: ServiceModel;
+  spec: ImpactService;
+  /** The tasks that have a node. */
+  placed: MountStart['tasks'];
   mounts: StorageMount[];
   waitingCount: number;
   newNodes: NodeObservation[];
 };
 
 const limitStep = nextStep('Limit it to the nodes with its data, or move the data first');
-const advice: DataAdvice = { text: `It waits for a node now. ${limitStep.text}`, steps: [limitStep] };
+export const waitingTaskAdvice: DataAdvice = {
+  text: `It waits for a node now. ${limitStep.text}`,
+  steps: [limitStep],
+};
 
-const listWaitingStarts = (model: ClusterModel, changed: readonly NodeObservation[]): WaitingStart[] =>
+const listWaitingStarts = (
+  model: ClusterModel,
+  changed: readonly NodeObservation[],
+): (WaitingStart & Pick<ServiceModel, 'demands'>)[] =>
   [...model.waitingTasks].flatMap(([service, waitingCount]) => {
     const mounts = service.spec.mounts.filter(({ holdsData }) => holdsData);
     if (isGlobal(service.spec) || mounts.length === 0) return [];
@@ -40,17 +48,21 @@ const listWaitingStarts = (model: ClusterModel, changed: readonly NodeObservatio
       const position = model.positions.get(node.id);
       return position !== undefined && takesTasks(node) && !takesTasks(model.getNode(position));
     });
-    return newNodes.length === 0 ? [] : [{ service, mounts, waitingCount, newNodes }];
+    if (newNodes.length === 0) return [];
+    const { spec, demands, tasks } = service;
+    const placed = tasks.map(({ position, slot }) => ({ nodeId: model.getNode(position).id, slot }));
+    return [{ spec, demands, placed, mounts, waitingCount, newNodes }];
   });
 
-const listMissedData = (
-  model: ClusterModel,
-  { service: { spec, tasks: placed }, mounts, waitingCount, newNodes }: WaitingStart,
+export const listMissedData = (
+  { spec, placed: tasks, mounts, waitingCount, newNodes }: WaitingStart,
   records: readonly DataRecord[],
 ): MissedData[] => {
-  const tasks = placed.map(({ position, slot }) => ({ nodeId: model.getNode(position).id, slot }));
   // A node that already has a task counts too: its replica does not miss its data.
-  const candidateIds = new Set([...newNodes.map(({ id }) => id), ...tasks.map(({ nodeId }) => nodeId)]);
+  const candidateIds = new Set([
+    ...newNodes.map(({ id }) => id),
+    ...tasks.flatMap(({ nodeId }) => nodeId ?? []),
+  ]);
   const candidates = [...candidateIds].map((id) => ({ id }));
   const maxPerNode = spec.hostPorts?.length ? 1 : spec.maxReplicas || waitingCount;
   return mounts.flatMap((mount) => {
@@ -71,9 +83,9 @@ export const warnAboutWaitingTasks = (
   records: readonly DataRecord[],
 ): Warning[] => {
   const affected = listWaitingStarts(model, changed).flatMap((start) => {
-    const missed = listMissedData(model, start, records);
+    const missed = listMissedData(start, records);
     if (missed.length === 0) return [];
-    const { spec, demands } = start.service;
+    const { spec, demands } = start;
     // A task with reservations or host ports may not fit on the node.
     const isCertain = demands.length === 0 && missed.some((item) => item.isCertain);
     return [
@@ -82,7 +94,7 @@ export const warnAboutWaitingTasks = (
   });
   return warnAboutEach(
     affected,
-    (service) => warnAboutMissedData(service, advice),
+    (service) => warnAboutMissedData(service, waitingTaskAdvice),
     'may also start without their data',
   );
 };

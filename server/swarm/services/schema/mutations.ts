@@ -145,7 +145,7 @@ operationMutation(rotateConfigMutation, {
 
 operationMutation(acceptDataMoveMutation, {
   description:
-    'Accepts that a service has moved away from its data: from now on, the data of the service is that on the nodes where its tasks run. Nothing is copied or deleted. NOT_FOUND: it has not moved.',
+    'Accepts that a service has moved away from its data: from now on, the data of the service is that on the nodes where its tasks run. Before a task starts, it gives up the data on a host that was replaced or forgotten. Nothing is copied or deleted. NOT_FOUND: it has not moved.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     service: t.id({ required: true, description: 'Id or exact name.' }),

@@ -1,0 +1,124 @@
+// Detects a new host that seems to replace one that is gone, and a replacement that waits for its data.
+import { sh } from '../../../shared/shell-quote.ts';
+import type { Host } from '../../hosts/host.ts';
+import { type LikelyReplacement, listLikelyReplacements } from '../../hosts/likely-replacements.ts';
+import { formatSubject } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { completeMutation, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import { listMemberships } from '../../swarm/membership/host-memberships.ts';
+import { createEmptyStartFinder, type EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
+import { describeHold } from '../replacement/hold.ts';
+import { type Finding, getProblemId, type ProblemKind } from './problem.ts';
+
+type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & EmptyStartDeps & { connectionGraceMs: number };
+
+/** `subjectIds` are the hosts, nodes and services whose problems the finding explains. */
+type Explanation = { finding: Finding; subjectIds: readonly string[] };
+
+/** These would advise to start the old machine, or to activate the new one. */
+const coveredKinds: ReadonlySet<ProblemKind> = new Set(['NODE_DOWN', 'AGENT_SILENT', 'NODE_DRAINED']);
+
+const suggestReplacing = ({ old, replacement }: LikelyReplacement, wasManager: boolean): NextStep =>
+  nextStep(
+    `If you added it for that, let it take the place of ${old.name}${wasManager ? ' as a manager' : ''}`,
+    `${sh`skep host replace ${old.name} ${replacement.name}`}${wasManager ? ' --role manager' : ''}`,
+    {
+      name: 'replaceHost',
+      input: { hostId: old.id, replacementId: replacement.id, role: wasManager ? 'MANAGER' : 'WORKER' },
+    },
+  );
+
+const suggestRemoving = ({ id, name }: Host, node: ObservedNode | undefined): NextStep =>
+  node
+    ? nextStep(
+        `Start ${name} if it still exists, or else remove it for good`,
+        sh`skep decommission ${node.id}`,
+        stepView('NODE_DECOMMISSION', node.id),
+      )
+    : nextStep(`Forget ${name}, if nothing replaces it`, sh`skep host forget ${name}`, {
+        name: 'forgetHost',
+        input: { id },
+      });
+
+/** Reports nothing while the step would be refused. */
+const detectLikelyReplacement = (deps: Deps, pair: LikelyReplacement): Explanation[] => {
+  const { old, replacement } = pair;
+  const swarm = replacement.report?.swarm;
+  const lastCluster = deps.clusters.find(old.membership?.clusterId ?? '');
+  const cluster = lastCluster?.dissolvedAt ? null : lastCluster;
+  const node = cluster?.nodes.get(old.membership?.nodeId ?? '');
+  const canJoin = swarm?.localState === 'INACTIVE' || cluster?.nodes.has(swarm?.nodeId ?? '');
+  if (!swarm || (cluster && (cluster.readError || !cluster.adoptedAt || !canJoin))) return [];
+  if (node ? node.status.state !== 'DOWN' : old.status !== 'DISCONNECTED') return [];
+  if (node && deps.hosts.findByNode(node.id)?.status === 'CONNECTED') return [];
+  const wasManager = Boolean(cluster) && listMemberships(deps.clusters, old)[0]?.settings?.role === 'MANAGER';
+  const finding: Finding = {
+    kind: 'HOST_REPLACED',
+    severity: node ? 'ERROR' : old.retiredAt ? 'NOTE' : 'WARNING',
+    clusterId: cluster?.id ?? null,
+    subject: { kind: 'HOST', id: old.id, name: old.name },
+    what: `${old.name} is gone, and ${replacement.name} seems to be its replacement`,
+    since: null,
+    cause: `the new host has the same hostname, ${old.report?.hostname}, but it is another machine`,
+    next: suggestReplacing(pair, wasManager),
+    alternative: suggestRemoving(old, node),
+    graceMs: node || old.retiredAt ? 0 : deps.connectionGraceMs,
+  };
+  return [{ finding, subjectIds: [old.id, ...(node ? [node.id] : [])] }];
+};
+
+const detectHeldNode = (deps: Deps, host: Host, cluster: Cluster, node: ObservedNode): Explanation[] => {
+  const machine = { hostId: host.id, node, predecessors: host.replaces };
+  const starts = createEmptyStartFinder(deps, cluster)?.(machine) ?? [];
+  if (starts.length === 0) return [];
+  const hold = { name: host.name, node, availability: node.availability, nodes: [...cluster.nodes.values()] };
+  const { title, subjects, restore, accept } = describeHold(hold, starts);
+  const finding: Finding = {
+    kind: 'REPLACEMENT_WITHOUT_DATA',
+    // A global service still runs on the other nodes.
+    severity: starts.every(({ isGlobal }) => isGlobal) ? 'WARNING' : 'ERROR',
+    clusterId: cluster.id,
+    subject: { kind: 'NODE', id: node.id, name: host.name },
+    what: title,
+    since: null,
+    cause: `it is a new machine: ${formatNames(subjects.map(formatSubject), 3)}`,
+    next: restore,
+    alternative: { ...accept, mutation: completeMutation(accept, cluster.id) },
+    graceMs: 0,
+  };
+  return [{ finding, subjectIds: [node.id, ...starts.map(({ serviceId }) => serviceId)] }];
+};
+
+const detectHeldNodes = (deps: Deps): Explanation[] =>
+  deps.hosts.list().flatMap((host) => {
+    if (host.replaces.length === 0) return [];
+    const cluster = deps.clusters.find(host.membership?.clusterId ?? '');
+    const node = cluster?.nodes.get(host.membership?.nodeId ?? '');
+    if (!cluster || cluster.dissolvedAt || cluster.readError) return [];
+    return node?.status.state === 'READY' && node.availability !== 'ACTIVE'
+      ? detectHeldNode(deps, host, cluster, node)
+      : [];
+  });
+
+/** Returns all findings with those about replacements, which take the place of the ones that they explain. */
+export const addReplacementFindings = (deps: Deps, findings: Finding[]): Finding[] => {
+  const explanations = [
+    ...listLikelyReplacements(deps.hosts.list()).flatMap((pair) => detectLikelyReplacement(deps, pair)),
+    ...detectHeldNodes(deps),
+  ];
+  if (explanations.length === 0) return findings;
+  const problemIds = new Map(
+    explanations.flatMap(({ finding, subjectIds }) => subjectIds.map((id) => [id, getProblemId(finding)])),
+  );
+  return [
+    ...explanations.map(({ finding }) => finding),
+    ...findings.map((finding): Finding => {
+      const problemId = problemIds.get(finding.subject.id);
+      if (problemId === undefined) return finding;
+      if (coveredKinds.has(finding.kind)) return { ...finding, coveredBy: problemId };
+      return finding.kind === 'TASKS_MISSING' ? { ...finding, causedBy: problemId } : finding;
+    }),
+  ];
+};

@@ -1,0 +1,148 @@
+// Validates a replacement, and completes its plan with the settings of the old node.
+import { getReachableHost } from '../../hosts/actions.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { ValidationWithEffect } from '../../operations/action.ts';
+import type { Impact, Operation, Warning } from '../../operations/operation.ts';
+import { predictUnchanged } from '../../operations/unchanged.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { hostSubject, nodeSubject } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
+import { remedies } from '../../platform/remedies.ts';
+import {
+  computeQuorum,
+  getCurrentQuorum,
+  getQuorumAfterDemotion,
+  isReachable,
+} from '../../swarm/clusters/health/quorum.ts';
+import { listMemberships } from '../../swarm/membership/host-memberships.ts';
+import { toQuorumImpact, warnAboutManagerCount } from '../../swarm/nodes/role-rules.ts';
+import { validateSteps } from '../child-operations/validate-steps.ts';
+import type { ReplacementDeps } from './deps.ts';
+import {
+  listSteps,
+  mustHold,
+  type ReplacementPlan,
+  type ReplacementState,
+  readReplacementState,
+} from './plan.ts';
+import {
+  warnAboutHeldNode,
+  warnAboutLostManager,
+  warnAboutOldData,
+  warnAboutStrandedServices,
+} from './warnings.ts';
+
+/** These warnings of a single step are wrong for the replacement as a whole. */
+const supersededCodes: ReadonlySet<string> = new Set(['EVEN_MANAGERS', 'MANY_MANAGERS', 'PREVIOUS_NODE']);
+
+const switchOff = (name: string) =>
+  remedy(
+    'switch the old machine off; if it is off, wait until Skep has noticed that',
+    nextStep(`Switch the old ${name} off. If it is off, try again in a minute`),
+  );
+
+/** @throws Failure HOST_CONNECTED or NODE_NOT_DOWN if the old machine answers. */
+export const checkOldMachineGone = (
+  { hosts, agentConnections }: ReplacementDeps,
+  { hostId, name }: ReplacementPlan,
+  { oldNodes }: ReplacementState,
+): void => {
+  const connected = [hosts.find(hostId), ...oldNodes.map(({ id }) => hosts.findByNode(id))].find(
+    (host) => host && agentConnections.get(host.id),
+  );
+  if (connected)
+    throw new Failure(
+      'HOST_CONNECTED',
+      `the old machine still answers: the agent of ${connected.name} is connected`,
+      switchOff(connected.name),
+      { title: 'the old machine still answers', subjects: [hostSubject(connected, 'has a connected agent')] },
+    );
+  const alive = oldNodes.find((node) => node.status.state !== 'DOWN' || isReachable(node));
+  if (alive)
+    throw new Failure(
+      'NODE_NOT_DOWN',
+      `the old machine may still run: the managers do not list ${alive.hostname} as Down`,
+      switchOff(name),
+      { title: 'the old machine may still run', subjects: [nodeSubject(alive, 'is not Down')] },
+    );
+};
+
+/** @returns whether the old host was a manager. */
+const inheritSettings = (
+  { clusters }: ReplacementDeps,
+  plan: ReplacementPlan,
+  old: Host,
+  replacement: Host,
+): boolean => {
+  const memberships = listMemberships(clusters, old).filter(({ clusterId }) => clusterId === plan.clusterId);
+  const settings = memberships[0]?.settings;
+  plan.predecessors.unshift(...[old, ...old.replaces].map(({ id, name }) => ({ id, name })));
+  plan.name = old.name;
+  // If only the agent was reinstalled, the new host is the old node.
+  plan.oldNodeIds = memberships
+    .map(({ nodeId }) => nodeId)
+    .filter((id) => id !== replacement.report?.swarm?.nodeId);
+  plan.labels = Object.entries(settings?.labels ?? {}).map(([key, value]) => ({ key, value }));
+  plan.availability = settings?.availability ?? 'ACTIVE';
+  return settings?.role === 'MANAGER';
+};
+
+const predictQuorum = (
+  { oldNodeIds }: ReplacementPlan,
+  { nodes, member, futureNode }: ReplacementState,
+): { impact?: Impact; warnings: Warning[] } => {
+  const before = getCurrentQuorum(nodes);
+  const remaining = getQuorumAfterDemotion(nodes, new Set(oldNodeIds));
+  const added = Number(futureNode.role === 'MANAGER' && member?.role !== 'MANAGER');
+  if (added === 0 && remaining.managers === before.managers) return { warnings: [] };
+  const after = computeQuorum(remaining.managers + added, remaining.reachable + added);
+  return { impact: toQuorumImpact(before, after), warnings: warnAboutManagerCount(after) };
+};
+
+export const validateReplacement = async (
+  deps: ReplacementDeps,
+  plan: ReplacementPlan,
+  operation: Operation,
+): Promise<ValidationWithEffect> => {
+  const { hostId, replacementId, clusterId, role } = plan;
+  const replacement = getReachableHost(deps, replacementId);
+  const old = deps.hosts.find(hostId);
+  if (!old && !replacement.replaces.some(({ id }) => id === hostId))
+    throw new Failure('NOT_FOUND', `no host ${plan.name}`, remedies.listHosts);
+  if (clusterId === null && role === 'MANAGER')
+    throw new Failure(
+      'NOT_IN_SWARM',
+      `${plan.name} is in no cluster, so its replacement cannot become a manager`,
+      remedy('omit the role', nextStep('Repeat it without --role')),
+    );
+  // The settings of a listed node come from the cache, which this read updates.
+  if (clusterId !== null) await deps.change.readForChange(clusterId);
+  plan.predecessors = replacement.replaces.map(({ id, name }) => ({ id, name }));
+  const wasManager = old !== null && inheritSettings(deps, plan, old, replacement);
+  const current = await readReplacementState(deps, plan);
+  const { member, futureNode } = current;
+  // A repeat leaves the availability alone, unless its promotion could start a service without its data.
+  if (!old && member?.availability === 'ACTIVE' && member.role !== futureNode.role)
+    plan.availability = 'ACTIVE';
+  checkOldMachineGone(deps, plan, current);
+
+  const steps = listSteps(deps, plan, current);
+  const result = await validateSteps(deps, { clusterId, steps }, operation, { namesStep: false });
+  const quorum = predictQuorum(plan, current);
+  const isHeld =
+    mustHold(current) && (plan.availability === 'ACTIVE' || (!old && member?.availability !== 'ACTIVE'));
+  if (!old && steps.length === 0) predictUnchanged(operation, [{ id: hostId }, replacement]);
+  return {
+    ...result,
+    ...(quorum.impact && { impact: quorum.impact }),
+    warnings: [
+      ...result.warnings.filter(({ code }) => !supersededCodes.has(code)),
+      ...(old && wasManager && futureNode.role !== 'MANAGER'
+        ? [warnAboutLostManager(old, replacement)]
+        : quorum.warnings),
+      ...warnAboutStrandedServices(deps, plan, current),
+      ...(old ? warnAboutOldData(deps, plan, old, current) : []),
+      ...(isHeld ? [warnAboutHeldNode(deps, plan, current)] : []),
+    ],
+  };
+};

@@ -1,0 +1,91 @@
+// The warnings of a replacement: what does not pass to the new machine.
+import { sh } from '../../../shared/shell-quote.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { listSubjects, suggestPlacement, warnIfAny } from '../../operations/task-effect.ts';
+import { hostSubject, serviceSubject } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { formatNextStep, nextStep } from '../../platform/next-step.ts';
+import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
+import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
+import type { ReplacementDeps } from './deps.ts';
+import { warnAboutHold } from './hold.ts';
+import { getInterimAvailability, type ReplacementPlan, type ReplacementState } from './plan.ts';
+
+export const warnAboutHeldNode = (
+  deps: ReplacementDeps,
+  plan: ReplacementPlan,
+  current: ReplacementState,
+): Warning => {
+  const hold = {
+    name: plan.name,
+    node: current.futureNode,
+    availability: getInterimAvailability(deps, plan, current),
+    nodes: current.nodes.filter(({ id }) => !plan.oldNodeIds.includes(id)),
+  };
+  return warnAboutHold(plan.replacementId, hold, current.emptyStarts ?? []);
+};
+
+/** The step also works after the replacement, as a repeat. */
+export const warnAboutLostManager = (old: Host, replacement: Host): Warning => {
+  const title = `${old.name} was a manager, but its replacement is a worker`;
+  const step = nextStep(
+    'Make it a manager',
+    sh`skep host replace ${old.name} ${replacement.name} --role manager`,
+  );
+  return {
+    code: 'WAS_MANAGER',
+    message: `${title}. ${formatNextStep(step)}`,
+    target: replacement.id,
+    title,
+    nextSteps: [step],
+  };
+};
+
+/** Leaves out the data that the warning about the held node names. */
+export const warnAboutOldData = (
+  { dataTracker }: ReplacementDeps,
+  { oldNodeIds }: ReplacementPlan,
+  old: Host,
+  { emptyStarts }: ReplacementState,
+): Warning[] => {
+  const named = new Set(emptyStarts?.flatMap(({ localData }) => localData.map(({ source }) => source)));
+  const data = oldNodeIds
+    .flatMap((id) => dataTracker.listStoredData(id))
+    .filter(({ source, role }) => role !== 'ANONYMOUS' && !named.has(source))
+    .map((record) => `${formatMount(record)}${record.serviceName ? ` (${record.serviceName})` : ''}`);
+  const title = `the data of the old ${old.name} does not pass to the new machine`;
+  return warnIfAny('DATA_STAYS', data, `${title}: ${formatNames(data)}`, {
+    title,
+    subjects: [hostSubject(old, `had ${formatNames(data)}`)],
+  });
+};
+
+/** Names the services whose constraints match the old node, but neither its replacement nor another node. */
+export const warnAboutStrandedServices = (
+  { state }: ReplacementDeps,
+  { clusterId, name }: ReplacementPlan,
+  { nodes, oldNodes, futureNode }: ReplacementState,
+): Warning[] => {
+  const remaining = [futureNode, ...nodes.filter((node) => !oldNodes.includes(node))];
+  const stranded = state
+    .services(clusterId ?? '')
+    .filter(
+      ({ constraints, replicas }) =>
+        replicas !== 0 &&
+        oldNodes.some((node) => matchesAllConstraints(constraints, node)) &&
+        !remaining.some((node) => matchesAllConstraints(constraints, node)),
+    );
+  const names = stranded.map((service) => service.name);
+  const title = `the new ${name} does not match the constraints of ${formatNames(names, 3)}`;
+  return warnIfAny('UNPLACEABLE', stranded, `${title}, and no other node does`, {
+    title,
+    subjects: listSubjects(stranded, (service) =>
+      serviceSubject(
+        { serviceId: service.id, name: service.name },
+        'stays down until a node matches its constraints',
+        suggestPlacement(service),
+      ),
+    ),
+  });
+};

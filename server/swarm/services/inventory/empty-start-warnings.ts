@@ -1,0 +1,105 @@
+// Warns before services start without their data on a machine that joins, or on a replacement that is activated.
+import { sh } from '../../../../shared/shell-quote.ts';
+import type { Host } from '../../../hosts/host.ts';
+import { listLikelyReplacements } from '../../../hosts/likely-replacements.ts';
+import type { Hosts } from '../../../hosts/registry.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { warnAboutEach } from '../../../operations/task-effect.ts';
+import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import type { Clusters } from '../../clusters/registry.ts';
+import { type ClusterModel, isSchedulable } from '../../nodes/impact/cluster-model.ts';
+import { type DataAdvice, warnAboutMissedData } from '../../nodes/impact/warnings.ts';
+import { createEmptyStartFinder, type EmptyStart, type EmptyStartDeps } from './empty-starts.ts';
+import { checkWaitingTasks, waitingTaskAdvice } from './waiting-tasks.ts';
+
+export type EmptyStartWarningDeps = EmptyStartDeps & { hosts: Hosts; clusters: Clusters };
+
+/** A host, and its node as it is after the change. */
+type Arrival = { host: Host; node: NodeObservation };
+
+export const suggestRestoringData = (hostName: string): NextStep =>
+  nextStep(`Restore the data on ${hostName} from a backup first`);
+
+const toAdvice = (first: NextStep, ...others: NextStep[]): DataAdvice => ({
+  text: formatNextStep(first),
+  steps: [first, ...others],
+});
+
+const adviseOnStart = ({ name, isAcceptable }: EmptyStart, host: Host, old: Host | undefined): DataAdvice => {
+  if (old)
+    return toAdvice(
+      nextStep(
+        `Replace ${old.name} instead, which starts no service without its data`,
+        sh`skep host replace ${old.name} ${host.name}`,
+      ),
+    );
+  if (host.replaces.length === 0) return waitingTaskAdvice;
+  const accept = nextStep(
+    `Accept that ${name} uses what is on ${host.name}, even if that is nothing`,
+    sh`skep service accept-move ${name}`,
+  );
+  return toAdvice(suggestRestoringData(host.name), ...(isAcceptable ? [accept] : []));
+};
+
+/** Returns the warnings LOCAL_DATA for hosts whose nodes are about to take tasks. */
+export const warnAboutEmptyStarts = async (
+  deps: EmptyStartWarningDeps,
+  cluster: Cluster,
+  arrivals: readonly Arrival[],
+): Promise<Warning[]> => {
+  if (arrivals.length === 0) return [];
+  const pairs = listLikelyReplacements(deps.hosts.list());
+  const findEmptyStarts = createEmptyStartFinder(deps, cluster);
+  const starts = new Map<string, EmptyStart & { advice: DataAdvice }>();
+  const unchecked: Warning[] = [];
+  await mapInSlices(arrivals, ({ host, node }) => {
+    const old = pairs.find(({ replacement }) => replacement.id === host.id)?.old;
+    const predecessors = old ? [old, ...old.replaces] : host.replaces;
+    if (!findEmptyStarts && predecessors.length > 0) {
+      const message = `Skep has not read the services, so it cannot tell whether one starts on ${host.name} without its data`;
+      unchecked.push({ code: 'WORKLOAD_UNKNOWN', message, target: host.id });
+    }
+    for (const start of findEmptyStarts?.({ hostId: host.id, node, predecessors }) ?? [])
+      if (old || !starts.has(start.serviceId))
+        starts.set(start.serviceId, { ...start, advice: adviseOnStart(start, host, old) });
+  });
+  return [
+    ...unchecked,
+    ...warnAboutEach(
+      [...starts.values()],
+      (start) => warnAboutMissedData(start, start.advice),
+      'may also start without their data',
+    ),
+  ];
+};
+
+/**
+ * Warns about the tasks that a change of nodes lets start away from their data.
+ * @param changed the nodes that change, as they are afterwards.
+ */
+export const checkNodeChange = async (
+  deps: EmptyStartWarningDeps,
+  clusterId: string,
+  model: ClusterModel,
+  changed: readonly NodeObservation[],
+): Promise<Warning[]> => {
+  const warnings = await checkWaitingTasks(deps.dataTracker, clusterId, model, changed);
+  const cluster = deps.clusters.find(clusterId);
+  const activated = changed.filter(
+    (node) => isSchedulable(node) && !model.schedulable[model.positions.get(node.id) ?? -1],
+  );
+  if (!cluster || activated.length === 0) return warnings;
+  const likelyIds = new Set(listLikelyReplacements(deps.hosts.list()).map((pair) => pair.replacement.id));
+  const replacements = activated.flatMap((node) => {
+    const host = deps.hosts.findByMember(node.id);
+    return host && (host.replaces.length > 0 || likelyIds.has(host.id)) ? [{ host, node }] : [];
+  });
+  const ofReplacements = await warnAboutEmptyStarts(deps, cluster, replacements);
+  return [
+    ...ofReplacements,
+    ...warnings.filter(({ target }) => !ofReplacements.some((other) => other.target === target)),
+  ];
+};

@@ -1,0 +1,144 @@
+// A blank machine takes the place of a database's worker, and of a manager.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { createPerform } from '../../../support/perform.ts';
+import { until } from '../../../support/until.ts';
+import { type ReplacementFixture, startReplacementFixture } from './fixture.ts';
+
+const listCodes = ({ warnings }: Record<string, any>): string[] => warnings.map(({ code }: any) => code);
+
+describe('replaceHost, on simulated engines', () => {
+  let fixture: ReplacementFixture;
+  let serviceId: string;
+  let input: { hostId: string; replacementId: string };
+
+  beforeAll(async () => {
+    fixture = await startReplacementFixture(3, { hosts: 4 });
+    const { perform, cluster } = fixture;
+    await perform('updateNodeLabels', { cluster, nodes: ['m4'], set: [{ key: 'tier', value: 'db' }] });
+    serviceId = await fixture.createDatabase('db', 'm4', 'node.hostname==m4');
+  });
+  afterAll(() => fixture?.system.stop());
+
+  it('is refused while the old machine answers', async () => {
+    const { system, perform, findMember, listNodes, waitUntilDown } = fixture;
+    const old = findMember('m4');
+    const nodeId = at(await listNodes('m4'), 0).ID;
+    const refusal = await perform('replaceHost', { hostId: 'm4', replacementId: 'm3' });
+    expect(refusal).toMatchObject({ state: 'REFUSED', failure: { code: 'HOST_CONNECTED' } });
+    await old.agent.stop();
+    await until(
+      async () =>
+        (await perform('replaceHost', { hostId: 'm4', replacementId: 'm3' })).failure.code ===
+        'NODE_NOT_DOWN',
+      'only its node answers',
+    );
+    expect((await perform('replaceHost', { hostId: 'm3', replacementId: 'm4' })).failure.code).toBe(
+      'HOST_OFFLINE',
+    );
+    input = {
+      hostId: old.hostId,
+      replacementId: (await system.enrol(await system.replaceMachine(old))).hostId,
+    };
+    await waitUntilDown(nodeId);
+  });
+
+  it('is the step of one problem, which takes the place of the old machine’s', async () => {
+    const { problems } = fixture;
+    expect(await problems.waitFor('HOST_REPLACED')).toMatchObject({
+      severity: 'ERROR',
+      nextStep: { command: 'skep host replace m4 m4-2' },
+    });
+    await until(async () => (await problems.listSymptoms('HOST_REPLACED')).includes('db'), 'db is a symptom');
+    expect((await problems.list()).filter(({ subject }) => subject.name === 'm4')).toHaveLength(1);
+  });
+
+  it('is suggested by a plain join, which would start the database empty', async () => {
+    const join = { cluster: fixture.cluster, hosts: [{ host: 'm4-2' }], dryRun: true };
+    expect((await fixture.perform('joinHosts', join)).warnings).toContainEqual({
+      code: 'LOCAL_DATA',
+      target: serviceId,
+      message: expect.stringMatching(/volume db on the old m4.*skep host replace m4 m4-2/),
+    });
+    expect(listCodes(await fixture.perform('joinHosts', { ...join, availability: 'DRAIN' }))).not.toContain(
+      'LOCAL_DATA',
+    );
+  });
+
+  it('needs the permissions of its steps before it changes anything', async () => {
+    const { system, perform, listNodes } = fixture;
+    const permissions = ['host:update', 'node:remove'];
+    const { payload } = await perform('createApiKey', {
+      name: 'weak',
+      grants: [{ role: 'VIEWER', permissions }],
+    });
+    const { state, failure } = await createPerform(system.server.url, payload.key)('replaceHost', input);
+    expect({ state, code: failure.code }).toEqual({ state: 'REFUSED', code: 'FORBIDDEN' });
+    for (const name of ['host:join', 'node:label', 'node:availability'])
+      expect(failure.message).toContain(name);
+    expect(await listNodes('m4')).toHaveLength(1);
+  });
+
+  it('leaves the node drained if a script runs it, and no stale node, host or name', async () => {
+    const { system, skep, listNodes, listHostNames, countTasks, findMember } = fixture;
+    const { code, out, err } = await skep('host replace m4 m4-2 --yes');
+    expect({ code, out }, err).toEqual({ code: 0, out: 'm4\n' });
+    expect(err).toMatch(new RegExp(`m4-2 at ${findMember('m4').host.address}, .* install line [0-9a-f]{12}`));
+    expect(err).toContain('m4 stays drained, because db would start there without its data');
+    const nodes = await listNodes('m4');
+    expect(nodes).toMatchObject([
+      { Spec: { Role: 'worker', Availability: 'drain', Labels: { tier: 'db' } }, Status: { State: 'ready' } },
+    ]);
+    expect(await countTasks(serviceId, at(nodes, 0).ID)).toBe(0);
+    expect(await listHostNames()).toEqual(['m1', 'm2', 'm3', 'm4']);
+    expect((await system.graphql('{ host(id: "m4") { id replaces { id name } } }')).host).toEqual({
+      id: input.replacementId,
+      replaces: [{ id: input.hostId, name: 'm4' }],
+    });
+  });
+
+  it('changes nothing when it is repeated with the same names or ids', async () => {
+    for (const repeated of [input, { hostId: 'm4', replacementId: 'm4-2' }]) {
+      const operation = await fixture.perform('replaceHost', repeated);
+      expect(operation).toMatchObject({ state: 'SUCCEEDED', steps: [] });
+      expect(listCodes(operation)).toEqual(['LOCAL_DATA']);
+    }
+    expect((await fixture.skep('host replace m4 m4-2')).err).toContain('Nothing changed.');
+    const unknown = await fixture.perform('replaceHost', { hostId: 'm4', replacementId: 'm9' });
+    expect(unknown.failure.code).toBe('NOT_FOUND');
+  });
+
+  it('starts the database only when its loss is accepted', async () => {
+    const { problems, perform, cluster, countTasks, listNodes } = fixture;
+    const activation = { cluster, nodes: ['m4'], availability: 'ACTIVE', dryRun: true };
+    expect(listCodes(await perform('setNodeAvailability', activation))).toEqual(['LOCAL_DATA']);
+    const { severity, alternativeStep } = await problems.waitFor('REPLACEMENT_WITHOUT_DATA');
+    expect(severity).toBe('ERROR');
+    const nodeId = at(await listNodes('m4'), 0).ID;
+    expect(await countTasks(serviceId, nodeId)).toBe(0);
+    expect(await problems.runStep(alternativeStep ?? expect.fail('no step'))).toMatchObject({
+      code: 0,
+      err: '',
+    });
+    await problems.waitForNone();
+    await until(async () => (await countTasks(serviceId, nodeId)) === 1, 'db starts');
+  });
+
+  it('replaces a destroyed manager of three with the step of its problem', async () => {
+    const { problems, skep, perform, swapMachine, listNodes } = fixture;
+    const swapped = await swapMachine('m3');
+    const { nextStep } = await until(() => problems.find('HOST_REPLACED', 'm3'), 'the problem is listed');
+    expect(nextStep.command).toBe('skep host replace m3 m3-2 --role manager');
+    const asWorker = await perform('replaceHost', { ...swapped.input, dryRun: true });
+    expect(listCodes(asWorker)).toContain('WAS_MANAGER');
+    expect(asWorker.impact).toMatchObject({ managersBefore: 3, managersAfter: 2 });
+    const { code, err } = await problems.runStep(nextStep);
+    expect(code, err).toBe(0);
+    expect(err).not.toMatch(/EVEN_MANAGERS|LOCAL_DATA/);
+    expect(await listNodes('m3')).toMatchObject([
+      { Spec: { Role: 'manager', Availability: 'active' }, ManagerStatus: { Reachability: 'reachable' } },
+    ]);
+    await problems.waitForNone();
+    expect((await skep('problems')).code).toBe(0);
+  });
+});

@@ -1,0 +1,90 @@
+// The dialog in which a new host takes the place of one that is gone.
+import '../style/form.css';
+import { useState } from 'react';
+import { HostOriginsDocument, ReplacedHostDocument, ReplaceHostDocument } from '../../generated/documents.ts';
+import { createAction } from '../actions/action.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import type { ConsentTexts } from '../actions/consents.ts';
+import { JoinRoleChoice } from '../clusters/join-role-choice.tsx';
+import type { Role } from '../clusters/roles.ts';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { usePermission } from '../session/viewer.tsx';
+import { Field } from '../ui/field.tsx';
+import { getReachableAddresses, type HostSummary } from './state.ts';
+import { useHosts } from './use-hosts.ts';
+
+const consentTexts: ConsentTexts = {
+  LOCAL_DATA: {
+    label: 'Replace it without its data',
+    text: 'The new node takes no tasks until you activate it.',
+    missing: 'Confirm that the data does not pass to the new machine.',
+  },
+  DATA_STAYS: {
+    label: 'Replace it without its data',
+    text: 'Skep copies no data to the new machine.',
+    missing: 'Confirm that the data does not pass to the new machine.',
+  },
+};
+
+/** Anyone with an install command can choose a hostname, so the reader needs more to recognize the machine. */
+const HostOrigin = ({ host }: { host: HostSummary }) => {
+  const pause = usePermission()('host:enrol') !== null;
+  const { data } = useLiveQuery(HostOriginsDocument, {}, { topics: [], pause });
+  const enrolment = data?.enrolments.find(({ hosts }) => hosts.some(({ id }) => id === host.id));
+  return (
+    <p className="small quiet">
+      Its address is {getReachableAddresses(host)[0]?.address ?? 'unknown'}.
+      {enrolment &&
+        ` It was added with the install command ${enrolment.id}${enrolment.createdBy ? ` of ${enrolment.createdBy.name}` : ''}.`}
+    </p>
+  );
+};
+
+type Props = { hostId: string; replacementId?: string; role?: Role; onClose: () => void };
+
+const ReplaceDialog = ({ hostId, onClose, ...initial }: Props) => {
+  const { hosts } = useHosts();
+  const { data } = useLiveQuery(ReplacedHostDocument, { id: hostId }, { topics: [] });
+  const [replacementId, setReplacementId] = useState(initial.replacementId ?? '');
+  const [role, setRole] = useState<Role>(initial.role ?? 'WORKER');
+  const old = hosts.find(({ id }) => id === hostId);
+  const candidates = hosts.filter(({ id, status }) => id !== hostId && status === 'CONNECTED');
+  const replacement = candidates.find(({ id }) => id === replacementId);
+  const membership = data?.host?.memberships[0];
+  const labels = membership?.labels.map(({ key, value }) => `${key}=${value}`) ?? [];
+  const action = createAction(
+    useRequest(),
+    ReplaceHostDocument,
+    { hostId, replacementId, role },
+    {
+      title: 'Replace',
+      subject: old?.name ?? 'the host',
+      meaning: `The new host gets its name, availability and labels${labels.length > 0 ? ` (${labels.join(', ')})` : ''}, but no data. The old node and host are removed.`,
+      permission: 'host:update',
+    },
+  );
+  return (
+    <ActionDialog
+      action={action}
+      isComplete={replacementId !== ''}
+      incompleteReason="Choose the new host."
+      consentTexts={consentTexts}
+      onClose={onClose}
+    >
+      <Field label="New host">
+        <select value={replacementId} onChange={({ currentTarget }) => setReplacementId(currentTarget.value)}>
+          <option value="">Choose a host</option>
+          {candidates.map(({ id, name, node }) => (
+            <option key={id} value={id}>
+              {node ? `${name} (in ${node.cluster.name})` : name}
+            </option>
+          ))}
+        </select>
+      </Field>
+      {replacement && <HostOrigin host={replacement} />}
+      {membership && <JoinRoleChoice cluster={membership.clusterId} value={role} onChange={setRole} />}
+    </ActionDialog>
+  );
+};
+
+export default ReplaceDialog;
