@@ -10,7 +10,7 @@ import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { suggestRestoringData } from '../../swarm/services/inventory/empty-start-warnings.ts';
 import type { EmptyStart } from '../../swarm/services/inventory/empty-starts.ts';
 
-export type Hold = {
+type Hold = {
   /** The name of the host after the replacement. */
   name: string;
   node: NodeObservation;

@@ -16,7 +16,7 @@ import { listMissedData } from './waiting-tasks.ts';
 
 export type EmptyStartDeps = { state: SwarmState; dataTracker: DataTracker };
 
-export type NewMachine = {
+type NewMachine = {
   hostId: string;
   /** Its node with the labels and role that it will have. The availability does not count. */
   node: NodeObservation;
