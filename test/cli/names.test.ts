@@ -285,10 +285,18 @@ describe('names, on SIMULATED engines', () => {
     }, 'the old node is left over');
     expect(page).toContain(`node ${ids[2]} is safe to remove`);
     expect(page).toContain(`skep decommission ${ids[2]}`);
-    const { code, err } = await skep(`drain ${name(2)}`);
-    expect(code).toBe(2);
-    expect(err).toContain(`${ids[2]} (${name(2)}, DOWN, WORKER, `);
-    expect(err).toContain(`${now} (${name(2)}, READY, WORKER, `);
+    expect((await skep(`drain ${name(2)} --dry-run`)).out).toContain(`Node: ${name(2)} (${now})`);
+  });
+
+  it('refuses a hostname that the nodes of two hosts have, and lists them', async () => {
+    const { NodeID } = (await createEngineApi(member(2).host).get('/info')).Swarm;
+    await member(1).host.rename(name(2));
+    const { err } = await until(async () => {
+      const result = await skep(`drain ${name(2)} --dry-run`);
+      return result.code === 2 ? result : null;
+    }, 'the hostname is ambiguous');
+    expect(err).toContain(`${ids[1]} (${name(2)}, READY, WORKER, host br5, `);
+    expect(err).toContain(`${NodeID} (${name(2)}, READY, WORKER, `);
   });
 });
 

@@ -375,7 +375,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         name: 'is disconnected within a second although it sends nothing, and cannot reconnect',
         broken: {
           file: 'server/hosts/actions.ts',
-          find: "deps.agentConnections.get(id)?.close(4403, 'revoked');",
+          find: "agentConnections.get(id)?.close(4403, 'revoked');",
           replace: '',
         },
       },

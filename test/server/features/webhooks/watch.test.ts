@@ -215,7 +215,15 @@ it('writes a burst in many transactions, and each item once', async () => {
   const names = Array.from({ length: 300 }, (_, index) => `n${index}`);
   const all = async (status: string, to: string): Promise<void> => {
     for (const id of names) {
-      hosts.set(id, { id, name: id, status, lastSeenAt: null, report: null, membership: null });
+      hosts.set(id, {
+        id,
+        name: id,
+        status,
+        lastSeenAt: null,
+        report: null,
+        membership: null,
+        retiredAt: null,
+      });
       (cluster.nodes as Map<string, ObservedNode>).set(id, node(id, to, null));
     }
     list(
