@@ -112,7 +112,7 @@ describe(`metrics (${enginesLabel})`, () => {
     // Series of each kind.
     const about = (prefix: string): number =>
       metrics.samples.filter(({ name }) => name.startsWith(`skep_${prefix}_`)).length;
-    expect([about('node'), about('host'), about('cluster')]).toEqual([7 + 2 * 5, 3 * 5, 16]);
+    expect([about('node'), about('host'), about('cluster')]).toEqual([7 + 2 * 5, 3 * 6, 16]);
     expect(metrics.value('process_start_time_seconds')).toBeGreaterThan(1_700_000_000);
   });
 

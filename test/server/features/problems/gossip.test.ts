@@ -15,6 +15,7 @@ const createObserver = () => {
     name: id,
     status: 'CONNECTED',
     report: {
+      addresses: [{ address: id }],
       swarm: { localState: 'ACTIVE', nodeId: id, nodeAddress: id },
       overlay: { gossipPeers: current[id] },
     },
