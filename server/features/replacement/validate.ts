@@ -15,6 +15,7 @@ import {
   isReachable,
 } from '../../swarm/clusters/health/quorum.ts';
 import { listMemberships } from '../../swarm/membership/host-memberships.ts';
+import { checkMemberIsUp } from '../../swarm/membership/repeated-join.ts';
 import { toQuorumImpact, warnAboutManagerCount } from '../../swarm/nodes/role-rules.ts';
 import { validateSteps } from '../child-operations/validate-steps.ts';
 import type { ReplacementDeps } from './deps.ts';
@@ -69,7 +70,7 @@ export const checkOldMachineGone = (
 
 /** @returns whether the old host was a manager. */
 const inheritSettings = (
-  { clusters }: ReplacementDeps,
+  { clusters, hosts }: ReplacementDeps,
   plan: ReplacementPlan,
   old: Host,
   replacement: Host,
@@ -78,9 +79,13 @@ const inheritSettings = (
   const settings = memberships[0]?.settings;
   plan.predecessors.unshift(...[old, ...old.replaces].map(({ id, name }) => ({ id, name })));
   plan.name = old.name;
+  // A former copy has a membership in the node of its original.
+  const isOwnNode = (id: string): boolean =>
+    id === old.membership?.nodeId || (hosts.findByMember(id) ?? old).id === old.id;
   // If only the agent was reinstalled, the new host is the old node.
   plan.oldNodeIds = memberships
     .map(({ nodeId }) => nodeId)
+    .filter(isOwnNode)
     .filter((id) => id !== replacement.report?.swarm?.nodeId);
   plan.labels = Object.entries(settings?.labels ?? {}).map(([key, value]) => ({ key, value }));
   plan.availability = settings?.availability ?? 'ACTIVE';
@@ -125,6 +130,7 @@ export const validateReplacement = async (
   if (!old && member?.availability === 'ACTIVE' && member.role !== futureNode.role)
     plan.availability = 'ACTIVE';
   checkOldMachineGone(deps, plan, current);
+  if (member) checkMemberIsUp({ host: replacement, node: member });
 
   const steps = listSteps(deps, plan, current);
   const result = await validateSteps(deps, { clusterId, steps }, operation, { namesStep: false });

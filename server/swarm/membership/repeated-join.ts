@@ -89,7 +89,7 @@ export const authorizeMemberChanges = (
  * Other states than Down pass within seconds, so the join waits for them.
  * @throws Failure NODE_NOT_READY
  */
-export const checkMemberIsUp = ({ host, node }: RepeatedJoin): void => {
+export const checkMemberIsUp = ({ host, node }: Pick<RepeatedJoin, 'host' | 'node'>): void => {
   if (node.status.state !== 'DOWN') return;
   throw new Failure(
     'NODE_NOT_READY',

@@ -44,6 +44,14 @@ const adviseOnStart = ({ name, isAcceptable }: EmptyStart, host: Host, old: Host
   return toAdvice(suggestRestoringData(host.name), ...(isAcceptable ? [accept] : []));
 };
 
+/** Maps the id of a new host to the host that it seems to replace. Machines of other clusters had none of its data. */
+const findLikelyPredecessors = (hosts: Hosts, clusterId: string): Map<string, Host> =>
+  new Map(
+    listLikelyReplacements(hosts.list())
+      .filter(({ old }) => old.membership?.clusterId === clusterId)
+      .map(({ old, replacement }) => [replacement.id, old]),
+  );
+
 /** Returns the warnings LOCAL_DATA for hosts whose nodes are about to take tasks. */
 export const warnAboutEmptyStarts = async (
   deps: EmptyStartWarningDeps,
@@ -51,12 +59,12 @@ export const warnAboutEmptyStarts = async (
   arrivals: readonly Arrival[],
 ): Promise<Warning[]> => {
   if (arrivals.length === 0) return [];
-  const pairs = listLikelyReplacements(deps.hosts.list());
+  const likelyPredecessors = findLikelyPredecessors(deps.hosts, cluster.id);
   const findEmptyStarts = createEmptyStartFinder(deps, cluster);
   const starts = new Map<string, EmptyStart & { advice: DataAdvice }>();
   const unchecked: Warning[] = [];
   await mapInSlices(arrivals, ({ host, node }) => {
-    const old = pairs.find(({ replacement }) => replacement.id === host.id)?.old;
+    const old = likelyPredecessors.get(host.id);
     const predecessors = old ? [old, ...old.replaces] : host.replaces;
     if (!findEmptyStarts && predecessors.length > 0) {
       const message = `Skep has not read the services, so it cannot tell whether one starts on ${host.name} without its data`;
@@ -92,10 +100,10 @@ export const checkNodeChange = async (
     (node) => isSchedulable(node) && !model.schedulable[model.positions.get(node.id) ?? -1],
   );
   if (!cluster || activated.length === 0) return warnings;
-  const likelyIds = new Set(listLikelyReplacements(deps.hosts.list()).map((pair) => pair.replacement.id));
+  const likelyPredecessors = findLikelyPredecessors(deps.hosts, clusterId);
   const replacements = activated.flatMap((node) => {
     const host = deps.hosts.findByMember(node.id);
-    return host && (host.replaces.length > 0 || likelyIds.has(host.id)) ? [{ host, node }] : [];
+    return host && (host.replaces.length > 0 || likelyPredecessors.has(host.id)) ? [{ host, node }] : [];
   });
   const ofReplacements = await warnAboutEmptyStarts(deps, cluster, replacements);
   return [

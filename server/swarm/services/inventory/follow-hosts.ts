@@ -20,12 +20,12 @@ export const hasService = (state: SwarmState, { clusterId, serviceId }: DataReco
 /** Returns null if Skep knows neither the record's machine nor its service any longer. */
 const followHost = ({ hosts, clusters, state }: Deps, record: DataRecord): DataRecord | null => {
   const known = hosts.find(record.hostId ?? '');
-  // The host may have joined again before its record was matched to it.
+  // The host may have joined again before its record was matched to it. After that, another past host is a copy.
+  const pastHosts = record.hostId === null ? hosts.listByPastNode(record.nodeId) : [];
   const host =
     known?.revokedAt === null
       ? known
-      : (hosts.findByMember(record.nodeId) ??
-        hosts.listByPastNode(record.nodeId).find(({ revokedAt }) => !revokedAt));
+      : (hosts.findByMember(record.nodeId) ?? pastHosts.find(({ revokedAt }) => !revokedAt));
   const cluster = clusters.find(record.clusterId);
   const isInUse = cluster != null && !cluster.dissolvedAt && hasService(state, record);
   const updated = { ...record, move: isInUse ? record.move : null };
