@@ -6,12 +6,16 @@ import type { RebuildRecord, RebuildRecords } from './rebuild-records.ts';
 
 type Deps = { rebuilds: Pick<RebuildRecords, 'find'>; clusters: Pick<Clusters, 'find'> };
 
-/** Whether a rebuild has given this swarm up. That lasts if it is forgotten and discovered again. */
+/**
+ * Whether a rebuild has given this swarm up. That lasts if it is forgotten and discovered again, until a user adopts
+ * it.
+ */
 export const isReplacedCluster = ({ rebuilds, clusters }: Deps, clusterId: string | null): boolean => {
   const record = rebuilds.find(clusterId ?? '');
   const into = record && clusters.find(record.into);
   if (!record || !into || into.dissolvedAt) return false;
-  return record.isTakenOver || Boolean(clusters.find(record.from)?.dissolvedAt);
+  const from = clusters.find(record.from);
+  return Boolean(from?.dissolvedAt) || (record.isTakenOver && !from?.adoptedAt);
 };
 
 /** Returns the hosts that were confirmed as powered off, and have not left the old swarm since. */
