@@ -1,6 +1,5 @@
 // Names the data and the waiting services that depend on nodes which leave the cluster.
 
-import { sh } from '../../../shared/shell-quote.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getNames, listSubjects, suggestPlacement, warnIfAny } from '../../operations/task-effect.ts';
 import { nodeSubject, serviceSubject } from '../../platform/finding.ts';
@@ -28,14 +27,16 @@ const warnAboutStoredData = async (
     const data = describeStoredData(dataTracker, id);
     if (data.length === 0) return [];
     const title = `data stays on ${hostname}`;
+    const advice = 'Copy what you need before you erase the machine';
+    // Skep lists only the volumes of nodes, and a script prints this step when the node is gone.
     const copyStep = nextStep(
-      'Copy what you need before you erase the machine',
-      sh`skep volume ls --node ${hostname}`,
+      `${advice}. To list its volumes, run on it`,
+      'docker volume ls',
       stepView('NODE_DISK', id),
     );
     return {
       code: 'DATA_STAYS',
-      message: `${title}: ${formatNames(data)}. ${copyStep.text}`,
+      message: `${title}: ${formatNames(data)}. ${advice}`,
       target: id,
       title,
       subjects: [nodeSubject({ id, hostname }, `keeps its data: ${formatNames(data)}`, copyStep)],

@@ -63,16 +63,19 @@ export const findHostToLeave = (deps: MembershipDeps, nodeId: string): Host | nu
 export const leavePartitionedHost = (deps: MembershipDeps, run: Run, host: Host): Promise<void> =>
   leaveHost(deps, run, host.id, host.report?.swarm?.nodeId ?? '', true);
 
-/** The warning for a Down node whose engine is unreachable and may still be running. */
+/**
+ * The warning for a Down node whose engine is unreachable and may still be running. Its step needs no Skep, because the
+ * machine may have no host, or one with another name.
+ */
 export const mayStillRunWarning = ({ id, hostname }: NodeObservation): Warning => ({
   code: 'ENGINE_NOT_TOLD',
-  message: `${hostname} is Down and its engine cannot be reached. If the machine is on, its containers may still run while the swarm starts them elsewhere too. Make sure that it is off. When it is back, run: skep swarm leave --force --host ${hostname}`,
+  message: `${hostname} is Down and its engine cannot be reached. If the machine is on, its containers may still run while the swarm starts them elsewhere too. Make sure that it is off. When it is back, run on it: docker swarm leave --force`,
   target: id,
   title: `${hostname} is Down and its engine cannot be reached`,
   subjects: [nodeSubject({ id, hostname }, 'may still run containers that the swarm starts elsewhere too')],
   nextSteps: [
     nextStep(`Make sure that ${hostname} is off`),
-    nextStep('When it is back, let it leave', sh`skep swarm leave --force --host ${hostname}`),
+    nextStep('When it is back, run on it', 'docker swarm leave --force'),
   ],
 });
 

@@ -163,6 +163,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
       warnings: [{ code: 'ENGINE_NOT_TOLD', target: id }],
     });
     expect(done.warnings[0].message).toContain('its containers may still run');
+    expect(done.warnings[0].message).toContain('run on it: docker swarm leave --force');
     expect(outer(done, [id, member(4).hostId])).toEqual([
       'drain: SKIPPED',
       'demote: SUCCEEDED',
