@@ -58,6 +58,15 @@ const commandRequirements: readonly (readonly [RegExp, Requirement])[] = [
   [/^(?:key|account)\b/, inCluster('key:admin')],
 ];
 
+/** What a command may need besides its own permission. Every pattern that matches counts. */
+const additionalPermissions: readonly (readonly [RegExp, readonly Permission[]])[] = [
+  [/^decommission\b/, ['node:availability', 'node:demote', 'host:leave']],
+  [/^decommission .*--forget/, ['host:update']],
+  [/^host replace\b/, ['host:join', 'node:availability', 'node:label', 'node:demote', 'node:remove']],
+  [/^swarm join .*--restore/, ['node:label']],
+  [/^(?:swarm join|host replace) .*--role manager/, ['node:promote']],
+];
+
 const viewRequirements: Partial<Record<StepView['kind'], Requirement>> = {
   SERVICE_EDITOR: inStack('service:write'),
   SERVICE_LOGS: inStack('log:read'),
@@ -90,7 +99,9 @@ const listRequirements = (
       (words) =>
         commandRequirements.find(([pattern]) => pattern.test(words))?.[1] ?? inCluster('cluster:read'),
     ),
-    ...(commands.some((words) => /^decommission .*--forget/.test(words)) ? [inCluster('host:update')] : []),
+    ...additionalPermissions
+      .filter(([pattern]) => commands.some((words) => pattern.test(words)))
+      .flatMap(([, permissions]) => permissions.map(inCluster)),
     ...(viewRequirement ? [viewRequirement] : []),
     ...changedServices.flatMap((name) => getHostAccess?.(name) ?? []).map(inStack),
   ];

@@ -154,6 +154,16 @@ describe('whom to ask', () => {
     expect(findWhomToAsk(operator, nextStep('Do it', command), undefined, getHostAccess)).toBe(expected);
   });
 
+  it.each([
+    ['skep swarm join --restore --host w1', 'host:join'],
+    ['skep swarm join --host w1 --role manager', 'host:join'],
+    ['skep host replace w1 w1-2', 'host:update'],
+    ['skep decommission w1', 'node:remove'],
+  ] as const)('is an admin for %s, if the caller has only %s', (command, permission) => {
+    const grants: Grants = [{ role: 'viewer', permissions: [permission], clusters: null, stacks: null }];
+    expect(findWhomToAsk(grants, nextStep('Do it', command))).toBe('an admin');
+  });
+
   it('is nobody for a list of the caller’s own objects, also after a refusal without a place', () => {
     const grants = [{ ...grant('operator', ['shop']), clusters: ['c'] }];
     const nowhere = { cluster: null, stack: null };
