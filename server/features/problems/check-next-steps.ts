@@ -6,6 +6,7 @@ import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getFateRank } from '../../operations/service-impact.ts';
 import { getNames, withEffectWarnings } from '../../operations/task-effect.ts';
+import type { Database } from '../../platform/database/database.ts';
 import { formatSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
@@ -16,6 +17,7 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 import { buildClusterModel, type ClusterModel } from '../../swarm/nodes/impact/cluster-model.ts';
 import { analyzeChange } from '../../swarm/nodes/impact/impact.ts';
 import { warnAboutLocalData } from '../../swarm/nodes/impact/warnings.ts';
+import { listPromotableWorkers } from '../../swarm/nodes/join-addresses.ts';
 import { analyzeNodeEffect, applyNodeMutations, withRole } from '../../swarm/nodes/node-effect.ts';
 import { getCachedImpactState } from '../../swarm/services/impact-state.ts';
 import { formatRecord } from '../../swarm/services/inventory/record.ts';
@@ -24,7 +26,7 @@ import { warnAboutWaitingTasks } from '../../swarm/services/inventory/waiting-ta
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { Explanation, Finding } from './problem.ts';
 
-type Deps = Pick<ClusterDeps, 'clusters'> & { state: SwarmState; dataTracker: DataTracker };
+type Deps = Pick<ClusterDeps, 'clusters'> & { db: Database; state: SwarmState; dataTracker: DataTracker };
 /** Most steps need no model, so it is built on first use. */
 type Context = Deps & { cluster: Cluster; getModel(): Promise<ClusterModel> };
 
@@ -43,7 +45,7 @@ const listHarmedServices = async (
 };
 
 const choosePromotion = async (
-  { state, cluster, getModel }: Context,
+  { db, state, cluster, getModel }: Context,
   step: NextStep,
   count: number,
 ): Promise<NextStep> => {
@@ -59,9 +61,7 @@ const choosePromotion = async (
   )
     return step;
   const model = await getModel();
-  const workers = model.state.nodes.filter(
-    ({ role, status }) => role === 'WORKER' && status.state === 'READY',
-  );
+  const workers = await listPromotableWorkers(db, model.state.nodes);
   const chosen: NodeObservation[] = [];
   const harmed = new Set<string>();
   for (const worker of workers.slice(0, maxPromotionCandidates)) {

@@ -80,6 +80,17 @@ export const planPromotionOrder = (
   return { order: [...order, ...remaining], stranded };
 };
 
+/** Returns the Ready workers that could each enter the raft group now. */
+export const listPromotableWorkers = async (
+  db: Database,
+  nodes: readonly NodeObservation[],
+): Promise<NodeObservation[]> => {
+  const workers = nodes.filter(({ role, status }) => role === 'WORKER' && status.state === 'READY');
+  if (!workers.some(({ engineVersion }) => keepsJoinAddress(engineVersion))) return workers;
+  const joined = await createReadJoinAddresses({ db })();
+  return workers.filter((worker) => planPromotionOrder(nodes, [worker], joined).stranded.length === 0);
+};
+
 const maxNamedNodes = 5;
 
 /**
