@@ -34,6 +34,7 @@ import {
   matchesEnum,
   startsWith,
 } from '../list-filters.ts';
+import { createMachineColumns } from '../machine-columns.ts';
 import { fetchLastChanges } from '../node-changes.ts';
 import { formatPrettyNode, toDockerNode } from '../output/format-node.ts';
 import { hasWarning } from '../output/format-operation.ts';
@@ -93,7 +94,8 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
       'id, name, label, node.label, engine.label, membership, role=manager, status=down or availability=drain',
     ),
     async (session, _, { filter }) => {
-      const nodes = filterRows(await fetchNodes(session), filter, getFilterTests);
+      const allNodes = await fetchNodes(session);
+      const nodes = filterRows(allNodes, filter, getFilterTests);
       const host = await getSelectedHost(session);
       const isSelf = (row: NodeRow): boolean =>
         host ? row.id === host.node?.id : row.managerStatus?.leader === true;
@@ -109,6 +111,8 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
         ['ENGINE VERSION', (row) => row.engineVersion],
       ];
       if (hasSeveralClusters) columns.push(['CLUSTER', (row) => row.cluster.name]);
+      if (session.template === undefined && session.format !== 'json' && !session.quiet)
+        columns.push(...(await createMachineColumns(session, allNodes)));
       printList(
         session,
         nodes,

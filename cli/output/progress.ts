@@ -113,9 +113,10 @@ export const createProgressReporter = (
         return;
       }
       const reason = formatWaitReason(operation);
-      const text = hasNamedSteps(operation)
-        ? reason && `${action}: waits${reason}`
-        : `${action}: ${progress.done} of ${progress.total} ${progress.unit}, ${state}${reason}`;
+      const text =
+        hasNamedSteps(operation) || progress.total === 0
+          ? reason && `${action}: waits${reason}`
+          : `${action}: ${progress.done} of ${progress.total} ${progress.unit}, ${state}${reason}`;
       if (text !== '' && text !== lastLine) session.err(text);
       lastLine = text;
     },

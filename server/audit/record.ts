@@ -23,7 +23,7 @@ export type AuditRecordPhase =
   | 'ACCESS'
   | 'OBSERVED'
   | 'DENIED';
-export type AuditTarget = { kind: string; id: string | null; name: string };
+export type AuditTarget = { kind: string; id: string | null; name: string; unchanged?: true };
 
 export type AuditEntry = {
   phase: AuditRecordPhase;

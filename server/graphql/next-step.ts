@@ -26,7 +26,7 @@ const StepViewRef = builder.objectRef<StepView>('StepView').implement({
     ref: t.exposeString('ref', {
       nullable: true,
       description:
-        'The id of the node, host or operation, or the name of the stack. Null: the object that has the problem.',
+        'The id of the node, host or operation, or the name of the stack. For DATA_ACCEPTANCE, the ids of the node and its waiting services, separated by commas. Null: the object that has the problem.',
     }),
   }),
 });

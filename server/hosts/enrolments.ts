@@ -74,10 +74,7 @@ export const createEnrolments = ({
     new Failure(
       'NOT_FOUND',
       `the enrolment secret is ${cause}`,
-      remedy(
-        'create a new one with createEnrolment',
-        nextStep('Create a new install command', 'skep host add'),
-      ),
+      remedy('create a new one with createEnrolment', nextStep('Create a new install line', 'skep host add')),
     );
 
   /** Only the holder of the secret learns that it is used up or expired. */

@@ -80,7 +80,12 @@ export const createOperationStore = ({
     actor: operation.actor,
     clusterId: operation.clusterId,
     stack: operation.stack,
-    targets: operation.targets.map(({ kind, id, name }) => ({ kind, id, name })),
+    targets: operation.targets.map(({ kind, id, name, unchanged }) => ({
+      kind,
+      id,
+      name,
+      ...(unchanged && { unchanged }),
+    })),
     reason: operation.reason,
     requestId: operation.requestId,
     sourceAddress: operation.sourceAddress,

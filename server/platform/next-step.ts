@@ -10,6 +10,7 @@ export const stepViewKinds = [
   'NODE',
   'NODE_DISK',
   'NODE_ACTIVATION',
+  'DATA_ACCEPTANCE',
   'NODE_REMOVAL',
   'NODE_DECOMMISSION',
   'NODE_WHAT_IF',
@@ -30,7 +31,10 @@ export const stepViewKinds = [
   'REPOSITORIES',
 ] as const;
 
-/** `ref` names the object to show, unless that is the subject of the problem. */
+/**
+ * `ref` names the object to show, unless that is the subject of the problem. For DATA_ACCEPTANCE it has the ids of
+ * the node and then of the services, separated by commas.
+ */
 export type StepView = { kind: (typeof stepViewKinds)[number]; ref: string | null };
 
 export const stepView = (kind: StepView['kind'], ref: string | null = null): StepView => ({ kind, ref });

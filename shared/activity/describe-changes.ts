@@ -101,7 +101,7 @@ const describePrune = (
 
 /** The values of a new, removed or replaced object are not what happened to it, and the other verbs say it all. */
 const selfExplanatoryActions =
-  /^(rotate|create|remove|add|delete)|(Added|Removed)$|^(pause|resume|unfollow)Stack$/;
+  /^(rotate|create|remove|add|delete|decommission)|(Added|Removed)$|^(pause|resume|unfollow)Stack$/;
 
 /** A graceful drain pauses its node first, which is a step of the drain and not a change of its own. */
 const mergeDrainSteps = (changes: CompletedAction['changes']): CompletedAction['changes'] => {
@@ -123,7 +123,10 @@ export const describeChanges = (
 ): { text: string; values: string } => {
   const completed = { ...recorded, changes: mergeDrainSteps(recorded.changes) };
   const { action, targets, changes } = completed;
-  const done = describeAction(action, targets, 'done');
+  const changedTargets = targets.filter(({ unchanged }) => !unchanged);
+  if (targets.length > 0 && changedTargets.length === 0)
+    return { text: `asked to ${describeAction(action, targets, 'base')}, which changed nothing`, values: '' };
+  const done = describeAction(action, changedTargets, 'done');
   if (selfExplanatoryActions.test(action)) return { text: done, values: '' };
   const fieldChanges = toFieldChanges(completed);
   if (action === 'pruneHosts') return { text: describePrune(completed, fieldChanges), values: '' };

@@ -1,7 +1,7 @@
 // Groups the changes of an audit record by the object that they belong to.
 import { type Change, toValueChanges, type ValueChange } from './value-changes.ts';
 
-export type Target = { kind: string; id: string | null; name: string };
+export type Target = { kind: string; id: string | null; name: string; unchanged?: boolean };
 export type CompletedAction = {
   action: string;
   outcome: string | null;

@@ -107,6 +107,8 @@ it('reads an operation and shows why it waits', async () => {
     new Set(),
   );
   if (received) progress.show(received);
+  // Progress without anything to count prints no line.
+  if (received) progress.show({ ...received, steps: [], progress: { done: 0, total: 0, unit: 'tasks' } });
   expect(lines).toEqual(['skep service create: 0 of 2 tasks, RUNNING: no suitable node']);
 });
 
@@ -127,7 +129,8 @@ it('omits only what 0.2.0 lacks from a query to that release', () => {
     expect(adapted).toContain('allowStale: true');
   }
   for (const document of [StackVersionsDocument, AuditLogDocument].map(String)) {
-    expect(inferServerAge(validate(released, parse(document))[0])).toBe(2);
+    expect(inferServerAge(validate(released, parse(document))[0])).toBeGreaterThan(0);
+    expect(inferServerAge(validate(released, parse(withoutNewerFields(document, 1)))[0])).toBe(2);
     expect(validate(released, parse(withoutNewerFields(document, 2)))).toEqual([]);
   }
 });

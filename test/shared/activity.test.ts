@@ -165,6 +165,29 @@ describe('the sentence of a record', () => {
     );
   });
 
+  it('does not call a decommission a drain', () => {
+    const targets = [{ kind: 'NODE', id: 'a', name: 'a' }];
+    const record = toRecord([change('a.availability', 'ACTIVE', 'DRAIN')], {
+      action: 'decommissionNodes',
+      targets,
+    });
+    expect(describeRecord(record, 'full')).toBe('decommissioned a');
+  });
+
+  it('does not report a change of a target that was already as requested', () => {
+    const describeJoin = (...unchanged: string[]): string => {
+      const targets = ['a', 'b'].map((id) => ({
+        kind: 'HOST',
+        id,
+        name: id,
+        unchanged: unchanged.includes(id),
+      }));
+      return describeRecord(toRecord([], { action: 'joinHosts', targets }));
+    };
+    expect(describeJoin('a')).toBe('joined b to the swarm');
+    expect(describeJoin('a', 'b')).toBe('asked to join a and b to the swarm, which changed nothing');
+  });
+
   it('attributes only the discovery of a cluster to Skep', () => {
     const actor = { kind: 'EXTERNAL', name: 'external' };
     expect(formatRecordActor({ action: 'clusterDiscovered', actor })).toBe('Skep');

@@ -150,7 +150,7 @@ describe.skipIf(browserSkipReason)(
       await goto('/nodes/add');
       await page.getByText('More options').click();
       await page.getByRole('textbox', { name: /^Name/ }).fill('rack-9');
-      await page.getByRole('button', { name: 'Create install command' }).click();
+      await page.getByRole('button', { name: 'Create install line' }).click();
       const line = await page.getByLabel('line to run').inputValue();
       const enrolment = /SKEP_ENROL=(\S+)/.exec(line)?.[1] ?? '';
       const dir = mkdtempSync(join(tmpdir(), 'skep-console-'));

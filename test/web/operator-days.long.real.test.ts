@@ -112,7 +112,7 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
       await signInWithNewProfile(running.key);
       await pressPrimary('Add a host');
       await page.getByLabel('Number of machines').fill('3');
-      await pressPrimary('Create install command');
+      await pressPrimary('Create install line');
       const line = await page.getByLabel('line to run').inputValue();
       await Promise.all(hosts.map((host) => pasteOnHost(host, line)));
       await Promise.all(hosts.map(({ hostname }) => server.waitForHost(hostname)));

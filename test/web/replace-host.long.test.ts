@@ -2,9 +2,11 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
-import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { confirmAction, getConsent, waitForOutcome } from '../support/console-actions.ts';
 import { startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
+import { createService } from '../support/services.ts';
+import { until } from '../support/until.ts';
 
 it.skipIf(browserSkipReason)('shows where the new host comes from, and replaces the old one', async () => {
   const { system, cluster, perform, page, faults, stop } = await startConsoleFixture({ hosts: 2 });
@@ -12,18 +14,79 @@ it.skipIf(browserSkipReason)('shows where the new host comes from, and replaces 
   const old = at(system.members, 1);
   const { hostname, address } = old.host;
   await perform('updateNodeLabels', { cluster, nodes: [hostname], set: [{ key: 'tier', value: 'db' }] });
+  // Simulated tasks create no volumes.
+  at(system.machines.world?.engines() ?? [], 1).disk.volumes.set('rows', { bytes: 1_000 });
+  const manager = at(system.members, 0).host;
+  await createService(manager, {
+    name: 'db',
+    container: { Mounts: [{ Type: 'volume', Source: 'rows', Target: '/data' }] },
+    template: { Placement: { Constraints: ['node.labels.tier==db'] } },
+  });
+  const query = `{ service(cluster: "${cluster}", id: "db") { data { source } } }`;
+  await until(async () => (await system.graphql(query)).service?.data.length > 0, 'Skep knows the data');
   await system.enrol(await system.replaceMachine(old));
 
   await page.getByRole('button', { name: 'Replace', exact: true }).click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByText(new RegExp(`${address}.* install command [0-9a-f]{12} of first admin`)).waitFor();
+  await dialog.getByText(new RegExp(`${address}.* install line [0-9a-f]{12} of first admin`)).waitFor();
   await dialog.getByText('labels (tier=db)').waitFor();
+  await dialog
+    .getByText(`${hostname} stays drained, because db would start there without its data`)
+    .waitFor();
+  await dialog.getByText(`the volume rows from the old ${hostname}`).waitFor();
+  await dialog.getByLabel('Replace it without its data').check();
   expect(await findViolations(page)).toEqual([]);
   await confirmAction(dialog, 'Replace', 'new disk');
   expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
-  expect((await createEngineApi(at(system.members, 0).host).nodes())[hostname]).toMatchObject({
+  const readNode = async () => (await createEngineApi(manager).nodes())[hostname];
+  expect(await readNode()).toMatchObject({ Spec: { Availability: 'drain' } });
+
+  await page.getByRole('button', { name: 'Accept and activate' }).click();
+  await getConsent(dialog).check();
+  await confirmAction(dialog, 'Accept and activate', 'restored');
+  await until(async () => (await readNode())?.Spec.Availability === 'active', 'the node is active');
+  expect(await readNode()).toMatchObject({
     Spec: { Availability: 'active', Labels: { tier: 'db' } },
     Status: { State: 'ready' },
   });
+  expect(faults).toEqual([]);
+});
+
+it.skipIf(browserSkipReason)('tells a copy from its original, and an old node from the new one', async () => {
+  const { system, perform, page, goto, faults, stop } = await startConsoleFixture({ hosts: 2 });
+  onTestFinished(stop);
+  const original = at(system.members, 1);
+  const copy = await system.enrol(await system.machines.addHost());
+  const names = [original, copy].map(({ host }) => host.hostname);
+  const engine = createEngineApi(original.host);
+  const oldId: string = (await engine.get('/info')).Swarm.NodeID;
+  await copy.host.cloneFrom(original.host);
+  await goto('/nodes');
+  for (const name of names)
+    await page.getByRole('row').filter({ hasText: name }).getByText('Shares its node').waitFor();
+  await goto('/');
+  for (const name of names)
+    await page.getByRole('button', { name: `Remove ${name} from the swarm` }).waitFor();
+  await perform('leaveSwarm', { hosts: [copy.hostId] });
+
+  await engine.post('/swarm/leave');
+  await until(
+    async () =>
+      (await perform('joinHosts', { hosts: [{ host: original.hostId }] })).state === 'SUCCEEDED' &&
+      (await engine.get('/info')).Swarm.NodeID,
+    'the host has joined again',
+  );
+  await perform('renameHost', { id: original.hostId, name: 'mail' });
+  await until(
+    async () => (await system.graphql(`{ node(ref: "${oldId}") { isSuperseded } }`)).node.isSuperseded,
+    'the old node is Down',
+  );
+  await goto('/');
+  const table = page.getByRole('table', { name: 'Load by node' });
+  await table.getByText('Old node').waitFor();
+  await table.getByText('mail').waitFor();
+  await goto(`/nodes/${oldId}`);
+  await page.getByText('Old node', { exact: true }).waitFor();
+  expect(await page.getByText(/How to get it back|Patch this node/).count()).toBe(0);
   expect(faults).toEqual([]);
 });

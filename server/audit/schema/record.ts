@@ -55,6 +55,10 @@ const AuditTargetRef = builder.objectRef<AuditTarget>('AuditTarget').implement({
     id: t.exposeID('id', { nullable: true, ...deprecateId('targetId') }),
     targetId: t.exposeID('id', { nullable: true, description: 'Null if the named object was not found.' }),
     name: t.exposeString('name'),
+    unchanged: t.boolean({
+      description: 'It was already as requested. Always false in the records of Skep 0.3.0 and earlier.',
+      resolve: ({ unchanged }) => unchanged === true,
+    }),
   }),
 });
 

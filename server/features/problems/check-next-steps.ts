@@ -84,7 +84,7 @@ const choosePromotion = async (
   const together = workers.slice(0, count).map((worker) => withRole(worker, 'MANAGER'));
   for (const name of await listHarmedServices(model, together)) harmed.add(name);
   return nextStep(
-    `Add ${count === 1 ? 'a machine as a manager' : 'two machines as managers'}, because promoting workers would stop or move ${formatNames([...harmed].sort(), 3)}. Enrol ${count === 1 ? 'it' : 'them'} with an install command, then join ${count === 1 ? 'it' : 'them'} with the role manager`,
+    `Add ${count === 1 ? 'a machine as a manager' : 'two machines as managers'}, because promoting workers would stop or move ${formatNames([...harmed].sort(), 3)}. Enrol ${count === 1 ? 'it' : 'them'} with an install line, then join ${count === 1 ? 'it' : 'them'} with the role manager`,
     `skep host add --hosts ${count} --allow full`,
     stepView('ADD_HOST'),
   );

@@ -11,6 +11,7 @@ import { findLostNodeAddress } from '../../hosts/renames.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
+import { findSuccessor } from '../../swarm/nodes/successor.ts';
 import type { HostUsage } from '../usage/usage.ts';
 import { type Finding, getProblemId } from './problem.ts';
 
@@ -81,14 +82,6 @@ const diagnoseDownNode = (
   });
 };
 
-/** Finds the node under which the same host has rejoined. */
-const findSuccessor = (cluster: Cluster, node: ObservedNode): ObservedNode | undefined =>
-  node.hostId === null
-    ? undefined
-    : [...cluster.nodes.values()].find(
-        ({ id, hostId, status }) => id !== node.id && hostId === node.hostId && status.state === 'READY',
-      );
-
 /**
  * @param connectionGraceMs how long a lost connection is tolerated.
  * @param extendCutOff adds what is known about the tasks of a node that is down, but still runs them.
@@ -124,7 +117,7 @@ export const detectNodeProblems = (
       },
     ];
   }
-  const successor = findSuccessor(cluster, node);
+  const successor = findSuccessor(cluster, id);
   if (successor)
     return [
       {
@@ -133,8 +126,8 @@ export const detectNodeProblems = (
         severity: 'WARNING',
         what: `an old node of ${hostname} is still listed`,
         cause: 'the host joined again as another node',
-        next: nextStep('Remove the old node', sh`skep node rm ${id}`, {
-          name: 'removeNodes',
+        next: nextStep('Remove the old node', sh`skep decommission ${id}`, {
+          name: 'decommissionNodes',
           input: { cluster: cluster.id, nodes: [id] },
         }),
         graceMs: connectionGraceMs,

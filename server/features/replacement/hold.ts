@@ -4,9 +4,9 @@ import type { Warning } from '../../operations/operation.ts';
 import { listSubjects } from '../../operations/task-effect.ts';
 import { formatSubject, type Subject, serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { formatNextStep, inOwnCluster, type NextStep, nextStep } from '../../platform/next-step.ts';
+import { formatNextStep, inOwnCluster, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { Availability, NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
+import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
 import { suggestRestoringData } from '../../swarm/services/inventory/empty-start-warnings.ts';
 import type { EmptyStart } from '../../swarm/services/inventory/empty-starts.ts';
 
@@ -22,7 +22,7 @@ type Hold = {
 const toSubject = (start: EmptyStart): Subject =>
   serviceSubject(
     start,
-    `${start.isCertain ? 'would' : 'may'} start without the ${formatNames([...new Set(start.localData.map(formatLocalData))], 3)}`,
+    `${start.isCertain ? 'would' : 'may'} start without the ${formatNames([...new Set(start.localData.map((data) => `${formatMount(data)} from ${data.hostname}`))], 3)}`,
   );
 
 const formatActivation = ({ node, nodes }: Hold): string => {
@@ -40,20 +40,27 @@ export const describeHold = (
 ): { title: string; subjects: Subject[]; restore: NextStep; accept: NextStep } => {
   const names = starts.map(({ name }) => name).sort();
   const verb = starts.every(({ isCertain }) => isCertain) ? 'would' : 'may';
-  const accepts = starts
-    .filter(({ isAcceptable }) => isAcceptable)
-    .map(({ name }) => sh`skep service accept-move ${name}`);
+  const acceptable = starts.filter(({ isAcceptable }) => isAcceptable);
+  const accepts = acceptable.map(({ name }) => sh`skep service accept-move ${name}`);
+  const isListed = hold.nodes.some(({ id }) => id === hold.node.id);
+  const view = stepView(
+    'DATA_ACCEPTANCE',
+    [hold.node.id, ...acceptable.map(({ serviceId }) => serviceId)].join(),
+  );
   return {
     title: `${formatState(hold)}, because ${formatNames(names, 3)} ${verb} start there without ${names.length === 1 ? 'its' : 'their'} data`,
     subjects: listSubjects(starts, toSubject),
     restore: suggestRestoringData(hold.name),
-    accept: nextStep(
-      `Accept the data that ${hold.name} has, even if that is none, and activate it`,
-      [...accepts, formatActivation(hold)].join(' && '),
-      accepts.length === 0 && hold.nodes.some(({ id }) => id === hold.node.id)
-        ? inOwnCluster('setNodeAvailability', { nodes: [hold.node.id], availability: 'ACTIVE' })
-        : null,
-    ),
+    accept: {
+      ...nextStep(
+        `Accept the data that ${hold.name} has, even if that is none, and activate it`,
+        [...accepts, formatActivation(hold)].join(' && '),
+        accepts.length === 0 && isListed
+          ? inOwnCluster('setNodeAvailability', { nodes: [hold.node.id], availability: 'ACTIVE' })
+          : null,
+      ),
+      ...(isListed && { view }),
+    },
   };
 };
 

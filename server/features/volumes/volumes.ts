@@ -8,6 +8,7 @@ import { Failure } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { assertNotCopied, type CopyDeps } from '../../swarm/nodes/copied-nodes.ts';
+import { findSuccessor } from '../../swarm/nodes/successor.ts';
 import { checkDiskCommandAllowed } from '../usage/disk.ts';
 import type { PruneDeps } from '../usage/prune.ts';
 import { indexVolumeUsers, type VolumeUser } from './volume-users.ts';
@@ -102,6 +103,14 @@ export const listVolumes = async (
     let isListed = false;
     try {
       assertNotCopied(deps, node.id, 'so each of them has its own volumes');
+      const successor = findSuccessor(cluster, node.id);
+      if (successor && nodes.some(({ id }) => id === successor.id)) return;
+      if (successor)
+        throw new Failure(
+          'NODE_NOT_READY',
+          `the host of node ${node.hostname} has joined again as another node`,
+          `list its volumes: skep volume ls --node ${successor.id}`,
+        );
       const host = deps.hosts.findByMember(node.id);
       if (!host)
         throw new Failure(

@@ -42,7 +42,7 @@ export const requireReplacements = async (
       return run.warn({ code: 'WORKLOAD_INCOMPLETE', message, target: nodeId });
     const override = 'to remove it anyway, use override: [WORKLOAD_INCOMPLETE] with a reason';
     const overrideStep = nextStep(
-      'To remove it anyway',
+      'Remove it anyway',
       sh`skep decommission ${nodeId} --override workload-incomplete --reason REASON`,
     );
     if (plan.graceful && start.earlier !== 'DRAIN')
@@ -58,7 +58,7 @@ export const requireReplacements = async (
       `${message}; ${hostname} stays in the swarm, in drain`,
       remedy(
         `${override}; to use it again, run: skep node update --availability active ${hostname}`,
-        nextStep('To use it again', sh`skep node update --availability active ${hostname}`, {
+        nextStep('Use it again', sh`skep node update --availability active ${hostname}`, {
           name: 'setNodeAvailability',
           input: { cluster: plan.clusterId, nodes: [nodeId], availability: 'ACTIVE' },
         }),

@@ -7,5 +7,8 @@ import type { Clusters } from '../clusters/registry.ts';
 export const listMemberships = (clusters: Pick<Clusters, 'find'>, host: Host): HostMembership[] =>
   host.memberships.map((membership) => {
     const node = clusters.find(membership.clusterId)?.nodes.get(membership.nodeId);
-    return node ? { ...membership, joinedAt: parseJoinedAt(node.joinedAt), settings: node } : membership;
+    if (!node) return membership;
+    // The node's time is that of the original, and Skep does not know when the machine was copied.
+    const isCopy = (node.hostId ?? host.id) !== host.id;
+    return { ...membership, joinedAt: isCopy ? null : parseJoinedAt(node.joinedAt), settings: node };
   });

@@ -36,7 +36,7 @@ export const findPreviousNode = (cluster: Cluster, host: Host): PreviousNode | n
 };
 
 const explainNothingToRestore = (previous: HostMembership | undefined): string => {
-  if (!previous) return 'it was no other node of this cluster';
+  if (!previous) return 'it has no earlier node in this cluster';
   return previous.settings
     ? `its previous node ${previous.nodeId} was active and had no labels`
     : `the settings of its previous node ${previous.nodeId} were not recorded`;

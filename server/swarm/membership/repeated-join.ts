@@ -1,7 +1,7 @@
 // A join of a host that is already a member sets labels and promotes, by the rules of those changes. It never demotes,
 // removes a label or changes the availability.
 import { wholeCluster } from '../../../shared/grants.ts';
-import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { formatEnum } from '../../../shared/wording.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -10,7 +10,6 @@ import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { hostSubject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { formatNextStep, inOwnCluster, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
 import { findAddressDifferences, formatDifference } from '../clusters/actions/member-addresses.ts';
@@ -104,29 +103,32 @@ export const checkMemberIsUp = ({ host, node }: Pick<RepeatedJoin, 'host' | 'nod
 
 type KeptSetting = { detail: string; step: NextStep };
 
-const findKeptRole = (plan: JoinPlan, { node }: RepeatedJoin): KeptSetting[] =>
-  node.role === 'MANAGER' && plan.role === 'WORKER' && !plan.isAnyRole
-    ? [
-        {
-          detail: 'stays a manager',
-          step: nextStep(
-            'To make it a worker',
-            sh`skep node demote ${node.id}`,
-            inOwnCluster('demoteNodes', { nodes: [node.id] }),
-          ),
-        },
-      ]
-    : [];
+const findKeptRole = (
+  { clusters }: MembershipDeps,
+  plan: JoinPlan,
+  { node }: RepeatedJoin,
+): KeptSetting[] => {
+  if (node.role !== 'MANAGER' || plan.role !== 'WORKER' || plan.isAnyRole) return [];
+  const nodes = [...(clusters.find(plan.cluster)?.nodes.values() ?? [])];
+  const step = nodes.some(({ id, role }) => id !== node.id && role === 'MANAGER')
+    ? nextStep(
+        'Make it a worker',
+        sh`skep node demote ${node.id}`,
+        inOwnCluster('demoteNodes', { nodes: [node.id] }),
+      )
+    : nextStep('The only manager cannot become a worker. Promote another node first');
+  return [{ detail: 'stays a manager', step }];
+};
 
 const findKeptAvailability = (plan: JoinPlan, { node, requested }: RepeatedJoin): KeptSetting[] => {
-  const availability = plan.availability ?? requested.kept ?? 'ACTIVE';
+  const availability = plan.availability ?? requested.kept ?? node.availability;
   if (availability === node.availability) return [];
   const word = formatEnum(availability);
   return [
     {
       detail: `keeps the availability ${formatEnum(node.availability)}, not ${word}`,
       step: nextStep(
-        'To change the availability',
+        'Change the availability',
         sh`skep node update --availability ${word} ${node.id}`,
         inOwnCluster('setNodeAvailability', { nodes: [node.id], availability }),
       ),
@@ -134,36 +136,17 @@ const findKeptAvailability = (plan: JoinPlan, { node, requested }: RepeatedJoin)
   ];
 };
 
-/** A join that names no labels, or restores some, does not describe all labels of the node. */
-const findKeptLabels = ({ restore }: JoinPlan, { node, requested }: RepeatedJoin): KeptSetting[] => {
-  const requestedKeys = new Set(requested.labels.map(({ key }) => key));
-  const keys = Object.keys(node.labels).filter((key) => !requestedKeys.has(key));
-  if (restore || requestedKeys.size === 0 || keys.length === 0) return [];
-  const flags = keys.map((key) => `--label-rm ${quoteForShell(key)}`).join(' ');
-  return [
-    {
-      detail: `keeps the ${keys.length === 1 ? 'label' : 'labels'} ${formatNames(keys)}`,
-      step: nextStep(
-        `To remove ${keys.length === 1 ? 'it' : 'them'}`,
-        `skep node update ${flags} ${node.id}`,
-        inOwnCluster('updateNodeLabels', { nodes: [node.id], remove: keys }),
-      ),
-    },
-  ];
-};
-
-/** Says that the host is a member, and how it still differs from a new node with this input afterwards. */
+/** Says that the host is a member, and which of the requested settings it still lacks afterwards. */
 export const warnAboutMember = async (
-  { db }: MembershipDeps,
+  deps: MembershipDeps,
   plan: JoinPlan,
   member: RepeatedJoin,
 ): Promise<Warning[]> => {
   const { host, requested } = member;
-  const addresses = await findAddressDifferences(db, host, requested);
+  const addresses = await findAddressDifferences(deps.db, host, requested);
   const kept: KeptSetting[] = [
-    ...findKeptRole(plan, member),
+    ...findKeptRole(deps, plan, member),
     ...findKeptAvailability(plan, member),
-    ...findKeptLabels(plan, member),
     ...addresses.map((difference) => ({
       detail: `keeps ${formatDifference(difference)}`,
       step: nextStep(`Docker sets the ${difference.setting} only when a host joins as a new node`),

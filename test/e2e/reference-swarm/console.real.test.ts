@@ -90,7 +90,7 @@ describe.skipIf(isSkipped)(`an owner in the console (${enginesLabel})`, () => {
       const { page } = first;
       await page.getByRole('link', { name: 'Add a host' }).click();
       await page.getByLabel('Number of machines').fill('3');
-      await page.getByRole('button', { name: 'Create install command' }).click();
+      await page.getByRole('button', { name: 'Create install line' }).click();
       await installation.pasteOnHosts(await page.getByLabel('line to run').inputValue());
       await openPage(page, 'Overview');
       await page.getByRole('button', { name: 'Adopt it' }).click();

@@ -205,7 +205,8 @@ describe('new managers (SIMULATED engines)', () => {
     await owner('joinHosts', { ...toJoinInput('WORKER', member), availability: 'PAUSE' });
     writeFileSync(failpointFile, 'command.afterSend=kill');
     const hosts = [{ host: member.hostId, labels: [{ key: 'rack', value: '7' }] }];
-    await expect(owner('joinHosts', { cluster, role: 'MANAGER', hosts })).rejects.toThrow('fetch failed');
+    const input = { cluster, role: 'MANAGER', availability: 'ACTIVE', hosts };
+    await expect(owner('joinHosts', input)).rejects.toThrow('fetch failed');
     rmSync(failpointFile);
     await restartKilledServer(system);
     const { operations } = await system.graphql(

@@ -41,6 +41,7 @@ export const ActionDialog = ({
   requiresReason = false,
   consentTexts,
   getAlternative,
+  renderNotice,
   onStart,
   onClose,
 }: {
@@ -62,6 +63,8 @@ export const ActionDialog = ({
   consentTexts?: ConsentTexts;
   /** Derives a safer alternative from the dry run's result. */
   getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
+  /** Renders what the user has to know first about the dry run's result. */
+  renderNotice?: (dryRun: LiveOperation) => ReactNode;
   /** Called after the operation has started and the dialog has closed. */
   onStart?: (operation: LiveOperation) => void;
   onClose: () => void;
@@ -165,6 +168,7 @@ export const ActionDialog = ({
   const confirmationFields = (
     <>
       {permissionError && <div className="warning">{permissionError}.</div>}
+      {displayedDryRun && renderNotice?.(displayedDryRun)}
       {displayedDryRun && (
         <DryRunResult
           dryRun={displayedDryRun}

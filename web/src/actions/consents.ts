@@ -54,7 +54,8 @@ export const findConsent = (dryRun: LiveOperation, texts: ConsentTexts = {}): Co
     .filter((code) => warnings.some((warning) => warning.code === code))
     .map((code) => texts[code] ?? defaultTexts[code]);
   const [onlyText] = warningTexts;
-  if (onlyText && warningTexts.length === 1 && guards.length === 0) return { ...onlyText, risks };
+  const hasOneLabel = warningTexts.every(({ label }) => label === onlyText?.label);
+  if (onlyText && hasOneLabel && guards.length === 0) return { ...onlyText, risks };
   if (guards.length === 0) return { label: 'Do it anyway', text: 'Accepts all risks above.', missing, risks };
   const isOnlyOutage = warnings.length === 0 && guards.every(({ guard }) => guard === 'MANAGER_OUTAGE');
   return {

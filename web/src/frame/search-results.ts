@@ -1,4 +1,5 @@
 // Produces search results: pages and clusters locally, and the objects in clusters from the server.
+import { getNodeAddress } from '../../../shared/node-address.ts';
 import {
   type LabelFilter,
   SearchConfigsDocument,
@@ -74,10 +75,12 @@ export const searchServer = async (
   const isLabelQuery = value !== undefined;
   const nodes = async (variables: { text: string } | { labels: LabelFilter[] }): Promise<SearchResult[]> => {
     const { nodes } = await request(SearchNodesDocument, variables);
-    return nodes.edges.map(({ node: { id, hostname, status, stale, cluster } }) => ({
+    return nodes.edges.map(({ node: { id, hostname, status, managerStatus, stale, cluster } }) => ({
       kind: 'node',
       name: hostname,
-      note: [status.address, clusters.length > 1 && cluster.name].filter(Boolean).join(', '),
+      note: [getNodeAddress({ status, managerStatus }), clusters.length > 1 && cluster.name]
+        .filter(Boolean)
+        .join(', '),
       state: status.state !== 'READY' ? 'bad' : stale ? 'off' : 'ok',
       href: `/nodes/${id}`,
     }));

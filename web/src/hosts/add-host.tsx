@@ -1,4 +1,4 @@
-// The guide for adding hosts: the user pastes an install command, then the hosts appear, are checked and join
+// The guide for adding hosts: the user pastes an install line, then the hosts appear, are checked and join
 // a swarm.
 import '../style/guide.css';
 import { type ReactNode, useState } from 'react';

@@ -1,4 +1,4 @@
-// A form that creates the install command for new hosts: their number, their name, and what Skep may do on
+// A form that creates the install line for new hosts: their number, their name, and what Skep may do on
 // them.
 import { useState } from 'react';
 import {
@@ -98,7 +98,7 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
       <ErrorList errors={errors} />
       <div>
         <Button type="submit" variant="main" disabledReason={permissionError} isBusy={isBusy}>
-          Create install command
+          Create install line
         </Button>
       </div>
     </form>

@@ -1,4 +1,4 @@
-// Lists the install commands that can still add hosts, each with a button that revokes it.
+// Lists the install lines that can still add hosts, each with a button that revokes it.
 import { mayManageEnrolments } from '../../../shared/enrolment-access.ts';
 import {
   OpenEnrolmentsDocument,
@@ -21,7 +21,7 @@ type Enrolment = OpenEnrolmentsQuery['enrolments'][number];
 
 const RevokeButton = ({ enrolment: { id, hostName } }: { enrolment: Enrolment }) => {
   const openDialog = useDialog();
-  const subject = `the install command ${hostName ?? id}`;
+  const subject = `the install line ${hostName ?? id}`;
   const action = createAction(
     useRequest(),
     RevokeEnrolmentDocument,
@@ -29,7 +29,7 @@ const RevokeButton = ({ enrolment: { id, hostName } }: { enrolment: Enrolment })
     {
       title: 'Revoke',
       subject,
-      meaning: 'The install command adds no more hosts. Those that it added stay connected.',
+      meaning: 'The install line adds no more hosts. Those that it added stay connected.',
       permission: 'host:enrol',
     },
   );
@@ -87,16 +87,16 @@ export const OpenEnrolments = () => {
   );
   if (hasPermission && !mayList)
     return (
-      <Section title="Install commands">
+      <Section title="Install lines">
         <p>To see and revoke them, you need the permission host:enrol for all clusters.</p>
       </Section>
     );
   const enrolments = data?.enrolments ?? [];
   if (enrolments.length === 0 && errors.length === 0) return null;
   return (
-    <Section title="Install commands" text="Anyone who has one of these can add a host">
+    <Section title="Install lines" text="Anyone who has one of these can add a host">
       <ErrorList errors={errors} onRetry={reload} />
-      <Table label="Install commands" items={enrolments} columns={columns} isDense={false} />
+      <Table label="Install lines" items={enrolments} columns={columns} isDense={false} />
     </Section>
   );
 };

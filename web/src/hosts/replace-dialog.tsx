@@ -1,6 +1,6 @@
 // The dialog in which a new host takes the place of one that is gone.
 import '../style/form.css';
-import { useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { HostOriginsDocument, ReplacedHostDocument, ReplaceHostDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -8,6 +8,7 @@ import type { ConsentTexts } from '../actions/consents.ts';
 import { JoinRoleChoice } from '../clusters/join-role-choice.tsx';
 import type { Role } from '../clusters/roles.ts';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
+import type { LiveOperation } from '../live/store.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Field } from '../ui/field.tsx';
 import { getReachableAddresses, type HostSummary } from './state.ts';
@@ -26,7 +27,7 @@ const consentTexts: ConsentTexts = {
   },
 };
 
-/** Anyone with an install command can choose a hostname, so the reader needs more to recognize the machine. */
+/** Anyone with an install line can choose a hostname, so the reader needs more to recognize the machine. */
 const HostOrigin = ({ host }: { host: HostSummary }) => {
   const pause = usePermission()('host:enrol') !== null;
   const { data } = useLiveQuery(HostOriginsDocument, {}, { topics: [], pause });
@@ -35,8 +36,23 @@ const HostOrigin = ({ host }: { host: HostSummary }) => {
     <p className="small quiet">
       Its address is {getReachableAddresses(host)[0]?.address ?? 'unknown'}.
       {enrolment &&
-        ` It was added with the install command ${enrolment.id}${enrolment.createdBy ? ` of ${enrolment.createdBy.name}` : ''}.`}
+        ` It was added with the install line ${enrolment.id}${enrolment.createdBy ? ` of ${enrolment.createdBy.name}` : ''}.`}
     </p>
+  );
+};
+
+/** The rows of the services take the place of the warning's title, but only that says that nothing starts. */
+const renderHold = ({ warnings }: LiveOperation, replacementId: string): ReactNode => {
+  const hold = warnings.find(
+    ({ code, target, subjects }) => code === 'LOCAL_DATA' && target === replacementId && subjects.length > 0,
+  );
+  return (
+    hold && (
+      <div className="warning">
+        <b>{hold.title}.</b>
+        <p>When its data is ready, choose Accept and activate on its page.</p>
+      </div>
+    )
   );
 };
 
@@ -59,7 +75,7 @@ const ReplaceDialog = ({ hostId, onClose, ...initial }: Props) => {
     {
       title: 'Replace',
       subject: old?.name ?? 'the host',
-      meaning: `The new host gets its name, availability and labels${labels.length > 0 ? ` (${labels.join(', ')})` : ''}, but no data. The old node and host are removed.`,
+      meaning: `The new host gets its name and labels${labels.length > 0 ? ` (${labels.join(', ')})` : ''}, but no data. It also gets its availability, unless a service would start there without its data. The old node and host are removed.`,
       permission: 'host:update',
     },
   );
@@ -69,6 +85,7 @@ const ReplaceDialog = ({ hostId, onClose, ...initial }: Props) => {
       isComplete={replacementId !== ''}
       incompleteReason="Choose the new host."
       consentTexts={consentTexts}
+      renderNotice={(dryRun) => renderHold(dryRun, replacementId)}
       onClose={onClose}
     >
       <Field label="New host">

@@ -1,4 +1,5 @@
 // The facts about a machine: its labels, system and agent.
+import { getNodeAddress } from '../../../shared/node-address.ts';
 import type { HostPageQuery, NodePageQuery } from '../../generated/documents.ts';
 import { capitalize, formatBytes, formatEnum, plural } from '../ui/format.ts';
 import { DescriptionList, Section } from '../ui/page.tsx';
@@ -64,7 +65,8 @@ export const MachineSection = ({ node, host }: { node: NodeDetails | null; host:
   const size = node?.resources ?? engine;
   const manager = node?.managerStatus;
   const plugins = node?.plugins.filter(({ type }) => type === 'Volume' || type === 'Network');
-  const otherAddresses = host?.addresses.filter(({ address }) => address !== node?.status.address);
+  const nodeAddress = node ? getNodeAddress(node) : undefined;
+  const otherAddresses = host?.addresses.filter(({ address }) => address !== nodeAddress);
   const showRenames = (field: HostDetails['renames'][number]['field']) => {
     const renames = host?.renames.filter((rename) => rename.field === field) ?? [];
     return renames.length > 0 ? <RenameList renames={renames} /> : null;
@@ -73,7 +75,7 @@ export const MachineSection = ({ node, host }: { node: NodeDetails | null; host:
     <Section title="Machine">
       <DescriptionList
         facts={{
-          Address: node?.status.address,
+          Address: nodeAddress,
           [node ? 'Other addresses' : 'Addresses']:
             otherAddresses?.map(({ address, interface: name }) => `${address} (${name})`).join(', ') || null,
           'Address changed': showRenames('ADDRESS'),

@@ -13,7 +13,7 @@ import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
-import { getHosts, getNodes, type Machine } from './machine.ts';
+import { getHosts, getNodes, isOutsideSwarm, type Machine } from './machine.ts';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import { createNodeAction, findNodeActionBlocker, type NodeActionName, nodeActions } from './node-actions.ts';
 import { listRemovalOptions, RemovalDialog } from './removal-dialog.tsx';
@@ -30,11 +30,13 @@ export const useMachineMenu = (
   const request = useRequest();
   const openDialog = useDialog();
   const hasCluster = useCluster() !== null;
-  const nodes = getNodes(machines);
+  const allNodes = getNodes(machines);
+  // A superseded node can only be removed.
+  const nodes = allNodes.filter(({ isSuperseded }) => !isSuperseded);
   const cluster = useSituation().clusters.find(({ id }) => id === nodes[0]?.cluster.id);
-  const checkPermission = usePermission(wholeCluster(nodes[0]?.cluster.id));
+  const checkPermission = usePermission(wholeCluster(allNodes[0]?.cluster.id));
   const hosts = getHosts(machines);
-  const freeHosts = getHosts(machines.filter(({ node }) => node === null));
+  const freeHosts = getHosts(machines.filter(isOutsideSwarm));
   const [firstFreeHost, ...otherFreeHosts] = freeHosts;
   const onlyHost = machines.length === 1 ? hosts[0] : undefined;
   const removalErrors = listRemovalOptions(machines).map(({ permission }) => checkPermission(permission));

@@ -1,4 +1,5 @@
 // A machine is a node, a host, or both: a node may have no agent, and a host may be in no swarm.
+import { getNodeAddress } from '../../../shared/node-address.ts';
 import { getHostState, getReachableAddresses, type HostSummary } from '../hosts/state.ts';
 import type { StateName } from '../ui/state.tsx';
 import { getNodeState, isSilentManager, type NodeResourceUsage, type NodeSummary } from './state.ts';
@@ -30,7 +31,7 @@ export const toNodeMachine = (
   return {
     id: node.id,
     name: node.hostname,
-    address: node.status.address,
+    address: getNodeAddress(node),
     node,
     host,
     usage: node.status.state === 'READY' && !isSilentManager(node) ? (node.usage ?? null) : null,
@@ -47,6 +48,31 @@ export const toHostMachine = (host: HostSummary): Machine => ({
   usage: null,
   state: getHostState(host),
 });
+
+/**
+ * Returns one machine for each host that reports the node. There are several after a machine was copied, and only
+ * the first has the node, so that it is counted once.
+ */
+export const toNodeMachines = (
+  node: Parameters<typeof toNodeMachine>[0],
+  hosts: readonly HostSummary[],
+): [Machine, ...Machine[]] => {
+  const isConnected = ({ status }: HostSummary): boolean => status === 'CONNECTED';
+  const [first, ...others] = hosts.toSorted(
+    (a, b) => Number(isConnected(b)) - Number(isConnected(a)) || a.enrolledAt.localeCompare(b.enrolledAt),
+  );
+  if (!first || !others.some(isConnected))
+    return [toNodeMachine(node, first ?? null), ...others.map(toHostMachine)];
+  const toCopy = (host: HostSummary): Machine => ({
+    ...toHostMachine(host),
+    ...(isConnected(host) && { state: ['bad', 'Shares its node'] as const }),
+  });
+  // The node's own hostname and address alternate between those of the machines.
+  return [{ ...toCopy(first), id: node.id, node }, ...others.map(toCopy)];
+};
+
+/** A copy has no node in its row, but it is in a swarm. */
+export const isOutsideSwarm = ({ node, host }: Machine): boolean => node === null && !host?.node;
 
 export const getNodes = (machines: readonly Machine[]): NodeSummary[] =>
   machines.flatMap(({ node }) => node ?? []);

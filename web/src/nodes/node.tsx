@@ -3,6 +3,7 @@
 
 import { useRef } from 'react';
 import { Link, Redirect, useSearch } from 'wouter';
+import { getNodeAddress } from '../../../shared/node-address.ts';
 import { HostPageDocument, NodePageDocument } from '../../generated/documents.ts';
 import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import { DiskUsage } from '../disk/disk-usage.tsx';
@@ -97,7 +98,8 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
   const isDown = node?.status.state === 'DOWN';
   const since =
     node?.downSince ?? (host?.status === 'DISCONNECTED' && stateName === 'bad' && host.lastSeenAt);
-  const whatIf = node ? [{ title: 'What if it fails?', onChoose: getWhatIfHref([node]) }] : [];
+  const whatIf =
+    node && !node.isSuperseded ? [{ title: 'What if it fails?', onChoose: getWhatIfHref([node]) }] : [];
   return (
     <Page
       title={machine.name}
@@ -114,11 +116,9 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       }
       actions={
         <>
-          {node ? (
-            <NodeButtons node={node} isInMaintenance={maintenance !== null} />
-          ) : (
-            host && isAvailableToJoin(host) && <JoinButton hosts={[host]} />
-          )}
+          {node
+            ? !node.isSuperseded && <NodeButtons node={node} isInMaintenance={maintenance !== null} />
+            : host && isAvailableToJoin(host) && <JoinButton hosts={[host]} />}
           <Menu label={`Actions for ${machine.name}`} items={menu.toSpliced(-2, 0, ...whatIf)} />
         </>
       }
@@ -134,8 +134,8 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       )}
       <div className="split">
         <div>
-          {isDown && !isBeingPatched && (
-            <NodeRecoveryGuide address={node.status.address} hasAgent={host?.status === 'CONNECTED'} />
+          {isDown && !isBeingPatched && !node.isSuperseded && (
+            <NodeRecoveryGuide address={getNodeAddress(node)} hasAgent={host?.status === 'CONNECTED'} />
           )}
           {node ? (
             <>

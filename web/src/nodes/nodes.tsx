@@ -26,7 +26,7 @@ import { Table } from '../ui/table.tsx';
 import { useQueryParam } from '../ui/use-query-param.ts';
 import { columns, getSearchText } from './columns.tsx';
 import { LabelsDialog } from './labels-dialog.tsx';
-import { getHosts, getNodes, type Machine } from './machine.ts';
+import { getHosts, getNodes, isOutsideSwarm, type Machine } from './machine.ts';
 import { getWhatIfHref, useMachineMenu } from './machine-menu.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import { nodeActions } from './node-actions.ts';
@@ -38,7 +38,7 @@ const groups: readonly FilterGroup<MachineRow>[] = [
   { id: 'managers', title: 'Managers', includes: isManager },
   { id: 'drained', title: 'Drained', includes: ({ node }) => node?.availability === 'DRAIN' },
   { id: 'paused', title: 'Paused', includes: ({ node }) => node?.availability === 'PAUSE' },
-  { id: 'free', title: 'Not in a swarm', includes: ({ node }) => node === null },
+  { id: 'free', title: 'Not in a swarm', includes: isOutsideSwarm },
 ];
 
 /** Returns text such as `3 managers, one can fail.` */

@@ -10,7 +10,9 @@ export type NodeResourceUsage = UsagePartsFragment;
 const toPercent = (used: number | null, total: number | null): number =>
   used && total ? (used / total) * 100 : 0;
 
-type ManagerFacts = Pick<NodeSummary, 'managerStatus' | 'stale' | 'isResponding'>;
+type ManagerFacts = Pick<NodeSummary, 'stale' | 'isResponding'> & {
+  managerStatus: Pick<NonNullable<NodeSummary['managerStatus']>, 'reachability'> | null;
+};
 
 /** A cluster that cannot be read still lists its lost managers as Ready. Only their agents tell otherwise. */
 export const isSilentManager = ({ managerStatus, stale, isResponding }: ManagerFacts): boolean =>
@@ -23,9 +25,11 @@ export const getNodeState = (
     Pick<NodeSummary, 'availability'> & {
       status: Pick<NodeSummary['status'], 'state'>;
       usage?: NodeResourceUsage | null;
+      isSuperseded?: boolean;
     },
 ): readonly [StateName, string] => {
   const { status, availability, managerStatus, usage } = node;
+  if (node.isSuperseded) return ['warn', 'Old node'];
   if (isSilentManager(node)) return ['bad', 'Not responding'];
   if (status.state !== 'READY')
     return ['bad', formatEnum(status.state).replace(/^./, (first) => first.toUpperCase())];

@@ -1,12 +1,13 @@
 // Lists the nodes of a cluster together with the hosts that are in no known swarm.
 import { useMemo } from 'react';
 import { AvailabilityReasonsDocument, NodeListDocument } from '../../generated/documents.ts';
+import type { HostSummary } from '../hosts/state.ts';
 import { useHosts } from '../hosts/use-hosts.ts';
 import { type LiveQueryResult, useLiveList, useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { urgencyRanks } from '../ui/state.tsx';
-import { type Machine, toHostMachine, toNodeMachine } from './machine.ts';
+import { type Machine, toHostMachine, toNodeMachines } from './machine.ts';
 
 /** `reason` is why the node was drained or paused. */
 export type MachineRow = Machine & { reason?: string | null | undefined; runningTaskCount?: number | null };
@@ -40,19 +41,20 @@ export const useMachines = (
     pause: !canReadAudit || !nodes?.some(({ availability }) => availability !== 'ACTIVE'),
   });
   const machines = useMemo(() => {
-    const hostsByNode = new Map(hosts.map((host) => [host.node?.id ?? host.swarm?.nodeId, host]));
+    const hostsByNode = new Map<string, HostSummary[]>();
+    for (const host of hosts) {
+      const nodeId = host.node?.id ?? host.swarm?.nodeId;
+      if (nodeId) hostsByNode.set(nodeId, [...(hostsByNode.get(nodeId) ?? []), host]);
+    }
     const changes = new Map(
       reasonData?.nodes.edges.map(({ node }) => [node.id, node.lastAvailabilityChange]),
     );
-    const members = (nodes ?? []).map((node): MachineRow => {
+    const members = (nodes ?? []).flatMap((node): MachineRow[] => {
       const change = changes.get(node.id);
       const reason =
         node.availability !== 'ACTIVE' && change?.new === node.availability ? change.reason : null;
-      return {
-        ...toNodeMachine(node, hostsByNode.get(node.id) ?? null),
-        reason,
-        runningTaskCount: node.runningTaskCount,
-      };
+      const [machine, ...copies] = toNodeMachines(node, hostsByNode.get(node.id) ?? []);
+      return [{ ...machine, reason, runningTaskCount: node.runningTaskCount }, ...copies];
     });
     const memberHosts = new Set(members.map(({ host }) => host));
     const others = hosts.filter((host) => host.node === null && !memberHosts.has(host));

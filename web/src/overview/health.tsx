@@ -6,6 +6,8 @@ import { OverviewNodesDocument, OverviewQuorumDocument } from '../../generated/d
 import type { WholeClusterSummary } from '../frame/situation.tsx';
 import { useStaleSince } from '../frame/staleness.tsx';
 import { type LiveQueryResult, useLiveList, useLiveQuery } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
+import { usePermission } from '../session/viewer.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { formatBytes, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
@@ -122,12 +124,14 @@ const compareManagersFirst = (a: NodeCell, b: NodeCell): number =>
 
 type NodeList = Omit<LiveQueryResult<never>, 'data'> & { items: readonly NodeCell[] | undefined };
 
-export const useOverviewNodes = (cluster: string): NodeList =>
-  useLiveList(OverviewNodesDocument, { cluster }, (data) => data.nodes, {
+export const useOverviewNodes = (cluster: string): NodeList => {
+  const withHosts = usePermission(wholeCluster(cluster))('host:read') === null;
+  return useLiveList(OverviewNodesDocument, { cluster, withHosts }, (data) => data.nodes, {
     topics: ['node'],
     partialTopic: 'node',
     pollSeconds: 30,
   });
+};
 
 export const ClusterHealth = ({
   cluster: { id, counts, state },

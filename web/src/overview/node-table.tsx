@@ -13,10 +13,13 @@ export const maxNodeRows = 6;
 const columns: readonly Column<NodeCell>[] = [
   {
     title: 'Name',
-    cell: ({ id, hostname }) => (
-      <Link href={`/nodes/${id}`} title={hostname}>
-        {hostname}
-      </Link>
+    cell: ({ id, hostname, host }) => (
+      <>
+        <Link href={`/nodes/${id}`} title={hostname}>
+          {hostname}
+        </Link>{' '}
+        {host && host.name !== hostname && <span className="quiet">{host.name}</span>}
+      </>
     ),
   },
   {

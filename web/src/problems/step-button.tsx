@@ -6,6 +6,7 @@ import { createMutationAction } from '../actions/mutation.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useCanOpenPage } from '../frame/page-guard.tsx';
 import type { ProblemSummary } from '../frame/situation.tsx';
+import { HostNames } from '../hosts/host-names.tsx';
 import { useRequest } from '../live/live.tsx';
 import { type CheckPermission, usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
@@ -78,7 +79,8 @@ const RunStepButton = ({ origin, step, context, variant, checkPermission, onStar
   // Leaving is the first half of its step. The list of nodes then offers to join the host.
   const isLeave = mutation?.name === 'leaveSwarm';
   // The subject of a copied node has the name of the host that may stay.
-  const leavesSubject = isLeave && (mutation.input as { hosts: string[] }).hosts.includes(origin.subject.id);
+  const leavingIds = isLeave ? (mutation.input as { hosts: string[] }).hosts : [];
+  const leavesSubject = leavingIds.includes(origin.subject.id);
   const action =
     mutation &&
     createMutationAction(
@@ -115,7 +117,13 @@ const RunStepButton = ({ origin, step, context, variant, checkPermission, onStar
           ))
         }
       >
-        {action.title}
+        {isLeave && !leavesSubject ? (
+          <span>
+            Remove <HostNames ids={leavingIds} /> from the swarm
+          </span>
+        ) : (
+          action.title
+        )}
       </Button>
     );
   const link = view && getStepLink(view, origin);

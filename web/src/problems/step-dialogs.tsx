@@ -5,6 +5,7 @@ import type { Role } from '../clusters/roles.ts';
 import { lazyComponent } from '../frame/lazy-component.tsx';
 import type { ProblemStep, StepOrigin } from './step-link.ts';
 
+const AcceptDataDialog = lazyComponent(() => import('../hosts/accept-data-dialog.tsx'));
 const RecoveryDialog = lazyComponent(() => import('../clusters/recovery-dialog.tsx'));
 const ReplaceDialog = lazyComponent(() => import('../hosts/replace-dialog.tsx'));
 const RollbackStackDialog = lazyComponent(() => import('../stacks/rollback-dialog.tsx'));
@@ -26,6 +27,16 @@ export const findStepDialog = (
     };
   }
   if (clusterId === null) return null;
+  if (view?.kind === 'DATA_ACCEPTANCE') {
+    const [nodeId = '', ...serviceIds] = view.ref?.split(',') ?? [];
+    return {
+      label: 'Accept and activate',
+      permission: 'node:availability',
+      render: (close) => (
+        <AcceptDataDialog cluster={clusterId} nodeId={nodeId} serviceIds={serviceIds} onClose={close} />
+      ),
+    };
+  }
   if (mutation?.name === 'unlockHosts') {
     const { hosts } = mutation.input as { hosts: string[] };
     return {

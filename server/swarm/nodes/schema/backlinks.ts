@@ -9,6 +9,7 @@ import { OperationTargetRef } from '../../../operations/schema/operation.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { type NodeView, toNodeView } from '../node.ts';
+import { findSuccessor } from '../successor.ts';
 import { hasNotEnded } from '../tasks.ts';
 import { NodeFilterInput } from './filter.ts';
 import { NodeConnection, NodeRef } from './node.ts';
@@ -57,6 +58,17 @@ builder.objectField(HostRef, 'node', (t) =>
     nullable: true,
     ...nodeFieldOptions,
     resolve: (host, _, context) => findVisibleNode(getHostNodeId(host), context),
+  }),
+);
+builder.objectField(NodeRef, 'isSuperseded', (t) =>
+  t.boolean({
+    ...dependsOn('clusters'),
+    description:
+      'It is Down, and its host has joined the cluster again as another node. It can only be removed.',
+    resolve: ({ id }, _, { clusters }) => {
+      const cluster = clusters.findByNode(id);
+      return cluster ? findSuccessor(cluster, id) !== undefined : false;
+    },
   }),
 );
 // A task exposes only the hostname, because the full node would link back to its tasks.

@@ -103,7 +103,7 @@ describe('replaceHost in other situations, on simulated engines', () => {
     const { oldNodeId, input } = await fixture.swapMachine('m5');
     await succeed('decommissionNodes', { nodes: [oldNodeId] });
     expect(findWarning(await succeed('replaceHost', input), 'LOCAL_DATA')).toContain(
-      'volume files on the old m5',
+      'volume files from the old m5',
     );
     expect(await readSpec('m5')).toMatchObject({ Availability: 'drain', Labels: { files: 'yes' } });
   });

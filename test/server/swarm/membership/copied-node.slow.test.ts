@@ -88,6 +88,13 @@ describe('a node that two hosts report', () => {
     expect(await isHealthy()).toBe(false);
   });
 
+  it('does not give the copy the time at which the original joined', async () => {
+    const readJoinedAt = async ({ hostId }: Member) =>
+      (await system.graphql(`{ host(id: "${hostId}") { memberships { joinedAt } } }`)).host.memberships[0]
+        .joinedAt;
+    expect([await readJoinedAt(original), await readJoinedAt(copy)]).toEqual([expect.any(String), null]);
+  });
+
   it('refuses every change that would pick one of them', async () => {
     const settings = await readSwarmSettings(getManagerApi());
     const nodes = [nodeId];

@@ -171,7 +171,14 @@ describe(`the identity of a machine (${enginesLabel})`, () => {
       async () => expect(await findVolume()).toMatchObject({ nodeId: newId, lastService: 'db' }) ?? true,
       'the data follows',
     );
+    expect(await skep('volume ls')).toMatchObject({ code: 0, err: '' });
+    expect((await skep(`volume ls --node ${oldId}`)).err).toContain(`skep volume ls --node ${newId}`);
+    expect((await problems.waitFor('NODE_STALE')).nextStep.command).toBe(`skep decommission ${oldId}`);
+    const { out } = await skep('node ls');
+    expect(out).toMatch(new RegExp(`${oldId}.* \\(old node\\) `));
+    expect(out).toMatch(new RegExp(`${newId}.* ${nameOf(returning)} +${returning.host.address}`));
     await succeed('removeNodes', { nodes: [oldId] });
+    expect((await skep('node ls')).out).toMatch(/ENGINE VERSION\n/);
   });
 
   it('finds the records of all its nodes by its name, also those of a later node', async () => {
@@ -183,6 +190,7 @@ describe(`the identity of a machine (${enginesLabel})`, () => {
     );
     const { out } = await skep(`audit --node ${name} --summary`);
     expect(out).toContain('before the rejoin');
+    expect(out).toContain(`decommissioned ${name}`);
     expect(out).not.toContain(nameOf(sold));
     const { eventCursor } = await system.graphql('{ eventCursor }');
     const records = subscribeSse(

@@ -96,6 +96,12 @@ describe('repeated commands and renamed machines (SIMULATED engines)', () => {
     expect(await readSwarmSettings(api)).toEqual(before);
   });
 
+  it('a join does not suggest demoting the only manager', async () => {
+    const { err } = await skep(`swarm join --host ${name(manager)} --role worker`);
+    expect(err).toContain('Promote another node first');
+    expect(err).not.toContain('node demote');
+  });
+
   it('each mutation tells a repeat from a change, also in a dry run', async () => {
     const nodes = [name(spare)];
     for (const [mutation, input] of [
@@ -126,6 +132,9 @@ describe('repeated commands and renamed machines (SIMULATED engines)', () => {
       out: `${name(worker)}\n`,
       err: 'Nothing changed.\n',
     });
+    expect((await skep('audit --summary')).out).toContain(
+      `asked to change the availability of ${name(worker)}, which changed nothing`,
+    );
   });
 
   it('node ls filters by status and availability', async () => {
@@ -162,25 +171,20 @@ describe('repeated commands and renamed machines (SIMULATED engines)', () => {
 
   it('a repeated join warns of what it keeps, with commands that change it', async () => {
     const { Spec: before } = await readNode(worker);
-    const { code, err } = await skep(`swarm join --host ${name(worker)} --label-add zone=a`);
+    const join = `swarm join --host ${name(worker)} --label-add zone=a`;
+    expect((await skep(`${join} --role manager`)).err).not.toContain('MEMBER_DIFFERS');
+    expect((await skep(`swarm join --host ${name(worker)} --restore`)).err).not.toContain('MEMBER_DIFFERS');
+    const { code, err } = await skep(`${join} --availability active`);
     expect(code).toBe(0);
-    for (const text of [
-      'stays a manager',
-      'keeps the availability pause, not active',
-      'keeps the label rack',
-    ])
+    for (const text of ['stays a manager', 'keeps the availability pause, not active'])
       expect(err).toContain(text);
     expect((await readNode(worker)).Spec).toEqual(before);
-    for (const pattern of [
-      /skep (node demote .*)/,
-      /skep (node update --avail.*)/,
-      /skep (node update --label.*)/,
-    ])
+    for (const pattern of [/skep (node demote .*)/, /skep (node update --avail.*)/])
       await runHint(err, pattern);
     expect((await readNode(worker)).Spec).toEqual({
       Role: 'worker',
       Availability: 'active',
-      Labels: { zone: 'a' },
+      Labels: { zone: 'a', rack: '7' },
     });
   });
 
