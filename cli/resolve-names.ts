@@ -17,6 +17,7 @@ import {
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from './generated/documents.ts';
+import { toSingleLine } from './output/printable.ts';
 import { fetchAllPages } from './pagination.ts';
 import type { Session } from './session.ts';
 
@@ -31,6 +32,15 @@ const checkName = (name: string): void => {
       `'${name}' is read as one name.`,
       `Separate names with spaces: ${name.split(',').join(' ').trim()}`,
     );
+};
+
+const ambiguousNameError = <Item extends { id: string }>(
+  name: string,
+  found: readonly Item[],
+  describe: (item: Item) => readonly (string | null | undefined)[],
+): CliError => {
+  const descriptions = found.map((item) => `${item.id} (${describe(item).filter(Boolean).join(', ')})`);
+  return usageError(`'${name}' matches several: ${formatNames(descriptions)}`, 'Use the full id');
 };
 
 /** Finds one item by full id, exact name, id prefix, or name ignoring case and domain, in that order. */
@@ -55,10 +65,7 @@ const pickByName = <Item extends { id: string }>(
     checkName(name);
     throw notFoundError(`There is no ${kind} ${name}.`, `List ${kind}s: ${listCommand}`);
   }
-  if (second) {
-    const descriptions = found.map((item) => `${item.id} (${describe(item).filter(Boolean).join(', ')})`);
-    throw usageError(`'${name}' matches several: ${formatNames(descriptions)}`, 'Use the full id');
-  }
+  if (second) throw ambiguousNameError(name, found, describe);
   return first;
 };
 
@@ -180,23 +187,35 @@ export const getHostAddress = ({ swarm, addresses }: HostFieldsFragment): string
 export const fetchAllHosts = (session: Session): Promise<HostFieldsFragment[]> =>
   fetchAllPages(async (after) => (await session.request(HostsDocument, { filter: null, after })).hosts);
 
+const fitsHost = (host: HostFieldsFragment, name: string): boolean =>
+  [host.name, host.hostname].some((other) => other && isSameMachine(other, name));
+
+const describeHost = (host: HostFieldsFragment) => [host.name, host.status, getHostAddress(host)];
+
 /** A name is unique, so it wins over the hostname of another machine. A retired host makes no hostname ambiguous. */
 export const pickHost = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment => {
   const exact = hosts.find(({ id }) => id === name) ?? hosts.find((host) => host.name === name);
   if (exact) return exact;
-  const hasActiveMatch = hosts.some(
-    (host) =>
-      !host.retiredAt && [host.name, host.hostname].some((other) => other && isSameMachine(other, name)),
-  );
+  const hasActiveMatch = hosts.some((host) => !host.retiredAt && fitsHost(host, name));
   return pickByName(
     hasActiveMatch ? hosts.filter(({ retiredAt }) => !retiredAt) : hosts,
     name,
     (host) => [host.name, host.hostname],
     'host',
     'skep host ls',
-    (host) => [host.name, host.status, getHostAddress(host)],
+    describeHost,
   );
 };
+
+/** Refuses a name that fits two hosts in any way: once the first is gone, a repeat would reach the second. */
+export const pickHostToRemove = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment => {
+  const found = hosts.filter((host) => fitsHost(host, name));
+  if (found.length > 1) throw ambiguousNameError(name, found, describeHost);
+  return pickHost(hosts, name);
+};
+
+export const resolveHostToRemove = async (session: Session, name: string): Promise<HostFieldsFragment> =>
+  pickHostToRemove(await fetchAllHosts(session), name);
 
 export const resolveHost = async (session: Session, name: string): Promise<HostFieldsFragment> =>
   pickHost(await fetchAllHosts(session), name);
@@ -204,9 +223,10 @@ export const resolveHost = async (session: Session, name: string): Promise<HostF
 export const resolveHosts = async (
   session: Session,
   names: readonly string[],
+  pick: typeof pickHost = pickHost,
 ): Promise<HostFieldsFragment[]> => {
   const hosts = await fetchAllHosts(session);
-  return names.map((name) => pickHost(hosts, name));
+  return names.map((name) => pick(hosts, name));
 };
 
 /**
@@ -223,11 +243,12 @@ export const getSelectedHost = async (session: Session): Promise<HostFieldsFragm
 export const resolveHostsOrSelected = async (
   session: Session,
   names: readonly string[] | undefined,
+  pick: typeof pickHost = pickHost,
 ): Promise<HostFieldsFragment[]> => {
-  if (names && names.length > 0) return resolveHosts(session, names);
-  const host = await getSelectedHost(session);
-  if (!host) throw usageError('No host given.', 'Use --host HOST, --on HOST or SKEP_ON');
-  return [host];
+  if (names && names.length > 0) return resolveHosts(session, names, pick);
+  const { on } = session.settings;
+  if (on === null) throw usageError('No host given.', 'Use --host HOST, --on HOST or SKEP_ON');
+  return resolveHosts(session, [on], pick);
 };
 
 /**
@@ -278,3 +299,16 @@ export const toNodesInput = async (session: Session, names: readonly string[]) =
   nodes: await resolveNodeRefs(session, names),
   cluster: await getSelectedClusterId(session),
 });
+
+/** Says which nodes a removal has reached by the name of their host. Its output repeats the names as typed. */
+export const printNodesOfHosts = (
+  session: Session,
+  names: readonly string[],
+  targets: readonly { id?: string | null; name: string }[],
+): void => {
+  const fits = (name: string, target: (typeof targets)[number]): boolean =>
+    target.id === name || isSameMachine(target.name, name);
+  const others = targets.filter((target) => !names.some((name) => fits(name, target)));
+  if (session.quiet || names.includes('self')) return;
+  for (const { id, name } of others) session.err(toSingleLine(`Removed the node ${name} (${id}).`));
+};

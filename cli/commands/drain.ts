@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import { DecommissionNodesDocument, DrainNodesDocument } from '../generated/documents.ts';
-import { toNodesInput } from '../resolve-names.ts';
+import { printNodesOfHosts, toNodesInput } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { parseDuration } from '../values.ts';
 
@@ -78,7 +78,10 @@ export const addDecommission = (runtime: CliRuntime, program: Command): void => 
           graceful: options.graceful,
         },
         options,
-        () => names,
+        (operation) => {
+          printNodesOfHosts(session, names, operation.targets);
+          return names;
+        },
       ),
   );
 };

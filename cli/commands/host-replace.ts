@@ -11,7 +11,7 @@ import {
 } from '../generated/documents.ts';
 import { formatTimeAgo } from '../output/print.ts';
 import { toSingleLine } from '../output/printable.ts';
-import { fetchAllHosts, getHostAddress, pickHost } from '../resolve-names.ts';
+import { fetchAllHosts, getHostAddress, pickHostToRemove } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { parseEnum } from '../values.ts';
@@ -19,7 +19,7 @@ import { parseEnum } from '../values.ts';
 /** The server resolves the others: a repeated command has names and ids that no host has any longer. */
 const findHost = (hosts: readonly HostFieldsFragment[], reference: string): HostFieldsFragment | null => {
   try {
-    return pickHost(hosts, reference);
+    return pickHostToRemove(hosts, reference);
   } catch (error) {
     if (error instanceof CliError && error.code === 'NOT_FOUND') return null;
     throw error;
@@ -65,7 +65,13 @@ export const addHostReplace = (runtime: CliRuntime, host: Command): void => {
       ),
     async (session, [oldRef = '', newRef = ''], { role, ...options }) => {
       const hosts = await fetchAllHosts(session);
-      const [old, replacement] = [findHost(hosts, oldRef), findHost(hosts, newRef)];
+      const replacement = findHost(hosts, newRef);
+      // The new machine often has the name of the old one as its hostname.
+      const old =
+        findHost(
+          hosts.filter((other) => other !== replacement),
+          oldRef,
+        ) ?? findHost(hosts, oldRef);
       if (old && replacement && old !== replacement && !session.quiet)
         for (const line of await Promise.all([
           describeOldHost(session, old),

@@ -18,7 +18,7 @@ import {
 } from '../generated/documents.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
 import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
-import { fetchAllHosts, getHostAddress, resolveHost } from '../resolve-names.ts';
+import { fetchAllHosts, getHostAddress, resolveHost, resolveHostToRemove } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
@@ -214,7 +214,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
     { summary: 'Remove a host from the list', isAction: true, examples: ['host forget cloud04'] },
     noOptions,
     async (session, [ref = ''], options) => {
-      const { id, name } = await resolveHost(session, ref);
+      const { id, name } = await resolveHostToRemove(session, ref);
       return runAction(session, ForgetHostDocument, { id }, options, () => [name]);
     },
   );
@@ -230,7 +230,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session, [ref = ''], options) => {
-      const { id, name } = await resolveHost(session, ref);
+      const { id, name } = await resolveHostToRemove(session, ref);
       const result = await performAction(session, RevokeHostDocument, { id }, options);
       const status = await reportResult(session, result, () => [name]);
       const warning = result.operation.warnings.find(({ code }) => code === 'OPEN_ENROLMENTS');

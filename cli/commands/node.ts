@@ -47,6 +47,7 @@ import {
   getSelectedHost,
   noClusterHint,
   nodeNotFoundError,
+  printNodesOfHosts,
   resolveNodeRefs,
   toNodesInput,
 } from '../resolve-names.ts';
@@ -285,7 +286,10 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
         RemoveNodesDocument,
         { ...(await toNodesInput(session, names)), force: options.force },
         options,
-        () => names,
+        (operation) => {
+          printNodesOfHosts(session, names, operation.targets);
+          return names;
+        },
       ),
   );
 

@@ -24,7 +24,13 @@ import {
 } from '../generated/documents.ts';
 import { hasWarning } from '../output/format-operation.ts';
 import { checkRepeatedInit } from '../repeated-init.ts';
-import { fetchAllHosts, resolveCluster, resolveHost, resolveHostsOrSelected } from '../resolve-names.ts';
+import {
+  fetchAllHosts,
+  pickHostToRemove,
+  resolveCluster,
+  resolveHost,
+  resolveHostsOrSelected,
+} from '../resolve-names.ts';
 import { revealSecret } from '../reveal-secret.ts';
 import { performAction, reportResult, reportUnchanged, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
@@ -301,7 +307,7 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
         .addOption(repeatableOption('--host <host>', 'host to remove; may be repeated; default: --on'))
         .option('-f, --force', 'leave even if the cluster does not agree'),
     async (session, _, options) => {
-      const hosts = await resolveHostsOrSelected(session, options.host);
+      const hosts = await resolveHostsOrSelected(session, options.host, pickHostToRemove);
       const input = { hosts: hosts.map(({ id }) => id), force: options.force };
       return runAction(session, LeaveSwarmDocument, input, options, (operation) =>
         hosts.map(({ id, name }) => {

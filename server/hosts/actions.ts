@@ -214,7 +214,8 @@ export const releaseHostAction = (deps: HostActionDeps) =>
     mutation: releaseHostMutation,
     validate: async ({ id, engine }) => {
       const host = deps.hosts.find(id);
-      if (!host?.quarantine) throw new Failure('HOST_NOT_QUARANTINED', `host ${id} is not in quarantine`);
+      if (!host?.quarantine)
+        throw new Failure('HOST_NOT_QUARANTINED', `host ${host?.name ?? id} is not in quarantine`);
       const owner = engine === null ? null : deps.hosts.findByEngine(engine);
       if (owner && owner.id !== id)
         throw new Failure(
@@ -244,12 +245,13 @@ export const forgetHostAction = (deps: HostActionDeps & { agentConnections: Agen
   defineHostAction(deps, {
     mutation: forgetHostMutation,
     validate: async ({ id }) => {
-      if (deps.agentConnections.get(id))
-        throw new Failure(
-          'HOST_CONNECTED',
-          `the agent of host ${id} is still connected`,
-          `run: skep host revoke ${id}`,
-        );
+      if (!deps.agentConnections.get(id)) return;
+      const { name } = findHost(deps.hosts, id, null);
+      throw new Failure(
+        'HOST_CONNECTED',
+        `the agent of host ${name} is still connected`,
+        `if you mean ${name}, stop its agent; to lock that agent out for good, run: skep host revoke ${id}`,
+      );
     },
     work: ({ id }, operationId) => deps.hosts.remove(id, { operationId }),
   });

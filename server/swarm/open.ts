@@ -40,6 +40,7 @@ import { createObjectWatcher } from './objects/watch.ts';
 import { createRegistries } from './registries/saved.ts';
 import { getCachedImpactState } from './services/impact-state.ts';
 import { checkNodeChange } from './services/inventory/empty-start-warnings.ts';
+import { checkHold } from './services/inventory/hold.ts';
 import { createDataTracker } from './services/inventory/tracker.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
@@ -156,6 +157,7 @@ export const openSwarm = async ({
   const workload = createWorkloadReader({
     getLastObserved: (cluster) => getCachedImpactState(state, cluster),
     readAnonymousData: dataTracker.readAnonymousData,
+    checkHold: (...args) => checkHold({ hosts, clusters, state, dataTracker }, ...args),
     checkWaitingTasks: (...args) => checkNodeChange({ hosts, clusters, state, dataTracker }, ...args),
     clusters,
     managers,

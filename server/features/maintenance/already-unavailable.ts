@@ -8,6 +8,7 @@ import { inOwnCluster, nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { BaselineDeps } from '../../swarm/drain/baseline.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
+import { suggestEndingHold } from '../../swarm/nodes/hold-step.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import { isNodeUnavailable } from './rules.ts';
 
@@ -50,6 +51,13 @@ export const warnOfUnavailableNodes = (
       waiting.length > 0
         ? `, and ${formatNames(waiting)} ${waiting.length === 1 ? 'stays' : 'stay'} down`
         : '';
+    const hold = deps.workload.checkHold(clusterId, node);
+    if (hold)
+      return {
+        ...warning,
+        message: `${counts}. ${hold.message}`,
+        subjects: [nodeSubject(node, `stays drained afterwards${down}`, suggestEndingHold(hold))],
+      };
     const activateStep = nextStep(
       `Activate ${hostname}`,
       sh`skep node update --availability active ${hostname}`,

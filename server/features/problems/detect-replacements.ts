@@ -1,6 +1,8 @@
 // Detects a new host that seems to replace one that is gone, and a replacement that waits for its data.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import { type LikelyReplacement, listLikelyReplacements } from '../../hosts/likely-replacements.ts';
 import { formatSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
@@ -9,7 +11,7 @@ import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { listMemberships } from '../../swarm/membership/host-memberships.ts';
 import { createEmptyStartFinder, type EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
-import { describeHold } from '../replacement/hold.ts';
+import { describeHold } from '../../swarm/services/inventory/hold.ts';
 import { type Finding, getProblemId, type ProblemKind } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & EmptyStartDeps & { connectionGraceMs: number };
@@ -20,10 +22,17 @@ type Explanation = { finding: Finding; subjectIds: readonly string[] };
 /** These would advise to start the old machine, or to activate the new one. */
 const coveredKinds: ReadonlySet<ProblemKind> = new Set(['NODE_DOWN', 'AGENT_SILENT', 'NODE_DRAINED']);
 
-const suggestReplacing = ({ old, replacement }: LikelyReplacement, wasManager: boolean): NextStep =>
+const suggestReplacing = (
+  { old, replacement }: LikelyReplacement,
+  wasManager: boolean,
+  hosts: readonly Host[],
+): NextStep =>
   nextStep(
     `If you added it for that, let it take the place of ${old.name}${wasManager ? ' as a manager' : ''}`,
-    `${sh`skep host replace ${old.name} ${replacement.name}`}${wasManager ? ' --role manager' : ''}`,
+    `${sh`skep host replace ${toHostReference(
+      old,
+      hosts.filter(({ id }) => id !== replacement.id),
+    )} ${toHostReference(replacement, hosts)}`}${wasManager ? ' --role manager' : ''}`,
     {
       name: 'replaceHost',
       input: { hostId: old.id, replacementId: replacement.id, role: wasManager ? 'MANAGER' : 'WORKER' },
@@ -37,7 +46,7 @@ const suggestRemoving = ({ id, name }: Host, node: ObservedNode | undefined): Ne
         sh`skep decommission ${node.id}`,
         stepView('NODE_DECOMMISSION', node.id),
       )
-    : nextStep(`Forget ${name}, if nothing replaces it`, sh`skep host forget ${name}`, {
+    : nextStep(`Forget ${name}, if nothing replaces it`, `skep host forget ${id}`, {
         name: 'forgetHost',
         input: { id },
       });
@@ -62,7 +71,7 @@ const detectLikelyReplacement = (deps: Deps, pair: LikelyReplacement): Explanati
     what: `${old.name} is gone, and ${replacement.name} seems to be its replacement`,
     since: null,
     cause: `the new host has the same hostname, ${old.report?.hostname}, but it is another machine`,
-    next: suggestReplacing(pair, wasManager),
+    next: suggestReplacing(pair, wasManager, deps.hosts.list()),
     alternative: suggestRemoving(old, node),
     graceMs: node || old.retiredAt ? 0 : deps.connectionGraceMs,
   };

@@ -48,6 +48,7 @@ const isActivationSafe = async (
   const dryRun = { ...input, dryRun: true };
   const { operation } = await operations().perform(getRequester(run.operation), mutation, dryRun);
   const failure = toChildFailure(operation);
+  if (failure?.code === 'LOCAL_DATA') return false;
   if (failure) throw failure;
   return !operation.warnings.some(({ code }) => code === 'LOCAL_DATA' || code === 'WORKLOAD_UNKNOWN');
 };

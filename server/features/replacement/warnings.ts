@@ -8,8 +8,8 @@ import { formatNames } from '../../platform/format-names.ts';
 import { formatNextStep, nextStep } from '../../platform/next-step.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
+import { warnAboutHold } from '../../swarm/services/inventory/hold.ts';
 import type { ReplacementDeps } from './deps.ts';
-import { warnAboutHold } from './hold.ts';
 import { getInterimAvailability, type ReplacementPlan, type ReplacementState } from './plan.ts';
 
 export const warnAboutHeldNode = (

@@ -287,7 +287,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
         requester,
         { force, forget, graceful, deadlineSeconds, earlier: {}, leaving: [] },
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
-        { allowPrefix: false },
+        { isRemoval: true },
       );
       const missing = [...stepPermissions, ...(forget ? ['host:update'] : [])].filter(
         (permission) => !deps.authorize(requester.actor, permission, wholeCluster(resolved.clusterId)),

@@ -172,7 +172,7 @@ export const removeNodesAction = (
         requester,
         { force },
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
-        { allowPrefix: false },
+        { isRemoval: true },
       ),
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds, force }) => {

@@ -1,5 +1,6 @@
 // A join of a host that is already a member sets labels and promotes, by the rules of those changes. It never demotes,
 // removes a label or changes the availability.
+
 import { wholeCluster } from '../../../shared/grants.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { formatEnum } from '../../../shared/wording.ts';
@@ -14,9 +15,10 @@ import { formatNextStep, inOwnCluster, type NextStep, nextStep, stepView } from 
 import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
 import { findAddressDifferences, formatDifference } from '../clusters/actions/member-addresses.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { suggestEndingHold } from '../nodes/hold-step.ts';
 import { withLabels } from '../nodes/label-moves.ts';
 import { hasLabels, updateLabels } from '../nodes/labels.ts';
-import { withRole } from '../nodes/node-effect.ts';
+import { type NodeEffectDeps, withRole } from '../nodes/node-effect.ts';
 import { requireNodes } from '../nodes/plan.ts';
 import { ensureManager } from '../nodes/roles.ts';
 import type { MembershipDeps } from './deps.ts';
@@ -120,9 +122,15 @@ const findKeptRole = (
   return [{ detail: 'stays a manager', step }];
 };
 
-const findKeptAvailability = (plan: JoinPlan, { node, requested }: RepeatedJoin): KeptSetting[] => {
+const findKeptAvailability = (
+  { workload }: NodeEffectDeps,
+  plan: JoinPlan,
+  { node, requested }: RepeatedJoin,
+): KeptSetting[] => {
   const availability = plan.availability ?? requested.kept ?? node.availability;
   if (availability === node.availability) return [];
+  const hold = availability === 'ACTIVE' ? workload.checkHold(plan.cluster, node) : null;
+  if (hold) return [{ detail: 'stays held back since the replacement', step: suggestEndingHold(hold) }];
   const word = formatEnum(availability);
   return [
     {
@@ -138,7 +146,7 @@ const findKeptAvailability = (plan: JoinPlan, { node, requested }: RepeatedJoin)
 
 /** Says that the host is a member, and which of the requested settings it still lacks afterwards. */
 export const warnAboutMember = async (
-  deps: MembershipDeps,
+  deps: MembershipDeps & NodeEffectDeps,
   plan: JoinPlan,
   member: RepeatedJoin,
 ): Promise<Warning[]> => {
@@ -146,7 +154,7 @@ export const warnAboutMember = async (
   const addresses = await findAddressDifferences(deps.db, host, requested);
   const kept: KeptSetting[] = [
     ...findKeptRole(deps, plan, member),
-    ...findKeptAvailability(plan, member),
+    ...findKeptAvailability(deps, plan, member),
     ...addresses.map((difference) => ({
       detail: `keeps ${formatDifference(difference)}`,
       step: nextStep(`Docker sets the ${difference.setting} only when a host joins as a new node`),
@@ -180,7 +188,7 @@ const lockTimeoutMs = 30_000;
  * @returns false if there was nothing to change.
  */
 export const updateMember = async (
-  deps: MembershipDeps,
+  deps: MembershipDeps & NodeEffectDeps,
   run: Run,
   plan: JoinPlan,
   { host, requested, nodeId }: { host: Host; requested: PlannedHost; nodeId: string },

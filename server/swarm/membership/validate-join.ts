@@ -26,6 +26,7 @@ import { requireNodes } from '../nodes/plan.ts';
 import { toQuorumImpact, warnAboutManagerCount } from '../nodes/role-rules.ts';
 import { validatePromotion } from '../nodes/validate-roles.ts';
 import type { MembershipDeps } from './deps.ts';
+import { predictNode } from './future-node.ts';
 import { findMemberNode, type JoinPlan } from './join-plan.ts';
 import { type JoiningHost, type JoinPortsResult, toWarning, validateJoinPorts } from './join-ports.ts';
 import { findPreviousNode, warnAboutLostSettings, warnIfNothingToRestore } from './previous-node.ts';
@@ -166,6 +167,10 @@ export const validateJoin = async (
     authorizeJoinRole(deps, actor, plan);
     checkCanJoin(deps, host);
     joining.push({ ...requested, host });
+    if ((availability ?? requested.kept ?? 'ACTIVE') === 'ACTIVE') {
+      const hold = deps.workload.checkHold(id, predictNode(host, { role, labels: requested.labels }), host);
+      if (hold) guards.push(hold);
+    }
     const previous = restore ? null : findPreviousNode(deps.clusters.find(id) ?? cluster, host);
     if (previous)
       warnings.push(...warnAboutLostSettings(host, previous, { labels: requested.labels, availability }));

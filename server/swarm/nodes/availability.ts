@@ -69,9 +69,15 @@ export const setNodeAvailabilityAction = ({
         targets.filter((node) => node.availability === availability),
       );
       const activated = availability === 'ACTIVE' ? targets.map((node) => ({ ...node, availability })) : [];
+      const holds = targets
+        .filter((node) => availability === 'ACTIVE' && node.availability !== 'ACTIVE')
+        .flatMap((node) => deps.workload.checkHold(clusterId, node) ?? []);
       if (availability !== 'DRAIN')
         return {
-          guards: checkLastActiveNode(state.nodes, targets, availability, guards.leaving(operation)),
+          guards: [
+            ...holds,
+            ...checkLastActiveNode(state.nodes, targets, availability, guards.leaving(operation)),
+          ],
           effect: await predictNodeEffect(deps, clusterId, state.nodes, activated),
         };
       const effect = await previewDrain(deps.workload, clusterId, state.nodes, targets);

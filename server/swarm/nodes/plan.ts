@@ -28,7 +28,7 @@ export const resolveNodes = <Extra extends object>(
   requester: Requester,
   extra: Extra,
   locks: (clusterId: string) => readonly string[] = () => [],
-  options: { allowPrefix?: boolean } = {},
+  options: { isRemoval?: boolean } = {},
 ): ResolvedAction<NodesPlan & Extra> => {
   const found = find.all(refs, cluster, requester, options);
   return {

@@ -14,7 +14,8 @@ import { findCluster, listClustersInScope } from '../clusters/find.ts';
 export type NodeMatch = { cluster: Cluster; node: ObservedNode };
 
 type FindOptions = {
-  allowPrefix?: boolean;
+  /** A removal takes no id prefix, and no name that fits a second node: its repeat would remove that one. */
+  isRemoval?: boolean;
   /** Whether a name needs no cluster. Only for reads, so that a change cannot reach the wrong cluster. */
   acrossClusters?: boolean;
 };
@@ -95,11 +96,21 @@ export const createFindNodes = ({
     return node.status.state === 'DOWN' ? candidates.find((match) => match.node.id === currentId) : undefined;
   };
 
+  const suggestRemovalById = (matches: readonly NodeMatch[]) => {
+    const latest = dropEarlierNodes(hosts, matches);
+    const old = matches.find((match) => match.node.status.state === 'DOWN' && !latest.includes(match));
+    if (old?.node.role !== 'WORKER') return 'use the full id';
+    return remedy(
+      `use the full id; the old node is ${old.node.id}`,
+      nextStep('Use the full id. To remove the old node, which is Down', `skep node rm ${old.node.id}`),
+    );
+  };
+
   const findOne = (
     ref: string,
     clusterId: string | null,
     requester: Requester,
-    { allowPrefix = true, acrossClusters = false }: FindOptions = {},
+    { isRemoval = false, acrossClusters = false }: FindOptions = {},
   ): NodeMatch => {
     const visible = listClustersInScope(clusters, scopeOf(requester));
     const searched = clusterId === null ? visible : [findCluster(clusters, clusterId, scopeOf, requester)];
@@ -117,21 +128,20 @@ export const createFindNodes = ({
         ),
       );
     const candidates = listNodes(searched);
+    const fitsName = (node: ObservedNode): boolean => getNames(node).some((name) => isSameMachine(name, ref));
     const matchers: ((node: ObservedNode) => boolean)[] = [
       ({ hostname }) => hostname === ref,
       // These are tested together, because a short name may also be a prefix of another node's id, which is
       // ambiguous.
-      (node) => getHostName(node) === ref || (allowPrefix && node.id.startsWith(ref)),
-      (node) => getNames(node).some((name) => isSameMachine(name, ref)),
+      (node) => getHostName(node) === ref || node.id.startsWith(ref),
+      fitsName,
     ];
-    for (const matches of matchers) {
+    for (const matches of isRemoval ? [fitsName] : matchers) {
       const all = candidates.filter(({ node }) => matches(node));
-      const isPrefix =
-        allowPrefix && all.some(({ node }) => node.id.startsWith(ref) && !getNames(node).includes(ref));
-      const found = isPrefix ? all : dropEarlierNodes(hosts, all);
+      const isPrefix = all.some(({ node }) => node.id.startsWith(ref) && !getNames(node).includes(ref));
+      const found = isRemoval || isPrefix ? all : dropEarlierNodes(hosts, all);
       const [first, second] = found;
-      // A removal takes a hostname literally, so that it cannot reach a working node that has another one.
-      if (first && !second) return (allowPrefix && findCurrentNode(first.node, ref, candidates)) || first;
+      if (first && !second) return findCurrentNode(first.node, ref, candidates) ?? first;
       if (second)
         throw new Failure(
           'AMBIGUOUS_REFERENCE',
@@ -141,7 +151,11 @@ export const createFindNodes = ({
               ({ cluster, node }) => `${describe(node)}${searched.length > 1 ? ` in ${cluster.name}` : ''}`,
             )
             .join('; ')}`,
-          searched.length > 1 ? 'name the cluster, or use the full id' : 'use the full id',
+          searched.length > 1
+            ? 'name the cluster, or use the full id'
+            : isRemoval
+              ? suggestRemovalById(found)
+              : 'use the full id',
         );
     }
     const suggestion = suggestName(

@@ -5,7 +5,8 @@ import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import type { Json } from '../../../shared/json.ts';
 import type { HostDeps } from '../../hosts/deps.ts';
-import type { Warning } from '../../operations/operation.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Guard, Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../clusters/cluster.ts';
@@ -51,6 +52,7 @@ export const createWorkloadReader = ({
   getLastObserved,
   readAnonymousData,
   checkWaitingTasks,
+  checkHold,
   ...deps
 }: ManagerDeps &
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
@@ -60,6 +62,8 @@ export const createWorkloadReader = ({
       clusterId: string,
       nodes: readonly NodeObservation[],
     ): Promise<NonNullable<ImpactState['anonymousData']>>;
+    /** Returns the guard against the activation of a node that a replacement holds back. */
+    checkHold(clusterId: string, node: NodeObservation, host?: Host): Guard | null;
     /** Warns about the waiting tasks that `changed` lets start away from their data. */
     checkWaitingTasks(
       clusterId: string,
@@ -109,6 +113,7 @@ export const createWorkloadReader = ({
     readSpecs,
     readResources,
     checkWaitingTasks,
+    checkHold,
     /** Returns the cached services and tasks, for a cluster that may have no working manager. */
     getLastObserved,
     /**

@@ -18,7 +18,7 @@ operationMutation(demoteNodesMutation, {
 });
 operationMutation(setNodeAvailabilityMutation, {
   description:
-    'Sets the availability of nodes: ACTIVE, PAUSE or DRAIN. Does not wait for tasks to move; drainNodes does. Guards: LAST_ACTIVE_NODE; for DRAIN also CONCURRENT_DRAIN and HOSTS_SKEP.',
+    'Sets the availability of nodes: ACTIVE, PAUSE or DRAIN. Does not wait for tasks to move; drainNodes does. Guards: LOCAL_DATA for a node that replaceHost holds back; LAST_ACTIVE_NODE; for DRAIN also CONCURRENT_DRAIN and HOSTS_SKEP.',
   fields: (t) => ({ ...nodesFields(t), availability: t.field({ type: AvailabilityEnum, required: true }) }),
 });
 operationMutation(updateNodeLabelsMutation, {

@@ -32,6 +32,8 @@ export type EmptyStart = {
   localData: LocalData[];
   /** Whether the inventory has this data on a predecessor, so that `acceptDataMove` can give it up. */
   isAcceptable: boolean;
+  /** Whether it also misses data that `acceptDataMove` cannot give up. */
+  needsOverride: boolean;
 };
 
 type ServiceWithData = { spec: ImpactService; mounts: StorageMount[]; tasks: readonly Task[] };
@@ -83,6 +85,8 @@ const findEmptyStart = (
           (mount) => !mount.isDeclaredShared && !relevant.some((record) => isOfMount(record, mount)),
         );
   if (missed.length + unknown.length === 0) return null;
+  const isAcceptable = ({ record }: { record: DataRecord }): boolean =>
+    isPredecessor(record.hostId) && record.serviceId === spec.id;
   const oldMachine = `the old ${predecessors[0]?.name}`;
   return {
     serviceId: spec.id,
@@ -95,7 +99,8 @@ const findEmptyStart = (
       ),
       ...unknown.map(({ kind, source }) => ({ kind, source, nodeId: '', hostname: oldMachine })),
     ],
-    isAcceptable: missed.some(({ record }) => isPredecessor(record.hostId) && record.serviceId === spec.id),
+    isAcceptable: missed.some(isAcceptable),
+    needsOverride: unknown.length > 0 || !missed.every(isAcceptable),
   };
 };
 

@@ -108,6 +108,21 @@ describe('replaceHost, on simulated engines', () => {
     expect(unknown.failure.code).toBe('NOT_FOUND');
   });
 
+  it('refuses to activate the held node, and names the hold instead of suggesting that', async () => {
+    const { skep, perform, listNodes } = fixture;
+    const refused = await skep('node update --availability active m4 --yes');
+    expect(refused.err).toMatch(/db would start there without its data.*accept-move db.*Code: LOCAL_DATA/s);
+    const activation = { nodes: ['m4'], availability: 'ACTIVE', dryRun: true };
+    const override = { override: ['LOCAL_DATA'], reason: 'restored' };
+    expect((await perform('setNodeAvailability', { ...activation, ...override })).state).toBe('SUCCEEDED');
+    for (const command of ['swarm join --host m4 --availability active', 'maintenance roll m4 --dry-run']) {
+      const { out, err } = await skep(command);
+      expect(out + err).toContain('db would start there without its data');
+      expect(out + err).not.toContain('--availability active');
+    }
+    expect(await listNodes('m4')).toMatchObject([{ Spec: { Availability: 'drain' } }]);
+  });
+
   it('starts the database only when its loss is accepted', async () => {
     const { problems, perform, cluster, countTasks, listNodes } = fixture;
     const activation = { cluster, nodes: ['m4'], availability: 'ACTIVE', dryRun: true };

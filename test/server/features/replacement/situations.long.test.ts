@@ -80,7 +80,9 @@ describe('replaceHost in other situations, on simulated engines', () => {
     expect(await readSpec('m3')).toMatchObject({ Availability: 'drain', Labels: { db: 'yes' } });
     expect(await fixture.countTasks(serviceId, nodeId)).toBe(0);
     // An activation that accepts nothing is an empty start.
-    await succeed('setNodeAvailability', { cluster: fixture.cluster, nodes: ['m3'], availability: 'ACTIVE' });
+    const activation = { nodes: ['m3'], availability: 'ACTIVE' };
+    expect((await fixture.perform('setNodeAvailability', activation)).failure.code).toBe('LOCAL_DATA');
+    await succeed('setNodeAvailability', { ...activation, override: ['LOCAL_DATA'], reason: 'test' });
     expect(await fixture.problems.waitFor('DATA_LEFT_BEHIND')).toMatchObject({ severity: 'ERROR' });
   });
 
@@ -106,6 +108,10 @@ describe('replaceHost in other situations, on simulated engines', () => {
       'volume files from the old m5',
     );
     expect(await readSpec('m5')).toMatchObject({ Availability: 'drain', Labels: { files: 'yes' } });
+    await succeed('decommissionNodes', { nodes: ['m5'] });
+    const join = { hosts: [{ host: 'm5', labels: [{ key: 'files', value: 'yes' }] }] };
+    expect((await fixture.perform('joinHosts', join)).failure.code).toBe('LOCAL_DATA');
+    await succeed('joinHosts', { ...join, availability: 'DRAIN' });
   });
 
   it('counts a mount as data if the inventory knows nothing about it', async () => {
@@ -135,7 +141,12 @@ describe('replaceHost in other situations, on simulated engines', () => {
       () => fixture.problems.find('REPLACEMENT_WITHOUT_DATA', 'm6'),
       'it is a problem',
     );
-    expect(alternativeStep?.command).toBe('skep node update --availability active m6');
+    expect(alternativeStep?.command).toMatch(
+      /^skep node update --availability active m6 --override local-data/,
+    );
+    expect(await fixture.problems.runStep(alternativeStep ?? expect.fail('no step'))).toMatchObject({
+      code: 0,
+    });
   });
 
   it('passes on a pause, names stranded services and lost data, and promotes in a repeat', async () => {
@@ -167,6 +178,17 @@ describe('replaceHost in other situations, on simulated engines', () => {
     expect(
       history.filter(({ kind, subject }) => kind === 'HOST_REPLACED' && subject.name === 'ubuntu'),
     ).toEqual([]);
+    for (const command of [
+      'host forget ubuntu',
+      'host revoke ubuntu',
+      'swarm leave --host ubuntu',
+      'host replace ubuntu m1',
+    ]) {
+      const { code, err } = await fixture.skep(command);
+      expect(code, command).toBe(2);
+      for (const { hostId } of namesakes) expect(err).toContain(hostId);
+    }
+    expect((await fixture.skep('host forget ubuntu-2')).err).toContain('host ubuntu-2 is still connected');
   });
 
   it('replaces a machine with one of another hostname', async () => {

@@ -177,6 +177,12 @@ describe(`the identity of a machine (${enginesLabel})`, () => {
     const { out } = await skep('node ls');
     expect(out).toMatch(new RegExp(`${oldId}.* \\(old node\\) `));
     expect(out).toMatch(new RegExp(`${newId}.* ${nameOf(returning)} +${returning.host.address}`));
+    for (const command of ['node rm', 'decommission']) {
+      const { code, err } = await skep(`${command} ${nameOf(returning)}`);
+      expect(code, err).toBe(2);
+      expect(err).toContain(newId);
+      expect(err).toContain(`skep node rm ${oldId}`);
+    }
     await succeed('removeNodes', { nodes: [oldId] });
     expect((await skep('node ls')).out).toMatch(/ENGINE VERSION\n/);
   });
@@ -258,7 +264,7 @@ describe(`the identity of a machine (${enginesLabel})`, () => {
     const permissions = ['node:remove', 'node:availability', 'node:demote', 'host:leave'];
     const { payload } = await succeed('createApiKey', { name: 'remover', role: 'VIEWER', permissions });
     const refused = await createPerform(system.server.url, payload.key)('decommissionNodes', {
-      nodes: [nameOf(sold)],
+      nodes: [await readNodeId(sold)],
       forget: true,
     });
     expect(refused.failure).toMatchObject({

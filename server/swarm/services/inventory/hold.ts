@@ -1,14 +1,22 @@
-// Explains why the node of a replacement takes no tasks, and how to accept the loss of the data.
-import { sh } from '../../../shared/shell-quote.ts';
-import type { Warning } from '../../operations/operation.ts';
-import { listSubjects } from '../../operations/task-effect.ts';
-import { formatSubject, type Subject, serviceSubject } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
-import { formatNextStep, inOwnCluster, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
-import type { Availability, NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
-import { suggestRestoringData } from '../../swarm/services/inventory/empty-start-warnings.ts';
-import type { EmptyStart } from '../../swarm/services/inventory/empty-starts.ts';
+// Keeps the node of a replacement from taking tasks, and explains why and how to accept the loss of the data.
+
+import { sh } from '../../../../shared/shell-quote.ts';
+import type { Host } from '../../../hosts/host.ts';
+import type { Guard, Warning } from '../../../operations/operation.ts';
+import { listSubjects } from '../../../operations/task-effect.ts';
+import { formatSubject, type Subject, serviceSubject } from '../../../platform/finding.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import {
+  formatNextStep,
+  inOwnCluster,
+  type NextStep,
+  nextStep,
+  stepView,
+} from '../../../platform/next-step.ts';
+import type { Availability, NodeObservation } from '../../clusters/observe/observation.ts';
+import { formatMount } from '../../nodes/impact/local-data.ts';
+import { type EmptyStartWarningDeps, suggestRestoringData } from './empty-start-warnings.ts';
+import { createEmptyStartFinder, type EmptyStart } from './empty-starts.ts';
 
 type Hold = {
   /** The name of the host after the replacement. */
@@ -31,6 +39,8 @@ const formatActivation = ({ node, nodes }: Hold): string => {
   return sh`skep node update --availability active ${isAmbiguous ? (isListed ? node.id : 'NODE') : node.hostname}`;
 };
 
+const overrideFlags = " --override local-data --reason 'the data is restored or not needed'";
+
 const formatState = ({ name, availability }: Hold): string =>
   `${name} stays ${availability === 'PAUSE' ? 'paused' : 'drained'}`;
 
@@ -47,6 +57,7 @@ export const describeHold = (
     'DATA_ACCEPTANCE',
     [hold.node.id, ...acceptable.map(({ serviceId }) => serviceId)].join(),
   );
+  const flags = starts.some(({ needsOverride }) => needsOverride) ? overrideFlags : '';
   return {
     title: `${formatState(hold)}, because ${formatNames(names, 3)} ${verb} start there without ${names.length === 1 ? 'its' : 'their'} data`,
     subjects: listSubjects(starts, toSubject),
@@ -54,7 +65,7 @@ export const describeHold = (
     accept: {
       ...nextStep(
         `Accept the data that ${hold.name} has, even if that is none, and activate it`,
-        [...accepts, formatActivation(hold)].join(' && '),
+        [...accepts, `${formatActivation(hold)}${flags}`].join(' && '),
         accepts.length === 0 && isListed
           ? inOwnCluster('setNodeAvailability', { nodes: [hold.node.id], availability: 'ACTIVE' })
           : null,
@@ -81,4 +92,33 @@ export const warnAboutHold = (hostId: string, hold: Hold, starts: readonly Empty
     subjects,
     nextSteps: [restore, accept],
   };
+};
+
+/**
+ * Returns the guard LOCAL_DATA if the host is a replacement on which a service would start without its data.
+ * @param node the node that is to become active. It is a predicted one if the host has yet to join.
+ */
+export const checkHold = (
+  deps: EmptyStartWarningDeps,
+  clusterId: string,
+  node: NodeObservation,
+  host: Host | null = deps.hosts.findByMember(node.id),
+): Guard | null => {
+  const cluster = deps.clusters.find(clusterId);
+  if (!cluster || !host || host.replaces.length === 0) return null;
+  const starts = createEmptyStartFinder(
+    deps,
+    cluster,
+  )?.({ hostId: host.id, node, predecessors: host.replaces });
+  if (!starts) {
+    const title = `Skep has not read the services, so one may start on ${host.name} without its data`;
+    return { guard: 'LOCAL_DATA', message: title, title, nextSteps: [nextStep('Try again in a moment')] };
+  }
+  if (starts.length === 0) return null;
+  const hold = { name: host.name, node, availability: node.availability, nodes: [...cluster.nodes.values()] };
+  const { title, subjects, restore, accept } = describeHold(hold, starts);
+  const join = nextStep('Join it with --availability drain. skep problems then says how to accept its data');
+  const step = cluster.nodes.has(node.id) ? accept : join;
+  const message = `${title}. ${restore.text}. ${formatNextStep(step)}`;
+  return { guard: 'LOCAL_DATA', message, title, subjects, nextSteps: [restore, step] };
 };
