@@ -39,7 +39,7 @@ export const noImpact: Impact = {
 /** This many services get a warning or a reason of their own. The impact lists all of them. */
 const maxDetailed = 10;
 
-export const getNames = (services: readonly ServiceImpact[]): string[] =>
+export const getNames = (services: readonly Pick<ServiceImpact, 'name'>[]): string[] =>
   services.map(({ name }) => name).sort();
 /** A service that is already down has no gap, because the change does not cause it. */
 export const hasGap = ({ mode, fate, minRunning, tasksStopping }: ServiceImpact): boolean =>

@@ -378,15 +378,18 @@ test('an engine that belongs to another host is refused on enrol, attach, report
 
 test('a reinstalled agent gets a hint to remove its earlier host, unless that is connected', async () => {
   const earlier = await enrol('engine-1');
-  const listHosts = async () => (await server.graphql('{ hosts { edges { node { name } } } }')).hosts.edges;
-  const { name } = (await listHosts())[0].node;
+  const listHosts = async () =>
+    (await server.graphql('{ hosts { edges { node { id name } } } }')).hosts.edges;
+  const { id, name } = (await listHosts())[0].node;
   const secret = await server.createEnrolment();
   const reinstall = () => enrolFakeAgent(url, createAgentKey(), secret, { engineId: 'engine-1' });
   const readRemedy = async (): Promise<string> => {
     await expect(reinstall()).rejects.toThrow('ENGINE_CLAIMED');
     return (await server.graphql('{ rejectedAgents { remedy } }')).rejectedAgents[0].remedy;
   };
-  expect(await readRemedy()).toContain(`skep host revoke ${name} && skep host forget ${name}`);
+  expect(await readRemedy()).toContain(
+    `skep host revoke ${id} && skep host forget ${id} to remove the earlier host ${name}`,
+  );
 
   await (await connect(earlier)).attach({ engineId: 'engine-1' });
   await until(async () => (await hostOf(earlier)).status === 'CONNECTED', 'the host is connected');

@@ -298,6 +298,20 @@ describe('names, on SIMULATED engines', () => {
     expect(err).toContain(`${ids[1]} (${name(2)}, READY, WORKER, host br5, `);
     expect(err).toContain(`${NodeID} (${name(2)}, READY, WORKER, `);
   });
+
+  it('removes neither node if a name is the hostname of an old one and the host of a live one', async () => {
+    const oldName = name(2);
+    await member(1).host.rename('other');
+    await member(2).host.rename('store');
+    await until(async () => {
+      const { out } = await skep('node ls');
+      return out.includes('other') && out.includes('store');
+    }, 'both nodes are renamed');
+    const { code, err } = await skep(`decommission ${oldName}`);
+    expect(code, err).toBe(2);
+    expect(err).toContain(`(store, READY, WORKER, host ${oldName}, `);
+    expect(err).toContain(`skep node rm ${ids[2]}`);
+  });
 });
 
 describe('the server’s messages', () => {

@@ -3,6 +3,7 @@
 
 import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { quoteForShell } from '../../../shared/shell-quote.ts';
+import { hasJoinedAnotherNode } from '../../hosts/host.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getFateRank } from '../../operations/service-impact.ts';
 import { getNames, withEffectWarnings } from '../../operations/task-effect.ts';
@@ -13,12 +14,14 @@ import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import { findLeftNodeIds } from '../../swarm/clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { buildClusterModel, type ClusterModel } from '../../swarm/nodes/impact/cluster-model.ts';
 import { analyzeChange } from '../../swarm/nodes/impact/impact.ts';
 import { warnAboutLocalData } from '../../swarm/nodes/impact/warnings.ts';
 import { listPromotableWorkers } from '../../swarm/nodes/join-addresses.ts';
 import { analyzeNodeEffect, applyNodeMutations, withRole } from '../../swarm/nodes/node-effect.ts';
+import { listStrandedServices } from '../../swarm/nodes/stranded-services.ts';
 import { getCachedImpactState } from '../../swarm/services/impact-state.ts';
 import { formatRecord } from '../../swarm/services/inventory/record.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
@@ -26,7 +29,11 @@ import { warnAboutWaitingTasks } from '../../swarm/services/inventory/waiting-ta
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { Explanation, Finding } from './problem.ts';
 
-type Deps = Pick<ClusterDeps, 'clusters'> & { db: Database; state: SwarmState; dataTracker: DataTracker };
+type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
+  db: Database;
+  state: SwarmState;
+  dataTracker: DataTracker;
+};
 /** Most steps need no model, so it is built on first use. */
 type Context = Deps & { cluster: Cluster; getModel(): Promise<ClusterModel> };
 
@@ -37,15 +44,16 @@ const listHarmedServices = async (
   nodes: readonly NodeObservation[],
 ): Promise<string[]> => {
   const { services } = await analyzeChange(model, { kind: 'UPDATE_NODES', nodes }, true);
-  return getNames(
-    services.filter(
+  return getNames([
+    ...listStrandedServices(model, nodes),
+    ...services.filter(
       ({ fate, droppedData }) => getFateRank(fate) > getFateRank('DEGRADED') || droppedData?.length,
     ),
-  );
+  ]);
 };
 
 const choosePromotion = async (
-  { db, state, cluster, getModel }: Context,
+  { db, state, hosts, cluster, getModel }: Context,
   step: NextStep,
   count: number,
 ): Promise<NextStep> => {
@@ -61,7 +69,14 @@ const choosePromotion = async (
   )
     return step;
   const model = await getModel();
-  const workers = await listPromotableWorkers(db, model.state.nodes);
+  // The managers list a node as Ready for a while after its host has left.
+  const leftIds = findLeftNodeIds(hosts);
+  const hasLeft = (id: string): boolean =>
+    leftIds.has(id) ||
+    (!hosts.findByNode(id) && hosts.listByPastNode(id).some((host) => hasJoinedAnotherNode(host, id)));
+  const toReference = ({ id, hostname }: NodeObservation): string =>
+    model.state.nodes.some((other) => other.id !== id && other.hostname === hostname) ? id : hostname;
+  const workers = (await listPromotableWorkers(db, model.state.nodes)).filter(({ id }) => !hasLeft(id));
   const chosen: NodeObservation[] = [];
   const harmed = new Set<string>();
   for (const worker of workers.slice(0, maxPromotionCandidates)) {
@@ -73,7 +88,7 @@ const choosePromotion = async (
       return nextStep(
         step.text,
         `skep node promote ${chosen
-          .map(({ hostname }) => quoteForShell(hostname))
+          .map((node) => quoteForShell(toReference(node)))
           .sort()
           .join(' ')}`,
         { name: 'promoteNodes', input: { cluster: cluster.id, nodes: chosen.map(({ id }) => id).sort() } },

@@ -150,7 +150,13 @@ export const createFindingCollector = (
       for (const [id, homes] of dataTracker.listHomes(cluster.id))
         if (homes.some(({ move }) => move !== null))
           findings.push(
-            ...detectDataProblems(cluster, state.service(cluster.id, id), homes, state.tasks(cluster.id, id)),
+            ...detectDataProblems(
+              cluster,
+              state.service(cluster.id, id),
+              homes,
+              state.tasks(cluster.id, id),
+              hosts.list().flatMap(({ replaces }) => replaces.map((former) => former.id)),
+            ),
           );
       for (const [id, records] of dataTracker.listAnonymousData(cluster.id))
         findings.push(...detectAnonymousData(state.service(cluster.id, id), records));
@@ -211,6 +217,7 @@ export const createFindingCollector = (
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
     if (kind === 'REBUILD_UNFINISHED') return false;
+    if (subject.kind === 'HOST' && kind === 'HOST_REPLACED' && !hosts.find(subject.id)) return false;
     if (subject.kind !== 'HOST' && isReplacedCluster(sources, clusterId)) return false;
     if (kind === 'SYNC_FAILED') return isSyncUndecided(sources.gitSources.get(subject.id));
     // Agents reconnect gradually, and only then report their engines and disks.

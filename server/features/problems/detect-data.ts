@@ -80,13 +80,16 @@ const suggestWayBack = (
   service: CachedService,
   homes: readonly DataHome[],
   tasks: readonly Task[],
+  replacedHostIds: readonly string[],
 ): NextStep => {
   const leftBehind = homes.filter(({ move }) => move !== null);
   const gone = leftBehind.filter((home) => !findHomeNode(cluster, home)).map(({ hostname }) => hostname);
-  // A join would bring back nothing: the machine with that hostname is the one without the data.
-  if (gone.length > 0 && leftBehind.every(isOnNamesake))
+  // A join would bring back nothing: the machine with that name is one without the data.
+  const isLost = (home: DataHome): boolean =>
+    isOnNamesake(home) || replacedHostIds.includes(home.hostId ?? '');
+  if (gone.length > 0 && leftBehind.every(isLost))
     return nextStep(
-      `Stop ${service.name}, restore its data on ${listNames(gone)} from a backup, and start it again`,
+      `Stop ${service.name}, restore its data on ${listNames(leftBehind.flatMap(({ move }) => move?.hostname ?? []))} from a backup, and start it again`,
       sh`skep service scale ${`${service.name}=0`}`,
     );
   if (gone.length > 0)
@@ -142,6 +145,7 @@ export const detectDataProblems = (
   service: CachedService | null,
   homes: readonly DataHome[],
   tasks: readonly Task[],
+  replacedHostIds: readonly string[] = [],
 ): Finding[] => {
   const leftBehind = homes.filter(({ move }) => move !== null);
   const moves = homes.flatMap(({ move }) => move ?? []);
@@ -164,7 +168,7 @@ export const detectDataProblems = (
       summary,
       since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
       cause: `${isPast ? 'according to its earlier tasks, ' : ''}${change}. What it writes now stays on ${places}`,
-      next: suggestWayBack(cluster, service, homes, tasks),
+      next: suggestWayBack(cluster, service, homes, tasks, replacedHostIds),
       destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
       alternative: nextStep('Accept the move', sh`skep service accept-move ${name}`, {
         name: 'acceptDataMove',

@@ -69,7 +69,8 @@ const detectLikelyReplacement = (deps: Deps, pair: LikelyReplacement): Explanati
     clusterId: cluster?.id ?? null,
     subject: { kind: 'HOST', id: old.id, name: old.name },
     what: `${old.name} is gone, and ${replacement.name} seems to be its replacement`,
-    since: null,
+    // Without a node, it is listed as early as the silent agent, which it covers.
+    since: node ? null : old.lastSeenAt,
     cause: `the new host has the same hostname, ${old.report?.hostname}, but it is another machine`,
     next: suggestReplacing(pair, wasManager, deps.hosts.list()),
     alternative: suggestRemoving(old, node),
@@ -111,13 +112,23 @@ const detectHeldNodes = (deps: Deps): Explanation[] =>
       : [];
   });
 
+/** The managers can take a minute to list the old node as Down, and the replacement is refused until then. */
+const mentionReplacement = (deps: Deps, pairs: readonly LikelyReplacement[], finding: Finding): Finding => {
+  const pair = pairs.find(({ old }) => finding.kind === 'AGENT_SILENT' && old.id === finding.subject.id);
+  if (pair?.replacement.report?.swarm?.localState !== 'INACTIVE') return finding;
+  const wasManager = listMemberships(deps.clusters, pair.old)[0]?.settings?.role === 'MANAGER';
+  const text = `If ${pair.replacement.name} is its replacement, wait until the old node is Down, then replace it`;
+  return { ...finding, alternative: { ...suggestReplacing(pair, wasManager, deps.hosts.list()), text } };
+};
+
 /** Returns all findings with those about replacements, which take the place of the ones that they explain. */
 export const addReplacementFindings = (deps: Deps, findings: Finding[]): Finding[] => {
+  const pairs = listLikelyReplacements(deps.hosts.list());
   const explanations = [
-    ...listLikelyReplacements(deps.hosts.list()).flatMap((pair) => detectLikelyReplacement(deps, pair)),
+    ...pairs.flatMap((pair) => detectLikelyReplacement(deps, pair)),
     ...detectHeldNodes(deps),
   ];
-  if (explanations.length === 0) return findings;
+  if (explanations.length + pairs.length === 0) return findings;
   const problemIds = new Map(
     explanations.flatMap(({ finding, subjectIds }) => subjectIds.map((id) => [id, getProblemId(finding)])),
   );
@@ -125,7 +136,7 @@ export const addReplacementFindings = (deps: Deps, findings: Finding[]): Finding
     ...explanations.map(({ finding }) => finding),
     ...findings.map((finding): Finding => {
       const problemId = problemIds.get(finding.subject.id);
-      if (problemId === undefined) return finding;
+      if (problemId === undefined) return mentionReplacement(deps, pairs, finding);
       if (coveredKinds.has(finding.kind)) return { ...finding, coveredBy: problemId };
       return finding.kind === 'TASKS_MISSING' ? { ...finding, causedBy: problemId } : finding;
     }),

@@ -1,6 +1,8 @@
 // Corrects the cause and next step of a host's or cluster's outage with facts that its detector does not have.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import { formatRejoinCommand } from '../../hosts/rejoin-command.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
@@ -24,7 +26,7 @@ const refineSwarmError = ({ clusters, hosts }: Deps, finding: Finding): Finding 
         )
       : nextStep(
           finding.next.text,
-          `${sh`skep swarm leave --host ${name}`} && ${formatRejoinCommand(name, node)}`,
+          `${sh`skep swarm leave --host ${toHostReference({ id, name }, hosts.list())}`} && ${formatRejoinCommand(name, node)}`,
           {
             name: 'leaveSwarm',
             input: { hosts: [id] },
@@ -40,7 +42,11 @@ const offerForgetting = ({ clusters, hosts }: Deps, finding: Finding): Finding =
   const forget = { name: 'forgetHost', input: { id } } as const;
   return {
     ...finding,
-    alternative: nextStep('If the machine is gone, forget it', sh`skep host forget ${name}`, forget),
+    alternative: nextStep(
+      'If the machine is gone, forget it',
+      sh`skep host forget ${toHostReference({ id, name }, hosts.list())}`,
+      forget,
+    ),
   };
 };
 

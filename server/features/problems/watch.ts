@@ -44,7 +44,7 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
    * Recomputes the problems.
    * @returns the milliseconds until the next refresh is due.
    */
-  const refresh = async (): Promise<number> => {
+  const recompute = async (): Promise<number> => {
     const now = clock.now();
     const operations = listOpenOperations();
     const linked = await linkCauses(await collector.collect(now, operations), operations, deps);
@@ -64,6 +64,31 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     return Math.min(maxIntervalMs, tracked.nextMs);
   };
 
+  const formatReplacements = (): string =>
+    deps.hosts
+      .list()
+      .flatMap(({ name, replaces }) => (replaces[0] ? `${replaces[0].id} ${name}` : []))
+      .join();
+  /** The replacements that the list reflects. It is null until the first refresh. */
+  let listedReplacements: string | null = null;
+  let lastRefresh: Promise<unknown> = Promise.resolve();
+
+  /** Runs after the refresh in progress. */
+  const refresh = (isNeeded = (): boolean => true): Promise<number> => {
+    const result = lastRefresh.then(async () => {
+      if (!isNeeded()) return maxIntervalMs;
+      const replacements = formatReplacements();
+      const nextMs = await recompute();
+      listedReplacements = replacements;
+      return nextMs;
+    });
+    lastRefresh = result.catch(() => undefined);
+    return result;
+  };
+
+  const isOutdated = (): boolean =>
+    listedReplacements !== null && !loop.signal.aborted && listedReplacements !== formatReplacements();
+
   /** A large cluster changes constantly, so refreshing is limited to a tenth of the time. */
   const refreshAndPause = (): Promise<number> => {
     const startMs = clock.monotonicMs();
@@ -75,6 +100,11 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
   return {
     /** Returns the problems, most severe first. */
     list: (): readonly Problem[] => sorted,
+    /** A replacement gives a name to another machine, so the steps of earlier problems must not outlast it. */
+    refreshAfterReplacement: async (): Promise<void> => {
+      if (isOutdated())
+        await refresh(isOutdated).catch((err) => log.error({ err }, 'problems could not be looked for'));
+    },
     /** Also includes the problems that another one covers. */
     listAll: (): readonly Problem[] => [...open.values()],
     listSymptoms: (id: string): readonly Symptom[] => symptoms.get(id) ?? [],
@@ -93,6 +123,7 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     stop: async (): Promise<void> => {
       collector.stop();
       await loop.stop();
+      await lastRefresh;
     },
   };
 };

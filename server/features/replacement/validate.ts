@@ -31,6 +31,7 @@ import {
   warnAboutLostManager,
   warnAboutOldData,
   warnAboutStrandedServices,
+  warnAboutWorkingMember,
 } from './warnings.ts';
 
 /** These warnings of a single step are wrong for the replacement as a whole. */
@@ -146,6 +147,7 @@ export const validateReplacement = async (
       ...(old && wasManager && futureNode.role !== 'MANAGER'
         ? [warnAboutLostManager(old, replacement)]
         : quorum.warnings),
+      ...(old ? warnAboutWorkingMember(old, current) : []),
       ...warnAboutStrandedServices(deps, plan, current),
       ...(old ? warnAboutOldData(deps, plan, old, current) : []),
       ...(isHeld ? [warnAboutHeldNode(deps, plan, current)] : []),

@@ -89,3 +89,22 @@ export const warnAboutStrandedServices = (
     ),
   });
 };
+
+/** A member that worked beside the old machine is more likely a mistyped name than its successor. */
+export const warnAboutWorkingMember = (old: Host, { replacement, member }: ReplacementState): Warning[] => {
+  if (member?.availability !== 'ACTIVE' || !old.lastSeenAt || replacement.enrolledAt >= old.lastSeenAt)
+    return [];
+  const title = `${replacement.name} is not a new machine, but an active member of the swarm`;
+  const detail = `loses its name, and gets the name, labels and availability of ${old.name}`;
+  const step = nextStep('Check that you mean this host', 'skep host ls');
+  return [
+    {
+      code: 'MEMBER_RENAMED',
+      message: `${title}. It ${detail}`,
+      target: replacement.id,
+      title,
+      subjects: [hostSubject(replacement, detail)],
+      nextSteps: [step],
+    },
+  ];
+};

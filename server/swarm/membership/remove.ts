@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
@@ -129,6 +130,7 @@ export const removeNodesAction = (
         `node ${node.hostname} is a manager`,
         `run: skep node demote ${node.hostname}`,
       );
+    const host = hosts.findByMember(node.id);
     if (node.status.state !== 'DOWN' && !force && !findLeftNodeIds(hosts).has(node.id))
       throw new Failure(
         'NODE_NOT_DOWN',
@@ -137,7 +139,7 @@ export const removeNodesAction = (
           'let its host leave first (leaveSwarm), or use force',
           nextStep(
             'Let its host leave first',
-            sh`skep swarm leave --host ${hosts.findByMember(node.id)?.name ?? 'HOST'}`,
+            sh`skep swarm leave --host ${host ? toHostReference(host, hosts.list()) : 'HOST'}`,
           ),
           nextStep('Or remove it by force', sh`skep node rm --force ${node.id}`),
         ),

@@ -2,6 +2,7 @@
 
 import { findHost } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import { checkNetworkSubnets } from '../../hosts/preflight/address-pool.ts';
 import { checkFirewallBackends } from '../../hosts/preflight/check-hosts.ts';
 import type { ValidationWithEffect } from '../../operations/action.ts';
@@ -55,12 +56,12 @@ const checkCanJoin = (deps: MembershipDeps, host: Host): void => {
     throw new Failure(
       'ALREADY_IN_SWARM',
       `host ${host.name} still runs as node ${host.membership?.nodeId}, which was removed from its cluster`,
-      `run: skep swarm leave --force --host ${host.name}`,
+      `run: skep swarm leave --force --host ${toHostReference(host, deps.hosts.list())}`,
     );
   throw new Failure(
     'IN_OTHER_SWARM',
     `host ${host.name} is in another swarm`,
-    `run: skep swarm leave --host ${host.name}`,
+    `run: skep swarm leave --host ${toHostReference(host, deps.hosts.list())}`,
   );
 };
 

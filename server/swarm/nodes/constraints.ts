@@ -86,6 +86,11 @@ export const getRequiredLabel = (text: string): { key: string; value: string } |
     : null;
 };
 
+export const requiresWorker = (text: string): boolean => {
+  const { key, isEqual, value } = parseConstraint(text) ?? {};
+  return key?.toLowerCase() === 'node.role' && value?.toLowerCase() === (isEqual ? 'worker' : 'manager');
+};
+
 /** Describes why a node does not match, such as `lacks disk=ssd`. */
 export const describeMismatch = (text: string, hostnames?: ReadonlyMap<string, string>): Predicate => {
   const constraint = parseConstraint(text);

@@ -5,6 +5,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { listCandidateAddresses, stripPort } from '../../hosts/addresses.ts';
 import { isServingManager, listCopies } from '../../hosts/copies.ts';
 import type { Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import type { AnyAction } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -42,13 +43,18 @@ export const isNeededAsManager = (node: ObservedNode, host: Host, remaining: rea
 const formatPair = (items: readonly string[]): string =>
   items.length === 2 ? items.join(' and ') : formatNames(items);
 
-const suggestKeeping = (node: ObservedNode, original: Host, hosts: readonly Host[]): NextStep[] => {
+const suggestKeeping = (
+  node: ObservedNode,
+  original: Host,
+  hosts: readonly Host[],
+  allHosts: readonly Host[],
+): NextStep[] => {
   const copies = hosts.filter((host) => host !== original);
   if (copies.some((copy) => isNeededAsManager(node, copy, [original]))) return [];
   return [
     nextStep(
       `If ${original.name} is the original, take ${formatPair(copies.map(({ name }) => name))} out of the swarm`,
-      `skep swarm leave ${copies.map(({ name }) => sh`--host ${name}`).join(' ')}`,
+      `skep swarm leave ${copies.map((copy) => sh`--host ${toHostReference(copy, allHosts)}`).join(' ')}`,
       { name: 'leaveSwarm', input: { hosts: copies.map(({ id }) => id) } },
     ),
   ];
@@ -71,7 +77,7 @@ export const describeCopiedNode = (
     ...(hadNodeFirst(host) ? ['reported the node first'] : []),
     ...(isServingManager(host) ? ['works as its manager'] : []),
   ];
-  const [step, alternative] = hosts.flatMap((host) => suggestKeeping(node, host, hosts));
+  const [step, alternative] = hosts.flatMap((host) => suggestKeeping(node, host, hosts, registry.list()));
   // No host can simply leave if the only manager was copied.
   const adviceStep = nextStep(
     'Each leads a swarm of its own. See how to stop the wrong one',

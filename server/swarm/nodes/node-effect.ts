@@ -14,6 +14,7 @@ import type { ImpactState } from './impact/state.ts';
 import { warnAboutLocalData } from './impact/warnings.ts';
 import { type LabelChange, withLabels } from './label-moves.ts';
 import { isEligibleNode } from './placement.ts';
+import { listStrandedServices, warnAboutStranded } from './stranded-services.ts';
 import type { WorkloadReader } from './workload.ts';
 
 export type NodeEffectDeps = { workload: WorkloadReader };
@@ -141,5 +142,6 @@ export const predictNodeEffect = async (
   const model = await buildClusterModel(state);
   const effect = await analyzeNodeEffect(model, changed);
   const startWarnings = await workload.checkWaitingTasks(clusterId, model, changed);
-  return { ...effect, warnings: [...effect.warnings, ...startWarnings] };
+  const stranded = warnAboutStranded(listStrandedServices(model, changed));
+  return { ...effect, warnings: [...effect.warnings, ...stranded, ...startWarnings] };
 };

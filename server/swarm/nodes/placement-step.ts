@@ -49,6 +49,22 @@ export const suggestStopFirst = ({ excluded }: Placement, serviceRef: ServiceRef
       )
     : null;
 
+/** For a service that is tied to one node and needs a worker, after that node was promoted. */
+const suggestDemotion = (excluded: readonly ExcludedNode[], cluster: string): NextStep | null => {
+  const [node, second] = excluded.filter(({ refusals }) =>
+    refusals.every(({ rule, needsWorker }) => rule !== 'CONSTRAINT' || needsWorker),
+  );
+  if (!node || second || excluded.length === 1) return null;
+  const others = node.refusals.filter(({ needsWorker }) => !needsWorker);
+  const isOnlyInactive = others.every(({ nodeState }) => nodeState === 'DRAIN' || nodeState === 'PAUSE');
+  if (others.length === node.refusals.length || !isOnlyInactive) return null;
+  return nextStep(
+    `It needs ${node.hostname} as a worker. Demote it${others.length > 0 ? ', then activate it' : ''}; you may have to promote another node first`,
+    sh`skep node demote ${node.id}`,
+    { name: 'demoteNodes', input: { cluster, nodes: [node.id] } },
+  );
+};
+
 /**
  * @param lost ids of the nodes that had the label before, which should get it back.
  * @param lastNodeId where the service ran last, and so where its data is.
@@ -92,6 +108,8 @@ export const suggestPlacementStep = (
       input: { cluster, nodes: [id], availability: 'ACTIVE' },
     });
   }
+  const demotion = suggestDemotion(excluded, cluster);
+  if (demotion) return demotion;
   const down = nearMisses.find(({ rule }) => rule === 'AVAILABILITY');
   if (down)
     // The node may be off, hung or partitioned, and in the latter cases its tasks still run. Its own problem

@@ -8,6 +8,7 @@ import {
   getRequiredLabel,
   matchesAllConstraints,
   matchesConstraint,
+  requiresWorker,
 } from './constraints.ts';
 import { type Predicate, predicate } from './predicate.ts';
 import type { TaskRequirements } from './task-requirements.ts';
@@ -44,6 +45,8 @@ export type Refusal = Predicate & {
   nodeState?: UnavailableState;
   /** The label that the node lacks. */
   label?: { key: string; value: string } | null;
+  /** Whether the constraint fails only because the node is a manager. */
+  needsWorker?: boolean;
   /** The largest reservation that fits on the node, with its CLI flag, or null if none fits. */
   fitting?: { amount: number; flag: string } | null;
 };
@@ -216,6 +219,7 @@ export const findRefusals = (
       .map((constraint) => ({
         ...toRefusal('CONSTRAINT', describeMismatch(constraint, hostnames)),
         label: getRequiredLabel(constraint),
+        ...(requiresWorker(constraint) && { needsWorker: true }),
       })),
     ...(fitsPlatform(requirements, node)
       ? []

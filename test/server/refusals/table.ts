@@ -780,8 +780,8 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
 
 /** The codes that other files test, such as quorum.test.ts, operations/ and access/. */
 export const codesTestedElsewhere: Record<string, readonly string[]> = {
-  // test/server/features/replacement/; the last three are warnings.
-  replaceHost: ['NODE_NOT_DOWN', 'HOST_OFFLINE', 'LOCAL_DATA', 'DATA_STAYS', 'WAS_MANAGER'],
+  // test/server/features/replacement/; the last four are warnings.
+  replaceHost: ['NODE_NOT_DOWN', 'HOST_OFFLINE', 'LOCAL_DATA', 'DATA_STAYS', 'MEMBER_RENAMED', 'WAS_MANAGER'],
   // test/server/features/rebuild/
   rebuildCluster: ['CLUSTER_NOT_EMPTY', 'LOCAL_DATA', 'STALE_NETWORK'],
   // stacks/deploy.slow.test.ts; STACK_FILE is a warning.
@@ -991,9 +991,10 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'ADDRESS_FAMILY',
     'CLOCK_DIFFERENCE',
     'PREVIOUS_NODE',
+    'LOCAL_DATA',
   ],
-  // nodes/drain.slow.test.ts
-  setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP'],
+  // nodes/drain.slow.test.ts, features/replacement/
+  setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP', 'LOCAL_DATA'],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
   // Those of a graceful drain and of the wait for services: drain/graceful.test.ts, maintenance/workload.long.test.ts.
   rollMaintenance: [

@@ -12,11 +12,13 @@ builder.queryField('problems', (t) =>
       'What is wrong in one cluster, or in all that you can see, worst first. Each problem has a cause and the next step. A grant for stacks shows the problems of their services, and outages of the whole cluster.',
     ),
     args: { cluster: t.arg.id() },
-    resolve: (_, { cluster }, context) =>
-      context.problems
+    resolve: async (_, { cluster }, context) => {
+      await context.problems.refreshAfterReplacement();
+      return context.problems
         .list()
         .filter(({ clusterId }) => cluster == null || clusterId === String(cluster))
-        .flatMap((problem) => toVisibleProblem(context, problem) ?? []),
+        .flatMap((problem) => toVisibleProblem(context, problem) ?? []);
+    },
   }),
 );
 

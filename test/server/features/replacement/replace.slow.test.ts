@@ -65,6 +65,11 @@ describe('replaceHost, on simulated engines', () => {
     );
   });
 
+  it('warns before a working member takes the name', async () => {
+    const dryRun = await fixture.perform('replaceHost', { hostId: 'm4', replacementId: 'm3', dryRun: true });
+    expect(listCodes(dryRun)).toContain('MEMBER_RENAMED');
+  });
+
   it('needs the permissions of its steps before it changes anything', async () => {
     const { system, perform, listNodes } = fixture;
     const permissions = ['host:update', 'node:remove'];
@@ -83,6 +88,9 @@ describe('replaceHost, on simulated engines', () => {
     const { system, skep, listNodes, listHostNames, countTasks, findMember } = fixture;
     const { code, out, err } = await skep('host replace m4 m4-2 --yes');
     expect({ code, out }, err).toEqual({ code: 0, out: 'm4\n' });
+    const kinds = (await system.graphql('{ problems { kind } }')).problems.map(({ kind }: any) => kind);
+    expect(kinds).toContain('REPLACEMENT_WITHOUT_DATA');
+    expect(kinds).not.toContain('HOST_REPLACED');
     expect(err).toMatch(new RegExp(`m4-2 at ${findMember('m4').host.address}, .* install line [0-9a-f]{12}`));
     expect(err).toContain('m4 stays drained, because db would start there without its data');
     const nodes = await listNodes('m4');

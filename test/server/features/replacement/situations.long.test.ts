@@ -162,6 +162,38 @@ describe('replaceHost in other situations, on simulated engines', () => {
     expect(await readSpec('m7')).toMatchObject({ Availability: 'pause', Role: 'manager' });
   });
 
+  it('keeps a drained node a worker for the service that waits for it, and says how to undo its promotion', async () => {
+    const { problems, leader, perform, listNodes } = fixture;
+    await succeed('setNodeAvailability', { nodes: ['m2'], availability: 'DRAIN' });
+    const Constraints = ['node.hostname==m2', 'node.role==worker'];
+    await createService(leader, { name: 'waiting', template: { Placement: { Constraints } } });
+    await until(
+      async () => findWarning(await perform('promoteNodes', { nodes: ['m2'], dryRun: true }), 'UNPLACEABLE'),
+      'the promotion warns',
+    );
+    await succeed('promoteNodes', { nodes: ['m2'] });
+    const command = `skep node demote ${at(await listNodes('m2'), 0).ID}`;
+    await until(
+      async () => (await problems.find('TASKS_MISSING', 'waiting'))?.nextStep.command === command,
+      'the step is the demotion',
+    );
+  });
+
+  it('suggests restoring the data of a service that has moved away from a replaced machine', async () => {
+    const { problems, createDatabase, swapMachine, system } = fixture;
+    const host = await system.machines.addHost();
+    await succeed('joinHosts', { hosts: [{ host: (await system.enrol(host)).hostId }] });
+    await label(host.hostname, 'app');
+    await createDatabase('app', host.hostname, 'node.labels.app==yes');
+    await label('m1', 'app');
+    const { input } = await swapMachine(host.hostname);
+    await until(() => problems.find('DATA_LEFT_BEHIND', 'app'), 'it has moved');
+    await succeed('replaceHost', input);
+    expect((await problems.find('DATA_LEFT_BEHIND', 'app'))?.nextStep.text).toContain(
+      'restore its data on m1 from a backup',
+    );
+  });
+
   it('suggests nothing among machines that had one hostname at the same time', async () => {
     const { system, problems, cluster } = fixture;
     const namesakes: Member[] = [];
