@@ -87,6 +87,7 @@ export const suiteDescriptions: Readonly<Record<string, string>> = {
   patching: 'restarts five real engines under HTTP load, with graceful maintenance',
   impact: 'compares the predicted impact with 98 changes on real engines',
   takeovers: 'kills the active one of two servers 20 times, with its database, and freezes it once',
+  machines: 'plays 200 random steps in the life of machines, on real engines',
   all: 'all tests on all engines, except --mesh (several hours)',
 };
 
@@ -159,6 +160,12 @@ export const suiteProjects: readonly SuiteProject[] = [
     engines: selectEngines('simulated'),
     include: ['test/e2e/restart/takeover.slow.test.ts'],
     env: { SKEP_TAKEOVERS: '20' },
+  },
+  {
+    name: 'machines:selected',
+    engines: selectEngines(oldestVersion),
+    include: ['test/e2e/machines/machines.slow.test.ts'],
+    env: { SKEP_MACHINE_STEPS: process.env.SKEP_MACHINE_STEPS ?? '200' },
   },
 
   { name: 'all:simulated', engines: 'simulated', include: [allFiles], exclude: [realFiles] },

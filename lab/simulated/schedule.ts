@@ -202,6 +202,7 @@ const placeTask = (world: World, cluster: Cluster, service: Service, task: Task,
   }
   const totalCounts = countTasksByNode(cluster);
   const replicaCounts = countTasksByNode(cluster, service);
+  const toOrder = ({ id, address }: SwarmNode): string => (world.placesByAddress ? address : id);
   // The tasks of other services only break a tie (swarmkit scheduler/scheduler.go, `nodeLess`).
   const candidates = [...cluster.nodes.values()]
     .filter((node) => canStartOn(service, node))
@@ -210,7 +211,9 @@ const placeTask = (world: World, cluster: Cluster, service: Service, task: Task,
       replicas: replicaCounts.get(node.id) ?? 0,
       total: totalCounts.get(node.id) ?? 0,
     }))
-    .sort((a, b) => a.replicas - b.replicas || a.total - b.total || (a.node.id < b.node.id ? -1 : 1));
+    .sort(
+      (a, b) => a.replicas - b.replicas || a.total - b.total || (toOrder(a.node) < toOrder(b.node) ? -1 : 1),
+    );
   const [best] = candidates;
   if (best) startTask(world, cluster, task, best.node, delayMs);
   else if (task.error === '') {

@@ -100,6 +100,8 @@ export type SimulatedWorld = {
    * @returns a function that releases it.
    */
   hold(transition: Transition): () => void;
+  /** Makes the scheduler choose among equal nodes by address, so that a run can be repeated. */
+  placeByAddress(): void;
   /** Drops a task from the history, as Docker does at its retention limit. */
   forgetTask(id: string): void;
   /** Closes all sockets and stops the clock. */
@@ -336,6 +338,9 @@ export const createWorld = ({
       for (const cluster of world.clusters) cluster.tasks.delete(id);
     },
     now: clock.now,
+    placeByAddress: () => {
+      world.placesByAddress = true;
+    },
     hold: (transition) => {
       world.held.add(transition);
       return () => void world.held.delete(transition);

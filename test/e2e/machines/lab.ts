@@ -1,0 +1,166 @@
+// The machines, swarm and server on which the model plays.
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { LabHost } from '../../../lab/host.ts';
+import type { EngineKind } from '../../../lab/machines.ts';
+import { startServer } from '../../../lab/processes.ts';
+import type { Permission } from '../../../shared/permissions.ts';
+import { at } from '../../support/at.ts';
+
+import { restartKilledServer } from '../../support/kill-at-failpoint.ts';
+import { createPerform } from '../../support/perform.ts';
+import { createService, writingCommand } from '../../support/services.ts';
+import { type CliRunner, createAdminCli } from '../../support/skep.ts';
+import { type System, startSystem } from '../../support/system.ts';
+import { until } from '../../support/until.ts';
+import { readEngineStateAtRest } from './engine-state.ts';
+import {
+  listKnownMachines,
+  listRunningHosts,
+  listServiceMachines,
+  type Machine,
+  type Model,
+  recordState,
+  toMachine,
+} from './model.ts';
+
+export type MachineLab = {
+  system: System;
+  model: Model;
+  skep: CliRunner;
+  /** Returns the key of a viewer who also has these permissions. */
+  getKey(permissions: readonly Permission[]): Promise<string>;
+  /** Waits until the engines are at rest, and advances the model. */
+  settle(): Promise<void>;
+  /** Kills the server, runs `action` and starts the server again. */
+  withoutServer(action?: () => Promise<unknown>): Promise<void>;
+  /** Runs `action`, during which the server dies at the failpoint or else afterwards, and starts the server again. */
+  killServerAt(failpoint: string, action: () => Promise<unknown>): Promise<void>;
+  /** Enrols a blank machine. */
+  enrol(host: LabHost): Promise<void>;
+};
+
+const machineCount = 5;
+/** A node is Down after three periods. With one second, those of a busy machine would drop out. */
+const heartbeatSeconds = 2;
+
+const createDataService = (manager: LabHost, name: string, constraint: string): Promise<string> =>
+  createService(manager, {
+    name,
+    command: writingCommand,
+    container: { Mounts: [{ Type: 'volume', Source: name, Target: '/data' }] },
+    template: { Placement: { Constraints: [constraint] } },
+  });
+
+/** Forms a swarm of all machines but one. `ledger` is tied to a hostname, and `archive` can run on any worker. */
+const formSwarm = async (system: System): Promise<void> => {
+  const { members, server } = system;
+  const perform = createPerform(server.url, server.adminKey);
+  const { host, hostId } = at(members, 0);
+  await Promise.all(members.map((member) => member.host.importImage?.()));
+  for (const [mutation, input] of Object.entries({
+    initCluster: { host: hostId, name: 'test', advertiseAddr: host.address },
+    updateCluster: { heartbeatPeriodSeconds: heartbeatSeconds },
+    joinHosts: {
+      hosts: members
+        .slice(1, -1)
+        .map((member) => ({ host: member.hostId, labels: [{ key: 'zone', value: 'a' }] })),
+    },
+  })) {
+    const { state, failure } = await perform(mutation, { ...input, waitSeconds: 120 });
+    if (state !== 'SUCCEEDED') throw new Error(`${mutation}: ${state} ${failure?.message}`);
+  }
+  await createDataService(host, 'ledger', `node.hostname==${at(members, 1).host.hostname}`);
+  await createDataService(host, 'archive', 'node.role==worker');
+};
+
+/** A simulated container writes nothing by itself. */
+const writeSimulatedData = (system: System, model: Model): void => {
+  for (const { name } of model.state.services)
+    for (const { host } of listServiceMachines(model, name)) {
+      const volumes = system.machines.world?.engines().find((engine) => engine === host)?.disk.volumes;
+      if (!volumes?.has(name)) volumes?.set(name, { bytes: 4_096, createdAt: system.now().toISOString() });
+    }
+};
+
+const waitForRunningAgents = ({ graphql }: System, model: Model): Promise<boolean> =>
+  until(async () => {
+    const { hosts } = await graphql('{ hosts(filter: { status: [CONNECTED] }) { totalCount } }');
+    return hosts.totalCount >= listKnownMachines(model).filter(({ power }) => power === 'ON').length;
+  }, 'the agents have reconnected');
+
+export const withMachineLab = async <T>(
+  engines: EngineKind,
+  play: (lab: MachineLab) => Promise<T>,
+): Promise<T> => {
+  // Without a grace period, a false alarm appears before the next step can hide it.
+  const env: NodeJS.ProcessEnv = { SKEP_WEBHOOK_GRACE_SECONDS: '0' };
+  const system = await startSystem({
+    engines,
+    hosts: machineCount,
+    prefix: 'm',
+    processes: 'server',
+    env,
+    launch: (options) => {
+      env.SKEP_FAILPOINTS = `file:${join(options.dir, 'failpoints')}`;
+      return startServer(options);
+    },
+  });
+  try {
+    system.machines.world?.placeByAddress();
+    await formSwarm(system);
+    const { server } = system;
+    const machines: Machine[] = system.members.map((member) => toMachine(member, member.host.hostname));
+    const state = await readEngineStateAtRest(listRunningHosts({ machines }), null);
+    const model: Model = {
+      machines,
+      state,
+      homes: new Map(),
+      lastMachines: new Map(),
+      outageCounts: new Map(),
+    };
+    const keys = new Map<string, string>();
+    const lab: MachineLab = {
+      system,
+      model,
+      skep: createAdminCli(system),
+      getKey: async (permissions) => {
+        const name = `key-${[...permissions].sort().join('-').replaceAll(':', '.')}`.slice(0, 60);
+        const create = createPerform(server.url, server.adminKey);
+        const key =
+          keys.get(name) ?? (await create('createApiKey', { name, role: 'VIEWER', permissions })).payload.key;
+        keys.set(name, key);
+        return key;
+      },
+      settle: async () => {
+        recordState(model, await readEngineStateAtRest(listRunningHosts(model), model.state));
+        writeSimulatedData(system, model);
+      },
+      withoutServer: async (action) => {
+        await server.kill9();
+        await action?.();
+        await restartKilledServer(system);
+        // On the fast clock, the server waits for its agents for only a second, in which it is still busy with its start.
+        if (engines.kind === 'simulated') await waitForRunningAgents(system, model);
+      },
+      killServerAt: async (failpoint, action) => {
+        const file = join(system.dir, 'failpoints');
+        writeFileSync(file, `${failpoint}=kill`);
+        await action();
+        await lab.withoutServer(async () => rmSync(file));
+      },
+      enrol: async (host) => {
+        await host.importImage?.();
+        const member = await system.enrol(host);
+        const data = await system.graphql('query($id: ID!) { host(id: $id) { name } }', {
+          id: member.hostId,
+        });
+        machines.push(toMachine(member, data.host.name));
+      },
+    };
+    await lab.settle();
+    return await play(lab);
+  } finally {
+    await system.stop();
+  }
+};

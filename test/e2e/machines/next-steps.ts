@@ -1,0 +1,172 @@
+// Runs the next steps of warnings, refusals and problems as they are printed, with the real `skep`.
+import { splitArgs } from '../../support/skep.ts';
+import { findNode, listCopiedNodes, listNodeEngines } from './engine-state.ts';
+import type { MachineLab } from './lab.ts';
+import {
+  findMachine,
+  findNodeMachine,
+  findRunningNode,
+  isOrphan,
+  listCopies,
+  listServiceMachines,
+  type Machine,
+  type Model,
+  mayMissRaftGroup,
+  recordDecommission,
+  recordReplacement,
+} from './model.ts';
+import { listDemotionRefusals, listRemovalRefusals, strandsService } from './requests.ts';
+import type { NextStep, Outcome, Problem, Subject } from './skep-state.ts';
+import { powerOn } from './steps.ts';
+import { leaveWithDocker } from './with-docker.ts';
+
+/** A next step that has a command, and the finding that printed it. */
+export type Advice = {
+  code: string;
+  text: string;
+  command: string;
+  machine: Machine | undefined;
+  /** The key of the reader, unless the step says to ask somebody else. */
+  key?: string;
+  /** The problem that the step must end. */
+  problem?: Problem;
+};
+
+const readOnlyPattern = /^(?:skep|docker) (?:problems|\S+ (?:ls|ps|df|inspect|show|advice|what-if))\b/;
+const startPattern = /^(?:ping|docker start skep-agent) /;
+/** These get only a dry run: they wait for a person, take away what there is to lose, or slow down the run. */
+const dryRunOnlyPattern =
+  /^skep (?:maintenance roll|host add|swarm update|service scale|service update --label-add)/;
+
+const findSubjectMachine = (model: Model, subject: Subject | undefined): Machine | undefined =>
+  findMachine(model, subject?.subjectId ?? '') ?? findNodeMachine(model, subject?.subjectId ?? '');
+
+const toAdvice = (
+  model: Model,
+  code: string,
+  subject: Subject | undefined,
+  step: NextStep | null,
+  key?: string,
+): Advice[] =>
+  step?.command
+    ? [
+        {
+          code,
+          text: step.text,
+          command: step.command,
+          machine: findSubjectMachine(model, subject),
+          ...(key && step.ask === null && { key }),
+        },
+      ]
+    : [];
+
+export const listOutcomeAdvice = (model: Model, { failure, warnings }: Outcome, key: string): Advice[] =>
+  [...(failure ? [failure] : []), ...warnings].flatMap(({ code, subjects, nextSteps }) => [
+    ...nextSteps.flatMap((step) => toAdvice(model, code, subjects[0], step, key)),
+    ...subjects.flatMap((subject) => toAdvice(model, code, subject, subject.nextStep, key)),
+  ]);
+
+export const listProblemAdvice = (model: Model, problem: Problem): Advice[] =>
+  [problem.nextStep, problem.alternativeStep]
+    .flatMap((step) => toAdvice(model, problem.kind, problem.subject, step))
+    .map((advice) => ({ ...advice, problem }));
+
+/** Such a step is for the time when a machine that is off has started again. */
+export const isForLater = ({ text }: Advice): boolean => text.startsWith('When ');
+
+const isDue = (model: Model, { machine }: Advice): boolean =>
+  machine?.isForgotten === false && isOrphan(model, machine);
+
+/** Splits a chain of commands, and puts workers in place of NODE. It returns none if there are too few. */
+const listCommands = (model: Model, { command }: Advice): string[] => {
+  const { state, machines } = model;
+  const workers = machines
+    .flatMap((machine) => findRunningNode(state, machine) ?? [])
+    .filter(
+      (node) =>
+        node.role === 'WORKER' && !mayMissRaftGroup(model, node) && !listCopiedNodes(state).includes(node),
+    );
+  const filled = command.replace(/\bNODE\b/g, (placeholder) => workers.shift()?.id ?? placeholder);
+  return /\bNODE\b/.test(filled) ? [] : filled.split(' && ');
+};
+
+const runSkep = async ({ skep }: MachineLab, advice: Advice, command: string): Promise<void> => {
+  const { code, out, err } = await skep(command.replace(/^skep /, ''), {
+    env: advice.key ? { SKEP_KEY: advice.key } : {},
+  });
+  // `skep problems` exits with 7 if there are any.
+  if (code !== 0 && !(code === 7 && readOnlyPattern.test(command)))
+    throw new Error(
+      `the step "${advice.text}" of ${advice.code} does not work: ${command}\nexit code ${code}\n${out}${err}`,
+    );
+};
+
+/** Whether the engines show a reason for a safety check to stop the command, which a person would have to override. */
+const isUnsafe = (model: Model, { code }: Advice, command: string): boolean => {
+  const { state } = model;
+  if (
+    listCopiedNodes(state).some(({ id }) =>
+      [id, ...listNodeEngines(state, id).map(({ hostname }) => hostname)].some((name) =>
+        splitArgs(command).includes(name),
+      ),
+    )
+  )
+    return code !== 'NODE_COPIED';
+  const node = findNode(state, splitArgs(command).at(-1));
+  if (node?.state !== 'READY') return false;
+  if (command.startsWith('skep node demote')) return listDemotionRefusals(state, node).length > 0;
+  return (
+    command.startsWith('skep decommission') &&
+    (listRemovalRefusals(state, node).length > 0 || strandsService(state, node))
+  );
+};
+
+/** Runs a step that only reads, and a dry run of any other. The later commands of a chain depend on the first. */
+export const tryAdvice = async (lab: MachineLab, advice: Advice): Promise<void> => {
+  const [command] = listCommands(lab.model, advice);
+  if (!command?.startsWith('skep ') || isForLater(advice) || isUnsafe(lab.model, advice, command)) return;
+  await runSkep(lab, advice, readOnlyPattern.test(command) ? command : `${command} --dry-run`);
+};
+
+/** Whether the step changes something, and a person could take it now. */
+export const canFollow = (model: Model, advice: Advice): boolean => {
+  const [command] = listCommands(model, advice);
+  if (!command || readOnlyPattern.test(command) || dryRunOnlyPattern.test(command)) return false;
+  if (isUnsafe(model, advice, command)) return false;
+  if (isForLater(advice)) return isDue(model, advice);
+  // Skep offers a step for each answer to the question which machine is the original, and the model knows it.
+  if (advice.code === 'NODE_COPIED')
+    return listCopies(model).some(({ name }) => command.endsWith(` ${name}`));
+  return !startPattern.test(command) || advice.machine?.power === 'OFF';
+};
+
+/** Tells the model what a command that has succeeded means for hosts and data. */
+const recordCommand = (model: Model, command: string): void => {
+  const words = splitArgs(command);
+  const [, first, second, third, fourth] = words.filter((word) => !word.startsWith('-'));
+  const [machine, other] = [findMachine(model, third), findMachine(model, fourth)];
+  if (first === 'decommission') {
+    const node =
+      findNode(model.state, second) ?? model.state.nodes.find(({ hostname }) => hostname === second);
+    recordDecommission(model, node?.id ?? '', words.includes('--forget'));
+  }
+  if (second === 'forget' && machine) machine.isForgotten = true;
+  if (second === 'replace' && machine && other) recordReplacement(machine, other);
+  if (second === 'accept-move' && third) {
+    const [home] = listServiceMachines(model, third);
+    if (home) model.homes.set(third, home);
+    else model.homes.delete(third);
+  }
+};
+
+/** Answers the question before a risky change with yes. @throws Error if the step fails. */
+export const followAdvice = async (lab: MachineLab, advice: Advice): Promise<void> => {
+  for (const command of listCommands(lab.model, advice)) {
+    if (command.startsWith('skep ')) await runSkep(lab, advice, `${command} --yes`);
+    else if (startPattern.test(command) && advice.machine) await powerOn(advice.machine);
+    else if (command === 'docker swarm leave --force' && advice.machine)
+      await leaveWithDocker(advice.machine.host, true);
+    else throw new Error(`the model cannot run the step "${advice.text}" of ${advice.code}: ${command}`);
+    recordCommand(lab.model, command);
+  }
+};

@@ -1,0 +1,138 @@
+// Takes one step, in one of the ways in which it can happen, and then runs all checks.
+import type { Random } from '../../support/random.ts';
+import { until } from '../../support/until.ts';
+import { checkEmptyStarts, listEmptyPlacements } from './check-data.ts';
+import { checkHosts, checkNodes } from './check-hosts.ts';
+import { checkProblems, listAlarms } from './check-problems.ts';
+import type { MachineLab } from './lab.ts';
+import {
+  type Advice,
+  canFollow,
+  followAdvice,
+  isForLater,
+  listOutcomeAdvice,
+  listProblemAdvice,
+  tryAdvice,
+} from './next-steps.ts';
+import { sendRequest } from './send-request.ts';
+import { formatProblem, listRecentOutcomes, type Problem, readSkepState } from './skep-state.ts';
+import type { Step } from './steps.ts';
+import { requireNone } from './violation.ts';
+
+export const ways = [
+  'with Skep',
+  'with a weak key',
+  'server killed during it',
+  'server killed before it',
+  'without Skep',
+  'while the server is down',
+] as const;
+export type Way = (typeof ways)[number];
+
+/** `play` and `follow` throw an Error at a violation, and otherwise return the result in a few words. */
+export type Player = {
+  play(step: Step, way: Way): Promise<string>;
+  follow(advice: Advice): Promise<string>;
+  /** Returns the next steps that a person could take now. */
+  listAdvice(): Advice[];
+  isHealthy(): boolean;
+};
+
+export const isWithoutSkep = (way: Way): boolean =>
+  way === 'without Skep' || way === 'while the server is down';
+
+/** The order of problems depends on times and ids, which a seed does not repeat. */
+const toSortKey = ({ code, machine, text, command }: Advice): string =>
+  [code, machine?.name, text, command].join(' ');
+
+export const createPlayer = (lab: MachineLab, random: Random): Player => {
+  const { model, system } = lab;
+  let problems: Problem[] = [];
+  let lastAdvice: Advice[] = [];
+  let laterAdvice: Advice[] = [];
+  const knownOperationIds = new Set<string>();
+
+  const tryAll = async (all: readonly Advice[]): Promise<void> => {
+    for (const advice of new Map(all.map((item) => [item.command, item])).values())
+      await tryAdvice(lab, advice);
+  };
+  const listAllProblemAdvice = (all: readonly Problem[]): Advice[] =>
+    all.flatMap((problem) => listProblemAdvice(model, problem));
+
+  /** Skep may need a moment to see what the engines show. */
+  const waitForAgreement = (ended: Problem | undefined): Promise<Problem[]> =>
+    until(async () => {
+      await lab.settle();
+      const skepState = await readSkepState(system.graphql);
+      requireNone([
+        ...checkHosts(model, skepState),
+        ...checkNodes(model, skepState),
+        ...checkProblems(model, skepState),
+        ...skepState.problems
+          .filter(({ id, kind, cause }) => id === ended?.id && kind === ended.kind && cause === ended.cause)
+          .map((problem) => `the step has not ended its problem: ${formatProblem(problem)}`),
+      ]);
+      return skepState.problems;
+    }, 'Skep agrees with the engines');
+
+  const runAndCheck = async (
+    isBySkep: boolean,
+    action: () => Promise<string>,
+    ended?: Problem,
+  ): Promise<string> => {
+    const placements = listEmptyPlacements(model);
+    const triedCommands = listAllProblemAdvice(problems).map(({ command }) => command);
+    lastAdvice = [];
+    const result = await action();
+    await lab.settle();
+    problems = await waitForAgreement(ended);
+    const outcomes = (await listRecentOutcomes(system.graphql)).filter(
+      ({ id }) => !knownOperationIds.has(id),
+    );
+    for (const { id } of outcomes) knownOperationIds.add(id);
+    if (isBySkep) requireNone(checkEmptyStarts(placements, listEmptyPlacements(model), outcomes));
+    // A problem can last for many steps, so its commands are tried only when it prints them first.
+    await tryAll([
+      ...lastAdvice,
+      ...listAllProblemAdvice(problems).filter(({ command }) => !triedCommands.includes(command)),
+    ]);
+    return result;
+  };
+
+  const take = async ({ request, withoutSkep, withServer }: Step, way: Way): Promise<string> => {
+    if (!request || isWithoutSkep(way)) {
+      await (way === 'while the server is down' ? lab.withoutServer(withoutSkep) : withoutSkep?.());
+      await withServer?.();
+      return 'done';
+    }
+    if (way === 'server killed before it') await lab.withoutServer();
+    const { outcome, key } = await sendRequest(lab, request, random, {
+      usesWeakKey: way === 'with a weak key',
+      killsServer: way === 'server killed during it',
+      // The steps of a replacement are about the new node, so they are tried only afterwards.
+      onDryRun: async (dryRun, dryRunKey) => {
+        if (request.mutation !== 'replaceHost' || dryRun.failure)
+          await tryAll(listOutcomeAdvice(model, dryRun, dryRunKey));
+      },
+    });
+    const advice = listOutcomeAdvice(model, outcome, key);
+    lastAdvice = advice.filter((item) => !isForLater(item));
+    laterAdvice.push(...advice.filter(isForLater));
+    const codes = [outcome.failure ?? [], outcome.warnings].flat().map(({ code }) => code);
+    return [outcome.state, ...new Set(codes)].join(' ');
+  };
+
+  return {
+    play: (step, way) => runAndCheck(!isWithoutSkep(way), () => take(step, way)),
+    follow: (advice) => {
+      laterAdvice = laterAdvice.filter((other) => other !== advice);
+      const follow = (): Promise<string> => followAdvice(lab, advice).then(() => 'done');
+      return runAndCheck(advice.command.startsWith('skep '), follow, advice.problem);
+    },
+    listAdvice: () =>
+      [...lastAdvice, ...laterAdvice, ...listAllProblemAdvice(listAlarms({ problems }))]
+        .filter((advice) => canFollow(model, advice))
+        .sort((a, b) => toSortKey(a).localeCompare(toSortKey(b))),
+    isHealthy: () => listAlarms({ problems }).length === 0,
+  };
+};

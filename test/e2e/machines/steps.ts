@@ -1,0 +1,367 @@
+// The kinds of steps in the life of machines. Each chooses a step that fits the state of the engines.
+import type { Random } from '../../support/random.ts';
+import { countTolerated, findEngine, listCopiedNodes, listManagers, type SwarmNode } from './engine-state.ts';
+import type { MachineLab } from './lab.ts';
+import {
+  findNodeMachine,
+  findRunningNode,
+  isOrphan,
+  listCopies,
+  listKnownMachines,
+  type Machine,
+  type Model,
+} from './model.ts';
+import {
+  type JoinOptions,
+  type Request,
+  toActivationRequest,
+  toDecommissionRequest,
+  toDrainRequest,
+  toJoinRequest,
+  toLabelRequest,
+  toLeaveRequest,
+  toRepeatedJoinRequest,
+  toReplaceRequest,
+  toRoleRequest,
+} from './requests.ts';
+import { joinWithDocker, leaveWithDocker, removeWithDocker, updateWithDocker } from './with-docker.ts';
+
+/** A step has at least one of the two ways to take it. */
+export type Step = {
+  description: string;
+  request?: Request;
+  /** Takes the step with docker, or on the machine itself. */
+  withoutSkep?: (() => Promise<void>) | undefined;
+  /** Completes `withoutSkep` when the server runs. */
+  withServer?(): Promise<void>;
+};
+
+/** `choose` returns undefined if no such step is possible now. */
+type StepKind = { weight: number; choose(lab: MachineLab, random: Random): Step | undefined };
+
+const maxManagers = 3;
+
+const pick = <T>(random: Random, items: readonly T[]): T | undefined =>
+  items.length === 0 ? undefined : random.pick(items);
+
+const pickLabels = (random: Random): Record<string, string> => ({
+  [random.pick(['zone', 'disk'])]: random.pick(['a', 'b']),
+});
+
+const pickRole = ({ state }: Model, random: Random): string =>
+  listManagers(state).length < maxManagers && random.next() < 0.4 ? 'MANAGER' : 'WORKER';
+
+const pickJoinOptions = (model: Model, random: Random, restore: boolean): JoinOptions => ({
+  role: pickRole(model, random),
+  labels: random.next() < 0.5 ? pickLabels(random) : {},
+  restore,
+});
+
+/** Node ids are random, so the order comes from the machines. A copied node is only the target of removals. */
+const listNodes = (model: Model): SwarmNode[] =>
+  model.machines.flatMap((machine) =>
+    machine.nodes.filter(
+      (node) =>
+        model.state.nodes.includes(node) &&
+        findNodeMachine(model, node.id) === machine &&
+        !listCopiedNodes(model.state).includes(node),
+    ),
+  );
+
+const listRunning = (model: Model): Machine[] =>
+  listKnownMachines(model).filter(({ power }) => power === 'ON');
+
+const listMembers = (model: Model): { machine: Machine; node: SwarmNode }[] =>
+  listRunning(model).flatMap((machine) => {
+    const node = findRunningNode(model.state, machine);
+    return node && listNodes(model).includes(node) ? [{ machine, node }] : [];
+  });
+
+const listFree = (model: Model): Machine[] =>
+  listRunning(model).filter(({ host }) => !findEngine(model.state, host)?.isInSwarm);
+
+const listOrphans = (model: Model): Machine[] =>
+  listRunning(model).filter((machine) => isOrphan(model, machine));
+
+/** The loss of the majority has tests of its own. */
+const canFail = ({ state }: Model, node: SwarmNode | undefined): boolean =>
+  !node ||
+  (!listCopiedNodes(state).includes(node) && (!node.isReachable || countTolerated(listManagers(state)) > 0));
+
+const chooseJoin = ({ model }: MachineLab, random: Random, isRejoin: boolean): Step | undefined => {
+  const candidates = [...listFree(model), ...listOrphans(model)];
+  const machine = pick(
+    random,
+    candidates.filter(({ nodes }) => nodes.length > 0 === isRejoin),
+  );
+  if (!machine) return undefined;
+  const options = pickJoinOptions(model, random, random.next() < (isRejoin ? 0.5 : 0.2));
+  return {
+    description: `${machine.name} ${JSON.stringify(options)}`,
+    request: toJoinRequest(model, machine, options),
+    withoutSkep: listFree(model).includes(machine)
+      ? () => joinWithDocker(model.state, machine.host, options.role)
+      : undefined,
+  };
+};
+
+const chooseRoleChange = (
+  { model }: MachineLab,
+  node: SwarmNode | undefined,
+  role: string,
+): Step | undefined => {
+  if (!node) return undefined;
+  const request = toRoleRequest(model, node, role);
+  return {
+    description: `${node.hostname} ${node.id}`,
+    request,
+    withoutSkep:
+      request.refusals.length === 0 && !request.possibleGuard
+        ? () => updateWithDocker(model.state, node.id, { role })
+        : undefined,
+  };
+};
+
+const powerOff = async (machine: Machine): Promise<void> => {
+  machine.power = 'OFF';
+  await Promise.all([machine.agent.end(), machine.host.powerOff()]);
+};
+
+export const powerOn = async (machine: Machine): Promise<void> => {
+  await machine.host.start();
+  await machine.agent.start();
+  machine.power = 'ON';
+};
+
+export const stepKinds: Readonly<Record<string, StepKind>> = {
+  join: { weight: 4, choose: (lab, random) => chooseJoin(lab, random, false) },
+
+  rejoin: { weight: 8, choose: (lab, random) => chooseJoin(lab, random, true) },
+
+  repeat: {
+    weight: 4,
+    choose: ({ model }, random) => {
+      const member = pick(random, listMembers(model));
+      if (!member) return undefined;
+      const { machine, node } = member;
+      const options =
+        random.next() < 0.3 ? { ...node, restore: false } : pickJoinOptions(model, random, false);
+      return {
+        description: `${machine.name} ${JSON.stringify({ role: options.role, labels: options.labels })}`,
+        request: toRepeatedJoinRequest(model, machine, node, options),
+      };
+    },
+  },
+
+  leave: {
+    weight: 3,
+    choose: ({ model }, random) => {
+      const strays = [...listOrphans(model), ...listCopies(model)];
+      const machine = pick(
+        random,
+        strays.length > 0 ? strays : listMembers(model).map((member) => member.machine),
+      );
+      if (!machine) return undefined;
+      const node = findRunningNode(model.state, machine);
+      return {
+        description: machine.name,
+        request: toLeaveRequest(model, machine),
+        withoutSkep:
+          strays.includes(machine) || canFail(model, node)
+            ? () => leaveWithDocker(machine.host, node?.role !== 'WORKER')
+            : undefined,
+      };
+    },
+  },
+
+  decommission: {
+    weight: 3,
+    choose: ({ model }, random) => {
+      const [copied] = listCopiedNodes(model.state);
+      const node = copied ?? pick(random, listNodes(model));
+      if (!node) return undefined;
+      const forget = random.next() < 0.3;
+      return {
+        description: `${node.hostname} ${node.id}${forget ? ' and forget' : ''}`,
+        request: toDecommissionRequest(model, node, forget, random.next() < 0.4),
+        withoutSkep:
+          node.role === 'WORKER' && !copied ? () => removeWithDocker(model.state, node) : undefined,
+      };
+    },
+  },
+
+  promote: {
+    weight: 4,
+    choose: (lab, random) =>
+      listManagers(lab.model.state).length < maxManagers
+        ? chooseRoleChange(
+            lab,
+            pick(
+              random,
+              listNodes(lab.model).filter(({ role }) => role === 'WORKER'),
+            ),
+            'MANAGER',
+          )
+        : undefined,
+  },
+
+  demote: {
+    weight: 1,
+    choose: (lab, random) =>
+      chooseRoleChange(
+        lab,
+        pick(
+          random,
+          listNodes(lab.model).filter(({ role }) => role === 'MANAGER'),
+        ),
+        'WORKER',
+      ),
+  },
+
+  label: {
+    weight: 2,
+    choose: ({ model }, random) => {
+      const [node, labels] = [pick(random, listNodes(model)), pickLabels(random)];
+      return (
+        node && {
+          description: `${node.hostname} ${node.id} ${JSON.stringify(labels)}`,
+          request: toLabelRequest(model, node, labels),
+          withoutSkep: () =>
+            updateWithDocker(model.state, node.id, { labels: { ...node.labels, ...labels } }),
+        }
+      );
+    },
+  },
+
+  drain: {
+    weight: 2,
+    choose: ({ model }, random) => {
+      const node = pick(random, listMembers(model))?.node;
+      return (
+        node && {
+          description: `${node.hostname} ${node.id}`,
+          request: toDrainRequest(model, node),
+          withoutSkep: () => updateWithDocker(model.state, node.id, { availability: 'DRAIN' }),
+        }
+      );
+    },
+  },
+
+  activate: {
+    weight: 3,
+    choose: ({ model }, random) => {
+      const node = pick(
+        random,
+        listMembers(model).filter((member) => member.node.availability !== 'ACTIVE'),
+      )?.node;
+      return (
+        node && {
+          description: `${node.hostname} ${node.id}`,
+          request: toActivationRequest(model, node),
+          withoutSkep: () => updateWithDocker(model.state, node.id, { availability: 'ACTIVE' }),
+        }
+      );
+    },
+  },
+
+  rename: {
+    weight: 1,
+    choose: ({ model }, random) => {
+      const machine = pick(random, listMembers(model))?.machine;
+      if (!machine) return undefined;
+      const hostname = `${machine.hostname}r`;
+      return {
+        description: `${machine.name} to ${hostname}`,
+        withoutSkep: async () => {
+          await machine.host.rename(hostname);
+          machine.hostname = hostname;
+        },
+      };
+    },
+  },
+
+  destroy: {
+    weight: 3,
+    choose: ({ model }, random) => {
+      const { machine } =
+        pick(
+          random,
+          listMembers(model).filter(({ node }) => canFail(model, node)),
+        ) ?? {};
+      return machine && { description: machine.name, withoutSkep: () => powerOff(machine) };
+    },
+  },
+
+  // A machine that was given up starts again.
+  return: {
+    weight: 3,
+    choose: ({ model }, random) => {
+      const machine = pick(
+        random,
+        listKnownMachines(model).filter(({ power }) => power === 'OFF'),
+      );
+      return machine && { description: machine.name, withoutSkep: () => powerOn(machine) };
+    },
+  },
+
+  // A machine that is gone gets a blank disk, and is enrolled as a new host.
+  reinstall: {
+    weight: 8,
+    choose: ({ model, enrol }, random) => {
+      const isGone = ({ power, isForgotten }: Machine): boolean =>
+        power === 'OFF' || (power === 'ON' && isForgotten);
+      const machine = pick(random, model.machines.filter(isGone));
+      return (
+        machine && {
+          description: machine.name,
+          withoutSkep: async () => {
+            machine.power = 'ERASED';
+            await machine.agent.end();
+            await machine.host.replace();
+          },
+          withServer: () => enrol(machine.host),
+        }
+      );
+    },
+  },
+
+  replace: {
+    weight: 10,
+    choose: ({ model }, random) => {
+      const machine = pick(
+        random,
+        listFree(model).filter(({ nodes }) => nodes.length === 0),
+      );
+      if (!machine || listCopies(model).length > 0) return undefined;
+      const others = listKnownMachines(model).filter(({ nodes }) => nodes.length > 0);
+      const gone = others.filter(({ power }) => power !== 'ON');
+      const old = pick(random, random.next() < 0.1 ? others : gone);
+      if (!old) return undefined;
+      const role = pickRole(model, random);
+      return {
+        description: `${old.name} by ${machine.name} as ${role}`,
+        request: toReplaceRequest(model, old, machine, role),
+      };
+    },
+  },
+
+  // The copy of a manager corrupts the raft group, so only workers are copied.
+  clone: {
+    weight: 2,
+    choose: ({ model }, random) => {
+      const original = pick(
+        random,
+        listMembers(model).filter(({ node }) => node.role === 'WORKER'),
+      );
+      const copy = pick(random, listFree(model));
+      if (!original || !copy || listCopiedNodes(model.state).length > 0) return undefined;
+      return {
+        description: `${original.machine.name} onto ${copy.name}`,
+        withoutSkep: async () => {
+          copy.copiedNodeIds.add(original.node.id);
+          await copy.host.cloneFrom(original.machine.host);
+        },
+      };
+    },
+  },
+};
