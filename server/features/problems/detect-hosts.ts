@@ -9,7 +9,7 @@ import type { Hosts } from '../../hosts/registry.ts';
 import { formatRejoinCommand } from '../../hosts/rejoin-command.ts';
 import { findLostNodeAddress } from '../../hosts/renames.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
-import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
+import { type Cluster, isFormerManager, type ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
 import { findSuccessor } from '../../swarm/nodes/successor.ts';
 import type { HostUsage } from '../usage/usage.ts';
@@ -82,6 +82,17 @@ const diagnoseDownNode = (
   });
 };
 
+/** A manager cannot be removed before it is demoted, which a decommission does. */
+const withManagerRemoval = (cluster: Cluster, node: ObservedNode, finding: Finding): Finding => {
+  const { text, command } = finding.next;
+  if (command !== sh`skep node rm ${node.id}` || node.role !== 'MANAGER' || isFormerManager(cluster, node))
+    return finding;
+  return {
+    ...finding,
+    next: nextStep(text, sh`skep decommission ${node.id}`, stepView('NODE_DECOMMISSION')),
+  };
+};
+
 /**
  * @param connectionGraceMs how long a lost connection is tolerated.
  * @param extendCutOff adds what is known about the tasks of a node that is down, but still runs them.
@@ -120,7 +131,7 @@ export const detectNodeProblems = (
   const successor = findSuccessor(cluster, id);
   if (successor)
     return [
-      {
+      withManagerRemoval(cluster, node, {
         ...base,
         kind: 'NODE_STALE',
         severity: 'WARNING',
@@ -131,10 +142,10 @@ export const detectNodeProblems = (
           input: { cluster: cluster.id, nodes: [id] },
         }),
         graceMs: connectionGraceMs,
-      },
+      }),
     ];
   return [
-    {
+    withManagerRemoval(cluster, node, {
       ...base,
       kind: 'NODE_DOWN',
       severity: 'ERROR',
@@ -142,7 +153,7 @@ export const detectNodeProblems = (
       ...diagnoseDownNode(node, host, extendCutOff),
       graceMs: Math.min(5_000, connectionGraceMs),
       coveredBy: host?.report?.swarm?.localState === 'ERROR' ? getTopicProblemId('host', host.id) : null,
-    },
+    }),
   ];
 };
 

@@ -241,6 +241,25 @@ it('nodes that are down though their engine runs: the network, or the engine lef
   );
 });
 
+it('the old node of a manager needs a decommission, because node rm refuses a manager', () => {
+  const host = {
+    name: 'a',
+    status: 'CONNECTED',
+    report: { swarm: { localState: 'INACTIVE' } },
+  } as unknown as Host;
+  const getCommand = (old: ObservedNode, ...others: ObservedNode[]) =>
+    detectNodeProblems(cluster(old, ...others), old, { findByMember: () => host }, 30_000)[0]?.next.command;
+  const manager = {
+    ...node('a', 'DOWN', 'h'),
+    role: 'MANAGER',
+    managerStatus: { reachability: 'UNREACHABLE' },
+  } as ObservedNode;
+  expect(getCommand(manager)).toBe('skep decommission a');
+  expect(getCommand(manager, node('b', 'READY', 'h'))).toBe('skep decommission a');
+  // It has already left the raft group.
+  expect(getCommand({ ...manager, managerStatus: null })).toBe('skep node rm a');
+});
+
 it('nodes: down, unknown, and left behind by a host that joined again', () => {
   const facts = (of: ObservedNode, ...others: ObservedNode[]) =>
     shown(detectNodeProblems(cluster(of, ...others), of, noHosts, 30_000));
