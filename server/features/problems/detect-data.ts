@@ -153,7 +153,10 @@ export const detectDataProblems = (
   const { id, name } = service;
   // Its owner may have dealt with a move that Skep did not see, and an upgrade would report them all at once.
   const isPast = moves.every((move) => move.isPast);
-  const summary = isPast ? 'may run without its data' : 'runs without its data';
+  const isPlaced = tasks.some(
+    ({ nodeId, desiredState }) => nodeId && ['READY', 'RUNNING'].includes(desiredState),
+  );
+  const summary = `${isPast ? 'may run' : isPlaced ? 'runs' : 'ran'} without its data`;
   const places = listNames(moves.map(({ hostname }) => hostname));
   const change = leftBehind.every(isOnNamesake)
     ? `it started on another machine named ${places}, which lacks the ${listNames(leftBehind.map(formatMount))} of the earlier one`
@@ -167,7 +170,7 @@ export const detectDataProblems = (
       what: `${name} ${summary}`,
       summary,
       since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
-      cause: `${isPast ? 'according to its earlier tasks, ' : ''}${change}. What it writes now stays on ${places}`,
+      cause: `${isPast ? 'according to its earlier tasks, ' : ''}${change}. What it ${isPlaced ? 'writes now' : 'wrote'} stays on ${places}`,
       next: suggestWayBack(cluster, service, homes, tasks, replacedHostIds),
       destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
       alternative: nextStep('Accept the move', sh`skep service accept-move ${name}`, {

@@ -54,4 +54,15 @@ it('reports an earlier move as a note, and the next one as an error', async () =
   });
   await moveTo(2);
   await until(async () => (await findProblem())?.severity === 'ERROR', 'it is an error', 60_000);
+  expect((await findProblem()).what).toBe('db runs without its data');
+
+  const { ID, Version, Spec } = await api.get('/services/db');
+  Spec.TaskTemplate.Placement = { Constraints: ['node.hostname==absent'] };
+  await api.post(`/services/${ID}/update?version=${Version.Index}`, Spec);
+  await until(
+    async () => (await findProblem())?.what === 'db ran without its data',
+    'it waits for a node',
+    60_000,
+  );
+  expect((await findProblem()).severity).toBe('ERROR');
 });
