@@ -39,7 +39,9 @@ const followHost = ({ hosts, clusters, state }: Deps, record: DataRecord): DataR
     node.hostId !== null &&
     node.hostId !== host.id &&
     listCopies(hosts, node.id).length > 0;
-  if (!joined || !node || isStillMissed || isCopy) return { ...updated, hostId: host.id };
+  // After a restart of the server, a copy may reconnect before its original, on which a scan would miss the data.
+  const mayBeCopy = node !== undefined && node.id !== record.nodeId && hosts.listByNode(node.id).length > 1;
+  if (!joined || !node || isStillMissed || isCopy || mayBeCopy) return { ...updated, hostId: host.id };
   return { ...updated, hostId: host.id, clusterId: joined.id, nodeId: node.id, hostname: node.hostname };
 };
 
