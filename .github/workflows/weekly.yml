@@ -1,6 +1,6 @@
 name: Weekly
 
-# Runs the tests and variations that are too long for every change.
+# Runs the tests and variations that are too long for every change, and looks for new vulnerabilities.
 on:
   schedule:
     - cron: '17 3 * * 0'
@@ -10,6 +10,19 @@ permissions:
   contents: read
 
 jobs:
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      # npm reads only the lock file, so nothing is installed.
+      - run: npm run audit
+
   tests:
     strategy:
       fail-fast: false
