@@ -402,7 +402,7 @@ test('a reinstalled agent gets a hint to remove its earlier host, unless that is
       [mutation]: { state: 'SUCCEEDED' },
     });
   await reinstall();
-  expect(await listHosts()).toEqual([{ node: { name } }]);
+  expect(await listHosts()).toEqual([{ node: { id: expect.not.stringContaining(id), name } }]);
 });
 
 describe('a revoked agent', () => {

@@ -96,6 +96,7 @@ describe('snippets', () => {
   /** Typed by those who run the tests, and by the machine that does. */
   const typedOutside = [
     'CONTRIBUTING.md ## Set up',
+    'docs/development/testing.md ## The life of machines',
     // packages/systemd.long.real.test.ts packs elsewhere.
     'docs/install.md # Install',
     'README.md ## Try it',
@@ -177,6 +178,7 @@ describe('names in the documents', () => {
     const known = new Set(
       [
         ...source,
+        'test/suites.config.ts',
         'test/support/booted-machine.ts',
         'test/support/postgres-setup.ts',
         'test/support/random.ts',

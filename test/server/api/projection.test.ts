@@ -55,6 +55,7 @@ describe('the allow-list of the projection', () => {
         "Node.engineVersion itself",
         "Node.hostname itself",
         "Node.id itself",
+        "Node.isSuperseded clusters",
         "Node.joinedAt itself",
         "Node.labels itself",
         "Node.managerStatus itself",
