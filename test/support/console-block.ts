@@ -18,8 +18,8 @@ export const parseConsoleBlock = (block: string): ConsoleCommand[] => {
 const placeholders: readonly [pattern: RegExp, name: string][] = [
   [/\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/g, '<id>'],
   [/\b(?:[0-9a-f]{64}|[0-9a-z]{25})\b/g, '<id>'],
-  // A short id has a digit, or is a column of its own. Any other word of 12 letters is text.
-  [/\b(?=[a-z]*\d)[0-9a-z]{12}\b|^[a-z]{12}(?= {2}|$)/gm, '<id>'],
+  // A short id has a digit, is a column of its own, or follows `(task `. Any other word of 12 letters is text.
+  [/\b(?=[a-z]*\d)[0-9a-z]{12}\b|^[a-z]{12}(?= {2}|$)|(?<=\(task )[a-z]{12}\b/gm, '<id>'],
   [/\b(?:\d{4}-\d\d-\d\d[T ])?\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z| UTC)?/g, '<time>'],
   [
     /\b(?:\d+(?:\.\d+)?|(?:less than|about) an?) ?(?:ms|s|min|seconds?|minutes?)\b(?: \d+ ?s\b)?/gi,

@@ -50,14 +50,16 @@ const listDeliveries = async (id: string): Promise<Record<string, any>[]> =>
     )
   ).notificationChannel.deliveries.edges.map(({ node }: any) => node);
 /** Creates a key that is in use and expires in less than two days, which is a warning. */
-const createExpiringKey = async (name: string): Promise<void> => {
+const createExpiringKey = async (name: string, beforeJump = async () => {}): Promise<void> => {
   const expiresAt = new Date(server.now().getTime() + 3 * dayMs).toISOString();
   const { key } = (await perform('createApiKey', { name, role: 'VIEWER', expiresAt })).payload;
   await server.as(key)('{ problems { id } }');
+  await beforeJump();
   await server.advance(2 * dayMs);
 };
 
 let ops: string;
+let team: string;
 
 it('has only a note without backups, which sends no message', async () => {
   ops = await createChannel('ops', 'ops');
@@ -94,7 +96,7 @@ it('greets the mail server with the domain of the sender', () => {
 
 it('counts a mail as delivered if one recipient gets it, and retries a deferred one without delaying the rest', async () => {
   mail.refusals.set('later@example.com', 450);
-  const team = await createChannel('team', 'first', 'nobody', 'later');
+  team = await createChannel('team', 'first', 'nobody', 'later');
   await waitForMail('audit log failed', 'first');
   await until(async () => (await listDeliveries(team))[0]?.attempts.length > 0, 'the attempt is recorded');
   const [delivery] = await listDeliveries(team);
@@ -116,8 +118,15 @@ it('counts a mail as delivered if one recipient gets it, and retries a deferred 
 });
 
 it('tells the other channels that one cannot deliver', async () => {
-  mail.refusals.set('ops@example.org', 451);
-  await createExpiringKey('two');
+  // An attempt that starts before the jump of the clock and fails would count as failing for two days.
+  await createExpiringKey('two', async () => {
+    for (const id of [team, ops])
+      await until(
+        async () => (await listDeliveries(id)).every(({ state }) => state !== 'PENDING'),
+        'earlier messages are delivered',
+      );
+    mail.refusals.set('ops@example.org', 451);
+  });
   // The jump of the clock can cause further messages, which wait behind the first one.
   await until(
     async () => (await listDeliveries(ops)).some(({ attempts }) => attempts[0]?.smtpStatus === 451),
