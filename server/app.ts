@@ -203,6 +203,7 @@ export const createApp = async ({
   await recordRestore({ dataGeneration, events, audit, log });
   await operations.recover(isRestored);
   if (isRestored) await dataGeneration.finishRestore();
+  await swarm.outages.start();
   const stopFeatures = await features.watch(operations);
   const retention = startRetention({
     sealHistory: archive.sealHistory,

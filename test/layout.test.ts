@@ -17,6 +17,7 @@ const slices = [
   'swarm/versions',
   'swarm/nodes',
   'swarm/membership',
+  'swarm/outages',
   'swarm/secrets',
   'swarm/networks',
   'swarm/registries',

@@ -16,7 +16,11 @@ export type RootField = { operation: string; field: GraphQLField<unknown, unknow
 
 /** A name belongs to the first subject whose pattern matches it. */
 const apiSubjects: readonly ApiSubject[] = [
-  { file: 'nodes.md', title: 'Nodes', pattern: /node|joinHosts|leaveSwarm|whatIf|singleFailure|outage/i },
+  {
+    file: 'nodes.md',
+    title: 'Nodes',
+    pattern: /node|joinHosts|leaveSwarm|whatIf|singleFailure|outage|observationGap/i,
+  },
   { file: 'hosts.md', title: 'Hosts', pattern: /host(?!Key)|enrolment|agent|preflight/i },
   {
     file: 'clusters.md',

@@ -6,6 +6,7 @@ import '../hosts/schema.ts';
 import '../swarm/clusters/schema.ts';
 import '../swarm/nodes/schema.ts';
 import '../swarm/membership/schema.ts';
+import '../swarm/outages/schema.ts';
 import '../swarm/secrets/schema.ts';
 import '../swarm/networks/schema.ts';
 import '../swarm/registries/schema.ts';

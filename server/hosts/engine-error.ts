@@ -1,5 +1,6 @@
 // Explains why a host's engine is not responding, according to its agent.
 import type { HostReport } from '../../protocol/report.ts';
+import type { Host } from './host.ts';
 
 type EngineError = { code: string | null; message: string };
 
@@ -12,3 +13,10 @@ const parseOlderAgentEngineFailure = (text: string): EngineError => {
 /** Returns null while the engine responds. */
 export const getEngineError = (report: HostReport | null): EngineError | null =>
   report?.engineFailure ? (report.engineError ?? parseOlderAgentEngineFailure(report.engineFailure)) : null;
+
+/**
+ * Whether the engine's socket refuses connections. An engine that is merely slow may be waiting for a leader
+ * election.
+ */
+export const isEngineUnreachable = ({ report }: Host): boolean =>
+  getEngineError(report)?.code === 'ENGINE_UNREACHABLE';

@@ -37,6 +37,7 @@ import { createWorkloadReader } from './nodes/workload.ts';
 import { createPublishObjects } from './objects/publish.ts';
 import { createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
+import { openOutages } from './outages/open.ts';
 import { createRegistries } from './registries/saved.ts';
 import { getCachedImpactState } from './services/impact-state.ts';
 import { checkNodeChange } from './services/inventory/empty-start-warnings.ts';
@@ -95,6 +96,16 @@ export const openSwarm = async ({
   trackMemberships({ hosts, clusters, log });
   trackLeaderlessReports({ hosts, clusters, managers, recordReadError, clock });
   trackLockedManagers({ hosts, clusters, log });
+  const outages = await openOutages({
+    db,
+    clusters,
+    hosts,
+    managers,
+    reconnects,
+    openOperations,
+    clock,
+    log,
+  });
   const discover = createClusterDiscovery({ clusters, hosts, log });
   const unlessLeaderless = createLeaderlessGuard({ clusters, hosts, clock });
   const watch = createClusterWatcher({
@@ -175,6 +186,7 @@ export const openSwarm = async ({
     managers,
     read,
     discover,
+    outages,
     findNodes: createFindNodes({ clusters, hosts, scopeOf }),
     sortedNodes: createSortedNodes(),
     nodeChanges: createNodeChangeHistory({ db, backfill }),
@@ -223,7 +235,7 @@ export const openSwarm = async ({
     stop: async (): Promise<void> => {
       reconnects.stop();
       stopVersionPruning();
-      await Promise.all([watch.stop(), watchObjects.stop(), watchSplit.stop()]);
+      await Promise.all([watch.stop(), watchObjects.stop(), watchSplit.stop(), outages.stop()]);
     },
   };
 };

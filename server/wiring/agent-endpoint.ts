@@ -51,7 +51,7 @@ export const wireAgentEndpoint = ({
     channels,
     witnesses,
     identityRule: createIdentityRule({ db, events, audit, hosts, agentConnections, commands, clock, log }),
-    recordReport: createRecordReport({ hosts, audit, clock }),
+    recordReport: createRecordReport({ hosts, audit, onStored: swarm.outages.noteReport, clock }),
     denials,
     restoreDetector: createRestoreDetector({
       db,

@@ -5,7 +5,7 @@ import type { Operation } from '../../operations/operation.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';
-import { findOutageManagerId, mapNodesInMaintenance } from './link-causes.ts';
+import { findOutageManagerId, mapNodesInMaintenance } from '../../swarm/nodes/in-maintenance.ts';
 import { type Finding, getProblemId, type Problem } from './problem.ts';
 
 const minOutages = 3;

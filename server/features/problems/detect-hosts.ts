@@ -3,7 +3,7 @@
 import type { UnreadableDisk } from '../../../protocol/usage.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { formatAgentCopyReset } from '../../hosts/copies.ts';
-import { getEngineError } from '../../hosts/engine-error.ts';
+import { getEngineError, isEngineUnreachable } from '../../hosts/engine-error.ts';
 import { getHostClusterId, getHostNodeId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { formatRejoinCommand } from '../../hosts/rejoin-command.ts';
@@ -23,13 +23,6 @@ const maxClockSkewMs = 2_000;
 /** A host or node has only one problem per topic at a time, so the id does not depend on the kind. */
 const getTopicProblemId = (topic: 'host' | 'node', id: string): string =>
   getProblemId({ topic, kind: 'NODE_DOWN', subject: { kind: 'NODE', id, name: '' } });
-
-/**
- * Whether the engine's socket refuses connections. An engine that is merely slow may be waiting for a leader
- * election.
- */
-const isEngineUnreachable = ({ report }: Host): boolean =>
-  getEngineError(report)?.code === 'ENGINE_UNREACHABLE';
 
 export type Diagnosis = Pick<Finding, 'cause' | 'next' | 'alternative'>;
 

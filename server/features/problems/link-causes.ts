@@ -6,6 +6,7 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
+import { findOutageManagerId, mapNodesInMaintenance } from '../../swarm/nodes/in-maintenance.ts';
 import {
   findHostAccessPermission,
   type HostAccessSources,
@@ -36,31 +37,7 @@ const quorumKinds: ReadonlySet<ProblemKind> = new Set([
 /** What a service shows while its new tasks wait for a node. */
 const waitingKinds: ReadonlySet<ProblemKind> = new Set(['TASKS_MISSING', 'UPDATE_STUCK', 'RUN_OVERDUE']);
 
-/**
- * Returns the operation that works on each node. A node that is merely drained does not count: managers are
- * often drained for good, and a failed maintenance leaves its node drained.
- */
-export const mapNodesInMaintenance = (operations: readonly Operation[]): Map<string, Operation> =>
-  new Map(
-    operations
-      .filter(({ action }) => action === 'rollMaintenance' || action === 'decommissionNodes')
-      .flatMap((operation) =>
-        operation.targets.flatMap(({ kind, id, state }) =>
-          kind === 'NODE' && id !== null && state === 'RUNNING' ? [[id, operation] as const] : [],
-        ),
-      ),
-  );
-
 const listManagers = ({ nodes }: Cluster) => [...nodes.values()].filter(({ managerStatus }) => managerStatus);
-
-/** Returns the manager in maintenance if it is one of only one or two, which have no quorum while it restarts. */
-export const findOutageManagerId = (
-  cluster: Cluster,
-  inMaintenance: ReadonlyMap<string, Operation>,
-): string | undefined => {
-  const managers = listManagers(cluster);
-  return managers.length <= 2 ? managers.find(({ id }) => inMaintenance.has(id))?.id : undefined;
-};
 
 /** Returns the drained or paused nodes that a step would activate. */
 const listAwaitedNodeIds = ({ mutation }: NextStep): string[] =>

@@ -23,8 +23,10 @@ const toAuditEntry = (host: Host, { field, old, new: next }: HostRename): AuditE
   changes: [{ path: field.toLowerCase(), old, new: next }],
 });
 
-export const createRecordReport =
-  ({ hosts, audit, clock }: { hosts: Hosts; audit: Audit; clock: Clock }): RecordReport =>
+type Deps = { hosts: Hosts; audit: Audit; clock: Clock };
+
+const createStoreReport =
+  ({ hosts, audit, clock }: Deps): RecordReport =>
   (hostId, report) => {
     const now = clock.now();
     const host = hosts.find(hostId);
@@ -47,3 +49,12 @@ export const createRecordReport =
       if (!isFlapping) for (const rename of renames) await audit.append(tx, emit, toAuditEntry(host, rename));
     });
   };
+
+/** @param onStored is also called for an unchanged report, which the host's listeners do not get. */
+export const createRecordReport = ({
+  onStored,
+  ...deps
+}: Deps & { onStored: (hostId: string) => void }): RecordReport => {
+  const storeReport = createStoreReport(deps);
+  return (hostId, report) => storeReport(hostId, report).then(() => onStored(hostId));
+};

@@ -118,7 +118,7 @@ export type Cluster = {
 /**
  * An election takes up to 27 seconds (measured). A cluster without a leader for longer has lost its quorum.
  */
-const maxElectionMs = 30_000;
+export const maxElectionMs = 30_000;
 
 /** Errors that mean no manager could be queried. A new election may have started in the meantime. */
 const noManagerCodes: ReadonlySet<string> = new Set(['CLUSTER_UNREACHABLE', 'SWARM_LOCKED']);

@@ -10,4 +10,3 @@ import './schema/events.ts';
 import './schema/changes.ts';
 import './schema/inputs.ts';
 import './schema/mutations.ts';
-import './schema/outages.ts';

@@ -252,7 +252,9 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         'backupStatus',
         // Nobody was turned away here.
         'rejectedAgents',
-        // No node was down, and none has a volume.
+        // No node was down, no cluster was out of sight, and no node has a volume.
+        'outages',
+        'observationGaps',
         'outageEvents',
         'volumes',
         // Their service has no tasks and no stack.

@@ -37,6 +37,8 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       selection: `configContent(cluster: "${unknownId}", config: "x") { text }`,
     },
     volumes: { permission: 'cluster:read', selection: `volumes(cluster: "${unknownId}") { omitted }` },
+    outages: { permission: 'cluster:read', selection: 'outages { edges { cursor } }' },
+    observationGaps: { permission: 'cluster:read', selection: 'observationGaps { edges { cursor } }' },
     outageEvents: { permission: 'cluster:read', selection: 'outageEvents { edges { cursor } }' },
     networks: { permission: 'cluster:read', selection: `networks(cluster: "${unknownId}") { totalCount }` },
     network: { permission: 'cluster:read', selection: 'network(id: "nosuch", cluster: "nosuch") { id }' },

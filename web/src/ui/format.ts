@@ -1,8 +1,9 @@
 // Formats numbers, times and enum values for display.
 
 import { scaleBytes } from '../../../shared/format-bytes.ts';
-import { capitalize, plural } from '../../../shared/wording.ts';
+import { capitalize } from '../../../shared/wording.ts';
 
+export { formatTimeSpan } from '../../../shared/time-span.ts';
 export { capitalize, formatEnum, formatList, formatNames, plural } from '../../../shared/wording.ts';
 
 /** Keeps the decimal of `2.0 GiB`, unlike the command line, so that the numbers of a column line up. */
@@ -47,12 +48,3 @@ export const formatDuration = (ms: number): string =>
     : ms < 120_000
       ? `${(ms / 1_000).toFixed(1)} s`
       : `${Math.round(ms / 60_000)} min`;
-
-/** Returns text such as `40 s`, `14 min`, `3 h` or `2 days`. */
-export const formatTimeSpan = (ms: number): string => {
-  const minutes = ms / 60_000;
-  if (minutes < 1) return `${Math.round(ms / 1_000)} s`;
-  if (minutes < 90) return `${Math.round(minutes)} min`;
-  const hours = minutes / 60;
-  return hours < 36 ? `${Math.round(hours)} h` : plural(Math.round(hours / 24), 'day');
-};

@@ -64,6 +64,8 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     nodes: unscoped,
     hosts: unscoped,
     rejectedAgents: unscoped,
+    outages: unscoped,
+    observationGaps: unscoped,
     outageEvents: unscoped,
     registryCredentials: unscoped,
     repositories: unscoped,

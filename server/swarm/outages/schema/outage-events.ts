@@ -1,8 +1,9 @@
-// The query that lists when nodes went down and came back. These events are not in the audit log.
+// The deprecated query that lists when nodes were marked Down and came back.
 import { builder, keysetArgs, withPermission } from '../../../graphql/builder.ts';
 import { paginateByKeyset } from '../../../graphql/pagination.ts';
 import type { ObservedNode } from '../../clusters/cluster.ts';
-import { listQueriedClusters } from '../../clusters/query-scope.ts';
+import { listClustersInScope } from '../../clusters/find.ts';
+import { listVisibleClusterIds } from './periods.ts';
 
 type OutageEvent = { seq: number; at: Date; node: Pick<ObservedNode, 'id' | 'hostname' | 'status'> };
 
@@ -35,6 +36,8 @@ builder.queryField('outageEvents', (t) =>
       'cluster:read',
       'When nodes went down and came back, newest first, as far as the newest 100,000 events of all kinds reach. `first` or `last`: 1 to 100, default 50.',
     ),
+    deprecationReason:
+      'Use `outages`. These events include planned departures, and lack the outages that Docker did not mark as Down.',
     extensions: { cost: 500 },
     args: {
       cluster: t.arg.id({ description: 'Default: all clusters that you can see.' }),
@@ -53,7 +56,11 @@ builder.queryField('outageEvents', (t) =>
           const rows = await context.db.read.event.findMany({
             where: {
               topic: 'NODE',
-              clusterId: { in: listQueriedClusters(context, cluster).map(({ id }) => id) },
+              clusterId: {
+                in: listClustersInScope(context.clusters, listVisibleClusterIds(context, cluster)).map(
+                  ({ id }) => id,
+                ),
+              },
               ...(nodeId != null && { subjectId: nodeId }),
               seq: { ...(above !== null && { gt: above }), ...(below !== null && { lt: below }) },
               at: { ...(from && { gte: from }), ...(to && { lt: to }) },

@@ -1,0 +1,101 @@
+// Runs the trackers of outages and gaps in a loop of their own, so that the watcher never waits for them.
+import type { Reconnects } from '../../hosts/agents/reconnects.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Operation } from '../../operations/operation.ts';
+import { readSetting, writeSetting } from '../../platform/database/metadata.ts';
+import { createLoop } from '../../platform/loop.ts';
+import type { ClusterDeps } from '../clusters/deps.ts';
+import { getLatest } from './period.ts';
+import { createPeriodStore } from './store.ts';
+import { createAbsenceTracker } from './track-absences.ts';
+import { createGapTracker } from './track-gaps.ts';
+import { createOutageTracker } from './track-outages.ts';
+
+const lastAliveKey = 'lastAliveAt';
+/** The gap of a server that is killed starts up to this much too early. Each write costs one fsync. */
+const aliveIntervalMs = 30_000;
+const retentionIntervalMs = 3_600_000;
+const intervalMs = 1_000;
+/** A burst of changes causes at most four runs per second. */
+const minIntervalMs = 250;
+const reconnectMs = 12_000;
+
+export const openOutages = async ({
+  reconnects,
+  ...deps
+}: Pick<ClusterDeps, 'db' | 'clusters' | 'hosts' | 'managers' | 'clock' | 'log'> & {
+  reconnects: Reconnects;
+  openOperations: () => readonly Operation[];
+}) => {
+  const { db, clusters, hosts, clock, log } = deps;
+  const logError = (err: unknown): void => log.warn({ err }, 'outages and gaps could not be stored');
+  const loop = createLoop({ intervalMs, minIntervalMs, onError: logError, clock });
+  const store = createPeriodStore({ db, onSave: loop.wake });
+  const absences = createAbsenceTracker({ hosts, clock });
+
+  let reconnectDeadlineMs = Number.POSITIVE_INFINITY;
+  const isAwaited = (host: Host): boolean =>
+    host.status === 'CONNECTED'
+      ? !absences.isReporting(host)
+      : clock.monotonicMs() < reconnectDeadlineMs || reconnects.isPending(({ id }) => id === host.id);
+
+  // Earlier versions did not store the setting, but noted when each agent connected and disconnected.
+  const stored = await readSetting(db, lastAliveKey);
+  const lastAliveAt = hosts
+    .list()
+    .reduce((latest, { lastSeenAt }) => getLatest(latest, lastSeenAt), new Date(stored ?? 0));
+  const gaps = await createGapTracker({ ...deps, store, lastAliveAt, isAwaited });
+  const outages = await createOutageTracker({ ...deps, store, absences, gaps, isAwaited });
+
+  const storeAlive = async (at: Date): Promise<void> => {
+    if (clusters.list().length > 0) await db.write((tx) => writeSetting(tx, lastAliveKey, at.toISOString()));
+  };
+
+  let aliveDueMs = 0;
+  let retentionDueMs = 0;
+  const run = async (): Promise<void> => {
+    gaps.updateAll();
+    await outages.updateAll();
+    await store.flush();
+    const nowMs = clock.monotonicMs();
+    if (nowMs >= aliveDueMs) {
+      aliveDueMs = nowMs + aliveIntervalMs;
+      await storeAlive(clock.now());
+    }
+    if (nowMs >= retentionDueMs) {
+      retentionDueMs = nowMs + retentionIntervalMs;
+      await store.deleteExpired(clock.now(), loop.signal);
+    }
+  };
+
+  return {
+    gaps,
+    /** Call it after each report of an agent is stored. */
+    noteReport: (hostId: string): void => {
+      absences.noteReport(hostId);
+      loop.wake();
+    },
+    /** Call it once the open operations are recovered, and before agents can connect. */
+    start: async (): Promise<void> => {
+      reconnectDeadlineMs = clock.monotonicMs() + clock.workTimeoutMs(reconnectMs);
+      clusters.onChange((cluster) => {
+        if (!loop.signal.aborted) gaps.update(cluster);
+        loop.wake();
+      });
+      hosts.onChange(absences.noteHostChange);
+      hosts.onRemove(absences.forgetHost);
+      // Once the server listens, nobody may see a history without the gap that its downtime left.
+      await store.flush().catch(logError);
+      loop.start(run);
+    },
+    /** The agents that disconnect afterwards cause no outage. */
+    stop: async (): Promise<void> => {
+      const stoppedAt = clock.now();
+      await loop.stop();
+      await store
+        .flush()
+        .then(() => storeAlive(stoppedAt))
+        .catch(logError);
+    },
+  };
+};

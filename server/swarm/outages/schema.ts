@@ -1,0 +1,4 @@
+// GraphQL schema of outages and of gaps in what Skep could see.
+import './schema/outages.ts';
+import './schema/gaps.ts';
+import './schema/outage-events.ts';

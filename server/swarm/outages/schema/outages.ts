@@ -1,0 +1,100 @@
+// The query that lists the periods in which nodes were down.
+import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
+import { getDurationMs, type Outage, outageCauses, outageEndings } from '../period.ts';
+import { summarizeOutage } from '../summary.ts';
+import { listMachineIds } from './find-machine.ts';
+import { listVisibleClusterIds, paginatePeriods, periodFilterDescriptions } from './periods.ts';
+
+const OutageCauseEnum = builder.enumType('OutageCause', {
+  description: 'Why a node went down.',
+  values: toEnumValues(outageCauses),
+});
+const OutageEndingEnum = builder.enumType('OutageEnding', {
+  description: 'How an outage ended.',
+  values: toEnumValues(outageEndings),
+});
+
+const OutageRef = builder.objectRef<Outage>('Outage').implement({
+  description:
+    'A period in which a node was down. A leave, a decommission, a restart during a maintenance and an election are none.',
+  fields: (t) => ({
+    id: t.exposeID('id'),
+    clusterId: t.exposeID('clusterId'),
+    nodeId: t.exposeID('nodeId'),
+    hostId: t.exposeID('hostId', { nullable: true, description: 'Null for a node without an agent.' }),
+    machineName: t.exposeString('machineName', { description: 'The node’s hostname at the time.' }),
+    startedAt: t.expose('startedAt', {
+      type: 'DateTime',
+      description: 'When its agent or the managers first missed it.',
+    }),
+    endedAt: t.expose('endedAt', { type: 'DateTime', nullable: true, description: 'Null while it lasts.' }),
+    durationSeconds: t.int({
+      description: 'Until now, while it lasts.',
+      resolve: (outage, _, { clock }) => Math.round(getDurationMs(outage, clock.now()) / 1_000),
+    }),
+    isStartExact: t.exposeBoolean('isStartExact', {
+      description: 'False if it began while Skep could not see the node. `startedAt` is an estimate then.',
+    }),
+    isEndExact: t.exposeBoolean('isEndExact', {
+      description: 'False if it ended while Skep could not see the node. `endedAt` is an estimate then.',
+    }),
+    cause: t.expose('cause', { type: OutageCauseEnum }),
+    ending: t.expose('ending', {
+      type: OutageEndingEnum,
+      nullable: true,
+      description: 'Null while it lasts.',
+    }),
+    summary: t.string({
+      description: 'For example `web-2 was down for 25 s: its engine did not respond.`',
+      resolve: (outage, _, { clock }) => summarizeOutage(outage, clock.now()),
+    }),
+  }),
+});
+const OutageConnection = builder.connectionObject({ type: OutageRef, name: 'OutageConnection' });
+
+const OutageFilter = builder.inputType('OutageFilter', {
+  description: 'Selects outages. All fields must match.',
+  fields: (t) => ({
+    cluster: t.id({ description: periodFilterDescriptions.cluster }),
+    machine: t.string({
+      description:
+        'The name or id of a host or node, also of one that is gone or was replaced. It means all nodes that the machine has been. NOT_FOUND if it is unknown.',
+    }),
+    since: t.field({ type: 'DateTime', description: periodFilterDescriptions.since }),
+    until: t.field({ type: 'DateTime', description: periodFilterDescriptions.until }),
+    ongoing: t.boolean({ description: 'True for those that last, false for those that have ended.' }),
+  }),
+});
+
+builder.queryField('outages', (t) =>
+  t.field({
+    type: OutageConnection,
+    ...withPermission(
+      'cluster:read',
+      'When nodes were down and why, newest first. Outages are kept for 13 months, and can be missing during `observationGaps`. `first` or `last`: 1 to 100, default 50.',
+    ),
+    extensions: { cost: 200 },
+    args: { filter: t.arg({ type: OutageFilter }), ...keysetArgs(t.arg) },
+    resolve: async (_, { filter, ...page }, context) => {
+      const { machine, ongoing, cluster } = filter ?? {};
+      const ids =
+        machine == null
+          ? null
+          : await listMachineIds(context, machine, listVisibleClusterIds(context, cluster));
+      const conditions = {
+        ...(ids && { nodeId: { in: ids } }),
+        ...(ongoing != null && { endedAt: ongoing ? null : { not: null } }),
+      };
+      return paginatePeriods(
+        context,
+        filter ?? {},
+        page,
+        async ({ where, ...query }) =>
+          (await context.db.read.outage.findMany({
+            ...query,
+            where: { ...where, ...conditions },
+          })) as Outage[],
+      );
+    },
+  }),
+);

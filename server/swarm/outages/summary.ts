@@ -1,0 +1,78 @@
+// Writes the sentences for outages and gaps.
+import { formatTimeSpan } from '../../../shared/time-span.ts';
+import {
+  type GapCause,
+  getDurationMs,
+  getElapsedMs,
+  isRecovered,
+  type ObservationGap,
+  type Outage,
+  type OutageCause,
+  type OutageEnding,
+} from './period.ts';
+
+type Tenses = readonly [present: string, past: string];
+
+const outageReasons: Readonly<Record<OutageCause, Tenses>> = {
+  ENGINE_DOWN: ['its engine does not respond', 'its engine did not respond'],
+  HOST_UNREACHABLE: [
+    'neither its agent nor its engine responds',
+    'neither its agent nor its engine responded',
+  ],
+  NO_HEARTBEAT: [
+    'its engine runs, but the managers do not hear from it',
+    'its engine ran, but the managers did not hear from it',
+  ],
+  SWARM_LOCKED: ['its engine waits for the unlock key', 'its engine waited for the unlock key'],
+  SWARM_ERROR: ['its engine cannot start its node', 'its engine could not start its node'],
+  UNKNOWN: ['the managers do not hear from it', 'the managers did not hear from it'],
+};
+
+const endingClauses: Readonly<Record<OutageEnding, string>> = {
+  RECOVERED: '',
+  LEFT: ', until it left the swarm',
+  REMOVED: ', until it was removed',
+  CLUSTER_GONE: ', until its cluster was dissolved or forgotten',
+};
+
+const gapReasons: Readonly<Record<GapCause, Tenses>> = {
+  SERVER_DOWN: ['the server was down, and no manager has responded yet', 'the server was down'],
+  NO_MANAGER: ['no manager responds through an agent', 'no manager responded through an agent'],
+  NO_QUORUM: ['its managers have no quorum', 'its managers had no quorum'],
+};
+
+/** A period is never said to last 0 s. */
+const formatLength = (ms: number): string => formatTimeSpan(Math.max(1_000, ms));
+
+const describeInexactTimes = ({ isStartExact, isEndExact }: Outage): string => {
+  if (isStartExact && isEndExact) return '';
+  const times = isStartExact ? 'end is' : isEndExact ? 'start is' : 'start and end are';
+  return ` The ${times} not exact, because Skep could not see the cluster then.`;
+};
+
+export const summarizeOutage = (outage: Outage, now: Date): string => {
+  const { machineName, cause, ending } = outage;
+  const note = describeInexactTimes(outage);
+  const length = `${note ? 'about ' : ''}${formatLength(getDurationMs(outage, now))}`;
+  const [present, past] = outageReasons[cause];
+  return ending === null
+    ? `${machineName} has been down for ${length}: ${present}.${note}`
+    : `${machineName} was down for ${length}${endingClauses[ending]}: ${past}.${note}`;
+};
+
+const describeRecovery = (gap: ObservationGap): string => {
+  const { startedAt, recoveredSince } = gap;
+  if (!recoveredSince) return '';
+  const exception = isRecovered(gap)
+    ? ''
+    : `, except for the first ${formatLength(getElapsedMs(startedAt, recoveredSince))}`;
+  return ` It read Docker’s events of that time afterwards${exception}.`;
+};
+
+export const summarizeGap = (gap: ObservationGap, now: Date): string => {
+  const length = formatLength(getDurationMs(gap, now));
+  const [present, past] = gapReasons[gap.cause];
+  return gap.endedAt === null
+    ? `Skep has not seen ${gap.clusterName} for ${length}: ${present}.`
+    : `Skep could not see ${gap.clusterName} for ${length}: ${past}.${describeRecovery(gap)}`;
+};

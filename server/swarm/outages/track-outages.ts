@@ -1,0 +1,215 @@
+// Opens and closes the outages of nodes. Departures and restarts that were planned are left out.
+import type { Host } from '../../hosts/host.ts';
+import type { Operation } from '../../operations/operation.ts';
+import { uuidv7 } from '../../platform/ids.ts';
+import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
+import type { ClusterDeps } from '../clusters/deps.ts';
+import { findOutageManagerId, mapNodesInMaintenance } from '../nodes/in-maintenance.ts';
+import {
+  type Evidence,
+  findOutageEnd,
+  findOutageStart,
+  getDetectionMs,
+  isAbsenceDisproved,
+  isListedUp,
+  type Listing,
+  updateListing,
+} from './outage-rules.ts';
+import { getElapsedMs, getLatest, type Moment, type Outage, type OutageEnding } from './period.ts';
+import type { PeriodStore } from './store.ts';
+import type { AbsenceTracker } from './track-absences.ts';
+import type { GapTracker } from './track-gaps.ts';
+
+/** What is remembered about a node while it is, or may be, down. */
+type Suspect = {
+  listing: Listing;
+  wasDownAtStart: boolean;
+  /** A start that waits for the agent, which may report that the host has left. */
+  pendingStart?: Moment | undefined;
+  /** When a maintenance last explained the node's state. */
+  plannedUntil?: Date;
+  /** Whether a host that has since been forgotten left this node. */
+  hasFormerHostLeft?: boolean;
+};
+
+const createSuspect = (wasDownAtStart = false): Suspect => ({
+  listing: { upSince: null, missingSince: null, lastNotUpAt: null },
+  wasDownAtStart,
+});
+
+/** @param isAwaited whether the host's agent may still be reconnecting after the start of the server. */
+export const createOutageTracker = async ({
+  db,
+  clusters,
+  hosts,
+  store,
+  absences,
+  gaps,
+  isAwaited,
+  openOperations,
+  clock,
+}: Pick<ClusterDeps, 'db' | 'clusters' | 'hosts' | 'clock'> & {
+  store: PeriodStore;
+  absences: AbsenceTracker;
+  gaps: GapTracker;
+  isAwaited: (host: Host) => boolean;
+  openOperations: () => readonly Operation[];
+}) => {
+  /** Both by node id. */
+  const ongoing = new Map<string, Outage>();
+  const suspects = new Map<string, Suspect>();
+  for (const row of await db.read.outage.findMany({ where: { endedAt: null } }))
+    ongoing.set(row.nodeId, row as Outage);
+  for (const { nodes } of clusters.list())
+    for (const { id, status } of nodes.values())
+      if (status.state === 'DOWN') suspects.set(id, createSuspect(true));
+
+  const save = (outage: Outage): void => {
+    if (outage.endedAt) ongoing.delete(outage.nodeId);
+    else ongoing.set(outage.nodeId, outage);
+    store.saveOutage(outage);
+  };
+
+  const close = (outage: Outage, ending: OutageEnding, { at, isExact }: Moment): void =>
+    save({ ...outage, ending, endedAt: getLatest(at, outage.startedAt), isEndExact: isExact });
+
+  /** For something that Skep learns of only now, and that may have happened in a gap. */
+  const getCurrentMoment = (clusterId: string, nodeId: string): Moment => {
+    const gapEnd = gaps.findLastEnded(clusterId)?.to;
+    const lastListedAt = suspects.get(nodeId)?.listing.lastNotUpAt;
+    return { at: clock.now(), isExact: !gapEnd || (lastListedAt != null && gapEnd <= lastListedAt) };
+  };
+
+  /** A copy of a machine that leaves does not take the node with it. */
+  const hasLeft = async (nodeId: string, suspect: Suspect): Promise<boolean> => {
+    const pastHosts = hosts.listByPastNode(nodeId);
+    if (pastHosts.length > 0)
+      return pastHosts.every(
+        ({ retiredAt, memberships }) =>
+          retiredAt || memberships.some((membership) => membership.nodeId === nodeId && membership.leftAt),
+      );
+    if (suspect.hasFormerHostLeft === undefined) {
+      const sql = 'SELECT "leftAt" FROM "HostMembership" WHERE "nodeId" = ?';
+      const rows = await db.sql.all<{ leftAt: string | null }>(sql, [nodeId]);
+      suspect.hasFormerHostLeft = rows.length > 0 && rows.every(({ leftAt }) => leftAt !== null);
+    }
+    return suspect.hasFormerHostLeft;
+  };
+
+  const collectEvidence = (cluster: Cluster, node: ObservedNode, suspect: Suspect, now: Date): Evidence => {
+    const host = hosts.findByMember(node.id);
+    const found = host && absences.list().get(host.id);
+    const absence = found?.nodeId === node.id ? found : null;
+    return {
+      cluster,
+      node,
+      listing: suspect.listing,
+      host,
+      absence,
+      hasRestarted: host !== null && absence !== null && absences.hasRestarted(host, absence),
+      isHostUp: host !== null && absences.isReporting(host) && host.report?.swarm?.localState === 'ACTIVE',
+      lastGaps: gaps.findLastEnded(cluster.id),
+      wasDownAtStart: suspect.wasDownAtStart,
+      now,
+    };
+  };
+
+  /** The proof of a restart can arrive after its maintenance has ended. */
+  const dropPlannedAbsence = (evidence: Evidence, { plannedUntil }: Suspect): Evidence => {
+    const { host, absence } = evidence;
+    if (!host || !absence?.end || !plannedUntil || plannedUntil < absence.start.at) return evidence;
+    absences.delete(host.id);
+    return { ...evidence, absence: null, hasRestarted: false };
+  };
+
+  const open = (evidence: Evidence, suspect: Suspect): void => {
+    const { cluster, node, listing, host, absence, hasRestarted } = evidence;
+    const start = findOutageStart(evidence) ?? suspect.pendingStart;
+    if (!start) return;
+    const isWaiting = host !== null && isAwaited(host) && !listing.upSince;
+    suspect.pendingStart = isWaiting ? start : undefined;
+    if (isWaiting) return;
+    const isAbsent = absence !== null && (hasRestarted || !absence.end);
+    save({
+      id: uuidv7(),
+      clusterId: cluster.id,
+      nodeId: node.id,
+      hostId: host?.id ?? node.hostId,
+      machineName: node.hostname || (host?.name ?? node.id),
+      cause: isAbsent ? absence.cause : absences.diagnose(host),
+      startedAt: getLatest(start.at, suspect.plannedUntil),
+      isStartExact: start.isExact,
+      endedAt: null,
+      isEndExact: true,
+      ending: null,
+    });
+  };
+
+  /** The first cause stays, except that an agent can seem connected for half a minute after its machine is gone. */
+  const refineCause = ({ cluster, host, now }: Evidence, outage: Outage): void => {
+    const isEarly = getElapsedMs(outage.startedAt, now) < getDetectionMs(cluster);
+    if (!isEarly || (outage.cause !== 'NO_HEARTBEAT' && outage.cause !== 'UNKNOWN')) return;
+    const cause = absences.diagnose(host);
+    if (cause !== outage.cause && cause !== 'UNKNOWN') save({ ...outage, cause });
+  };
+
+  const updateNode = (evidence: Evidence, suspect: Suspect, isPlanned: boolean): void => {
+    const { node, listing, host, absence } = evidence;
+    if (!ongoing.has(node.id) && !isPlanned) open(evidence, suspect);
+    const outage = ongoing.get(node.id);
+    const end = outage && findOutageEnd(evidence, outage);
+    if (outage && end) close(outage, 'RECOVERED', end);
+    else if (outage) refineCause(evidence, outage);
+    if (ongoing.has(node.id) || !listing.upSince || (absence && !end && !isAbsenceDisproved(evidence)))
+      return;
+    if (host) absences.delete(host.id);
+    suspects.delete(node.id);
+  };
+
+  const updateCluster = async (cluster: Cluster, absentNodeIds: ReadonlySet<string>): Promise<void> => {
+    const nodes: ObservedNode[] = [];
+    for (const node of cluster.nodes.values())
+      if (!isListedUp(node) || suspects.has(node.id) || ongoing.has(node.id) || absentNodeIds.has(node.id))
+        nodes.push(node);
+    if (nodes.length === 0) return;
+    const now = clock.now();
+    const inMaintenance = mapNodesInMaintenance(openOperations());
+    // After a restart of the only manager, any node may reconnect too late.
+    const isManagerRestarting = inMaintenance.size > 0 && findOutageManagerId(cluster, inMaintenance);
+    for (const node of nodes) {
+      const suspect = suspects.get(node.id) ?? createSuspect();
+      suspects.set(node.id, suspect);
+      if (await hasLeft(node.id, suspect)) {
+        const outage = ongoing.get(node.id);
+        if (outage) close(outage, 'LEFT', getCurrentMoment(cluster.id, node.id));
+        continue;
+      }
+      suspect.listing = updateListing(suspect.listing, cluster, node, now);
+      const evidence = collectEvidence(cluster, node, suspect, now);
+      const isLate = Boolean(isManagerRestarting) && evidence.isHostUp && !evidence.hasRestarted;
+      const isPlanned = inMaintenance.has(node.id) || isLate;
+      if (isPlanned) suspect.plannedUntil = now;
+      updateNode(dropPlannedAbsence(evidence, suspect), suspect, isPlanned);
+    }
+  };
+
+  return {
+    /** Looks only at the state of each node, unless the node is a suspect. */
+    updateAll: async (): Promise<void> => {
+      const absentNodeIds = new Set([...absences.list().values()].map(({ nodeId }) => nodeId));
+      for (const { id } of clusters.list()) {
+        const cluster = clusters.find(id);
+        if (cluster) await updateCluster(cluster, absentNodeIds);
+      }
+      for (const outage of ongoing.values()) {
+        const { clusterId, nodeId } = outage;
+        const cluster = clusters.find(clusterId);
+        if (cluster?.dissolvedAt !== null) close(outage, 'CLUSTER_GONE', { at: clock.now(), isExact: true });
+        else if (!cluster.nodes.has(nodeId)) close(outage, 'REMOVED', getCurrentMoment(clusterId, nodeId));
+      }
+      for (const id of suspects.keys()) if (!clusters.findByNode(id)) suspects.delete(id);
+      for (const [hostId, { nodeId }] of absences.list())
+        if (!clusters.findByNode(nodeId)) absences.delete(hostId);
+    },
+  };
+};
