@@ -40,6 +40,8 @@ export const fieldsAfter030 = [
   'renames',
   'replaces',
   'retiredAt',
+  'summaryParts',
+  'parentOperationId',
   'unknownSince',
   'rolledBackUpdates',
   'staleSince',
@@ -49,6 +51,7 @@ export const fieldsAfter030 = [
 /** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */
 export const fragmentsAfter030 = [
   'OperationDetails',
+  'OperationSummary',
   'GuardDetails',
   'WarningDetails',
   'FailureDetails',

@@ -35,6 +35,7 @@ import { addWatch } from './commands/watch.ts';
 import { addWebhook } from './commands/webhook.ts';
 import { addWhoami } from './commands/whoami.ts';
 import { scrubSecrets } from './output/scrub.ts';
+import { warnOfRepeatedFlags } from './repeated-flags.ts';
 import { formatCommandPath, suggestCommand } from './suggest-command.ts';
 
 type AddCommand = (runtime: CliRuntime, program: Command) => void;
@@ -130,6 +131,7 @@ export const createProgram = (runtime: CliRuntime, firstArg?: string): Command =
 /** Makes every command throw on invalid usage instead of exiting the process. */
 const configureErrorHandling = (runtime: CliRuntime, command: Command): void => {
   const commandPath = formatCommandPath(command);
+  warnOfRepeatedFlags(command);
   command
     .exitOverride()
     .showSuggestionAfterError()

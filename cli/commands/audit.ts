@@ -1,8 +1,9 @@
 // `skep audit`: lists, follows and verifies the audit log.
 
 import type { Command } from 'commander';
+import { toActionFilter } from '../action-filter.ts';
 import { formatTargets } from '../cli-wording.ts';
-import { addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
+import { addSubcommand, type CliRuntime, noOptions, parsedOption, repeatableOption } from '../command.ts';
 import {
   ApiKeysDocument,
   type AuditFilter,
@@ -13,7 +14,13 @@ import {
   VerifyAuditDocument,
 } from '../generated/documents.ts';
 import { lacksMachineFilter } from '../older-server.ts';
-import { formatSummary, isSummarized, readLastRecords, toSummaryFilter } from '../output/audit-summary.ts';
+import {
+  createStepFolder,
+  formatSummary,
+  isSummarized,
+  readLastRecords,
+  toSummaryFilter,
+} from '../output/audit-summary.ts';
 import { formatError } from '../output/format-finding.ts';
 import { formatJson } from '../output/format-json.ts';
 import { type Column, formatValue, printList } from '../output/print.ts';
@@ -22,7 +29,7 @@ import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parsePositiveCount, parseTime } from '../values.ts';
 
-const columns: Column<AuditRecordFieldsFragment>[] = [
+const columns: Column<Row>[] = [
   ['SEQ', ({ seq }) => String(seq)],
   ['AT', ({ at }) => at],
   ['WHO', ({ actor }) => actor.name],
@@ -37,7 +44,7 @@ const columns: Column<AuditRecordFieldsFragment>[] = [
   ],
 ];
 
-type Row = AuditRecordFieldsFragment & { summary?: string };
+type Row = Omit<AuditRecordFieldsFragment, 'summaryParts'> & { summary?: string };
 
 const formatRecordLine = (row: Row): string =>
   (row.summary === undefined ? columns.map(([, cell]) => cell(row)) : [row.at, row.summary])
@@ -84,7 +91,7 @@ type AuditOptions = {
   host?: string;
   stack?: string;
   actor?: string;
-  action?: string;
+  action?: string[];
   operation?: string;
   outcome?: string;
   since?: string;
@@ -115,7 +122,12 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         .option('--host <host>', 'the same, by the name or id of its host')
         .option('--stack <stack>', 'records about this stack')
         .option('--actor <actor>', 'changes made by this key or user (name or id)')
-        .option('--action <action>', 'records of this action, such as promoteNodes')
+        .addOption(
+          repeatableOption(
+            '--action <action>',
+            'records of this action, such as promoteNodes; may be repeated',
+          ),
+        )
         .option('--operation <operation>', 'records of this operation')
         .option('--outcome <state>', 'records with this outcome, such as REFUSED')
         .addOption(parsedOption('--since <time>', 'start time: 2h (ago), or 2026-11-30T08:00:00Z', parseTime))
@@ -129,7 +141,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       const conditions = {
         cluster,
         stack,
-        action,
+        ...toActionFilter(action),
         operation,
         outcome: outcome?.toUpperCase(),
         from,
@@ -139,10 +151,17 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       const { machine, target } = await resolveMachine(session, options, cluster);
       const { summary = false } = options;
       let filter: AuditFilter = { ...(summary ? toSummaryFilter(conditions) : conditions), machine };
+      const printsSentences =
+        summary && session.format !== 'json' && !session.quiet && session.template === undefined;
+      // Whoever asks about a machine or an action wants the steps themselves.
+      const foldsSteps = printsSentences && machine === undefined && action === undefined;
+      const steps = createStepFolder();
       const includes = (record: AuditRecordFieldsFragment): boolean =>
-        !summary || isSummarized(record, filter);
-      const toRow = (record: AuditRecordFieldsFragment): Row =>
-        summary ? { ...record, summary: formatSummary(record) } : record;
+        !summary || (isSummarized(record, filter) && (!foldsSteps || steps.includes(record)));
+      const toRow = (record: AuditRecordFieldsFragment): Row => {
+        const { summaryParts: _, ...row } = record;
+        return summary ? { ...row, summary: formatSummary(record) + steps.formatHint(record) } : row;
+      };
       const { eventCursor } = options.follow
         ? await session.request(EventCursorDocument, {})
         : { eventCursor: undefined };
@@ -152,10 +171,12 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         filter = { ...filter, machine: undefined, target };
         return read();
       });
-      const printsSentences =
-        summary && session.format !== 'json' && !session.quiet && session.template === undefined;
       if (eventCursor === undefined && !printsSentences) {
-        printList(session, records.map(toRow), summary ? [...columns, ['SUMMARY', formatSummary]] : columns);
+        printList(
+          session,
+          records.map(toRow),
+          summary ? [...columns, ['SUMMARY', (row) => row.summary ?? '']] : columns,
+        );
         return 'succeeded';
       }
       const printRecord = (record: AuditRecordFieldsFragment): void =>

@@ -1,16 +1,29 @@
 // `skep op`: lists, shows, waits for, cancels and undoes operations.
 import type { Command } from 'commander';
+import { appendValues, summarizeRecord } from '../../shared/activity/describe-record.ts';
 import { isFinal, isProgressMisleading } from '../../shared/operation-states.ts';
+import { getOwnReason } from '../../shared/step-reason.ts';
+import { toActionFilter } from '../action-filter.ts';
 import { CliError, notFoundError } from '../cli-error.ts';
-import { formatTargetName, formatTargets } from '../cli-wording.ts';
-import { addGroup, addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
+import { formatTargetName } from '../cli-wording.ts';
+import {
+  addGroup,
+  addSubcommand,
+  type CliRuntime,
+  noOptions,
+  parsedOption,
+  repeatableOption,
+  repeatableParsedOption,
+} from '../command.ts';
 import { followOperation } from '../follow-operation.ts';
 import {
   CancelOperationDocument,
-  OperationByIdDocument,
   type OperationFieldsFragment,
   type OperationState,
+  type OperationSummaryFragment,
   OperationsDocument,
+  OperationWithChildrenDocument,
+  type OperationWithChildrenQuery,
   UndoOperationDocument,
 } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
@@ -19,20 +32,38 @@ import { describeFailure } from '../output/format-failure.ts';
 import { formatSteps, formatSubjects, getCause } from '../output/format-finding.ts';
 import { formatJson } from '../output/format-json.ts';
 import { type Column, formatTimeAgo, printList } from '../output/print.ts';
+import { toSingleLine } from '../output/printable.ts';
 import { createProgressReporter } from '../output/progress.ts';
 import { fetchFirstNodes } from '../pagination.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import { parseDuration, parseEnum, parsePositiveCount } from '../values.ts';
 
-const columns: Column<OperationFieldsFragment>[] = [
+type Summarized = OperationSummaryFragment & {
+  action: string;
+  state: string;
+  targets: readonly { kind: string; name: string }[];
+};
+
+/** Servers up to 0.3.0 return no sentences. */
+const getSummaryParts = (operation: Summarized): { text: string; values: string } => {
+  const { action, state, targets, summaryParts } = operation;
+  return summaryParts ?? summarizeRecord({ phase: 'OUTCOME', action, outcome: state, targets });
+};
+
+const formatSummary = (operation: Summarized): string => {
+  const { text, values } = getSummaryParts(operation);
+  return toSingleLine(appendValues(text, values));
+};
+
+const columns: Column<OperationFieldsFragment & OperationSummaryFragment>[] = [
   ['ID', ({ id }) => id],
   ['ACTION', ({ action }) => action],
-  ['OBJECTS', ({ targets, action }) => formatTargets(targets, action)],
+  ['SUMMARY', (operation) => getSummaryParts(operation).text],
   ['STATE', ({ state, failure }) => (failure ? `${state} ${failure.code}` : state)],
   ['BY', ({ actor }) => actor.name],
   ['STARTED', ({ startedAt }) => formatTimeAgo(startedAt)],
-  ['REASON', ({ reason }) => reason ?? ''],
+  ['REASON', (operation) => getOwnReason(operation) ?? ''],
 ];
 
 /** Names the step's object if the operation has several. */
@@ -44,13 +75,15 @@ const formatStepName = (
   return found ? `${name} ${formatTargetName(found.name, action)}` : name;
 };
 
-const formatOperation = (operation: OperationFieldsFragment): string =>
+const formatOperation = (operation: NonNullable<OperationWithChildrenQuery['operation']>): string =>
   [
     `ID:\t\t${operation.id}`,
     `Action:\t\t${operation.action}`,
+    `Summary:\t${formatSummary(operation)}`,
+    ...(operation.parentOperationId ? [`Step of:\t${operation.parentOperationId}`] : []),
     `State:\t\t${operation.state}`,
     `By:\t\t${operation.actor.name}`,
-    ...(operation.reason ? [`Reason:\t\t${operation.reason}`] : []),
+    ...(getOwnReason(operation) ? [`Reason:\t\t${getOwnReason(operation)}`] : []),
     ...(operation.cluster ? [`Cluster:\t${operation.cluster.name}`] : []),
     `Started:\t${operation.startedAt}`,
     ...(operation.observedAt ? [`Observed:\t${operation.observedAt}`] : []),
@@ -70,6 +103,8 @@ const formatOperation = (operation: OperationFieldsFragment): string =>
       (step) =>
         ` ${formatStepName(operation, step)}:\t${step.state}${step.detail === null ? '' : ` (${translateLegacyText(step.detail)})`}`,
     ),
+    ...(operation.children.length > 0 ? ['Operations:'] : []),
+    ...operation.children.map((child) => ` ${child.id}:\t${formatSummary(child)}`),
     ...operation.warnings.flatMap((warning) => [
       `Warning:\t${getCause(warning)} (${warning.code})`,
       ...formatSubjects(warning),
@@ -81,7 +116,13 @@ const formatOperation = (operation: OperationFieldsFragment): string =>
 export const addOperation = (runtime: CliRuntime, program: Command): void => {
   const op = addGroup(program, 'op', 'Manage operations: running and past changes');
 
-  addSubcommand<{ open?: boolean; stack?: string; action?: string; state?: OperationState; last?: number }>(
+  addSubcommand<{
+    open?: boolean;
+    stack?: string;
+    action?: string[];
+    state?: OperationState[];
+    last?: number;
+  }>(
     runtime,
     op,
     'ls',
@@ -94,11 +135,13 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
       command
         .option('--open', 'only running and queued operations')
         .option('--stack <stack>', 'only operations of this stack')
-        .option('--action <mutation>', 'only this action, such as promoteNodes')
         .addOption(
-          parsedOption(
+          repeatableOption('--action <mutation>', 'only this action, such as promoteNodes; may be repeated'),
+        )
+        .addOption(
+          repeatableParsedOption(
             '--state <state>',
-            'only in this state',
+            'only in this state; may be repeated',
             parseEnum(
               'QUEUED',
               'RUNNING',
@@ -117,10 +160,13 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
         ),
     async (session, _, { open, stack, action, state, last = 20 }) => {
       const cluster = await getSelectedClusterId(session);
-      const filter = { open, stack, action, state: state && [state], cluster };
+      const filter = { open, stack, ...toActionFilter(action), state, cluster };
+      // Without a filter, the parent of each step is in the list too. Scripts get all operations.
+      const foldsSteps = session.format === 'table' && !session.quiet && !stack && !action && !state;
       const operations = await fetchFirstNodes(
         last,
         async (page) => (await session.request(OperationsDocument, { filter, ...page })).operations,
+        ({ parentOperationId }) => !foldsSteps || !parentOperationId,
       );
       printList(session, operations, columns);
       return 'succeeded';
@@ -137,7 +183,7 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session, [id = '']) => {
-      const { operation } = await session.request(OperationByIdDocument, { id });
+      const { operation } = await session.request(OperationWithChildrenDocument, { id });
       if (!operation) throw notFoundError(`There is no operation ${id}.`, 'List operations: skep op ls');
       session.out(session.format === 'json' ? formatJson(operation) : formatOperation(operation));
       if (session.format !== 'json') await printFailedTaskLogs(session, operation);

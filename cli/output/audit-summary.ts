@@ -1,5 +1,12 @@
 // `skep audit --summary`: selects the records that are changes, and formats each as a sentence.
-import { describeRecord, formatRecordActor, isChange } from '../../shared/activity/describe-record.ts';
+import {
+  appendValues,
+  formatRecordActor,
+  isChange,
+  summarizeRecord,
+} from '../../shared/activity/describe-record.ts';
+import { isMutation } from '../../shared/activity/verbs.ts';
+import { getOwnReason } from '../../shared/step-reason.ts';
 import {
   type AuditFilter,
   AuditLogDocument,
@@ -8,20 +15,46 @@ import {
 import { fetchFirstNodes } from '../pagination.ts';
 import type { Session } from '../session.ts';
 
-/** An action that the user asked for is listed even if it changes nothing. */
-export const isSummarized = (record: AuditRecordFieldsFragment, { action }: AuditFilter): boolean =>
-  action ? record.phase !== 'INTENT' : isChange(record);
+type AuditRecord = AuditRecordFieldsFragment;
+
+/**
+ * An action that the user asked for is listed even if it changes nothing. A maintenance is also listed when it begins,
+ * because its nodes can be drained for hours before it ends.
+ */
+export const isSummarized = (record: AuditRecord, { action, actions }: AuditFilter): boolean => {
+  if (record.phase === 'INTENT') return record.action === 'rollMaintenance';
+  if (action || actions) return true;
+  return isChange(record) && (record.phase !== 'DENIED' || isMutation(record.action));
+};
 
 export const toSummaryFilter = (filter: AuditFilter): AuditFilter =>
-  filter.action ? filter : { ...filter, phase: ['OUTCOME', 'OBSERVED'] };
+  filter.action || filter.actions
+    ? filter
+    : { ...filter, phase: ['INTENT', 'OUTCOME', 'OBSERVED', 'DENIED'] };
+
+/** Leaves out the steps of a parent that is listed itself. Records must be passed newest first. */
+export const createStepFolder = () => {
+  const listedIds = new Set<string>();
+  const parentIds = new Set<string | null>();
+  return {
+    includes: ({ operationId, parentOperationId }: AuditRecord): boolean => {
+      const isFolded = !!parentOperationId && listedIds.has(parentOperationId);
+      if (isFolded) parentIds.add(parentOperationId);
+      else if (operationId !== null) listedIds.add(operationId);
+      return !isFolded;
+    },
+    formatHint: ({ operationId }: AuditRecord): string =>
+      parentIds.has(operationId) ? ` [steps: skep op show ${operationId}]` : '',
+  };
+};
 
 /** Returns the newest `count` records that `includes` accepts, oldest first. */
 export const readLastRecords = async (
   session: Session,
   filter: AuditFilter,
   count: number,
-  includes: (record: AuditRecordFieldsFragment) => boolean,
-): Promise<AuditRecordFieldsFragment[]> => {
+  includes: (record: AuditRecord) => boolean,
+): Promise<AuditRecord[]> => {
   const records = await fetchFirstNodes(
     count,
     async (page) => (await session.request(AuditLogDocument, { filter, ...page })).auditLog,
@@ -30,11 +63,18 @@ export const readLastRecords = async (
   return records.reverse();
 };
 
-export const formatSummary = (record: AuditRecordFieldsFragment): string => {
-  const { reason, outcome, phase, failure } = record;
+/** Servers up to 0.3.0 return no sentences. */
+const getSentence = (record: AuditRecord): string => {
+  const { text, values } = record.summaryParts ?? summarizeRecord(record, 'full');
+  return appendValues(text, values);
+};
+
+export const formatSummary = (record: AuditRecord): string => {
+  const { outcome, phase, failure } = record;
+  const reason = getOwnReason(record);
   const hasFailed = phase === 'DENIED' || (outcome !== null && outcome !== 'SUCCEEDED');
   return [
-    `${formatRecordActor(record)} ${describeRecord(record, 'full')}`,
+    `${formatRecordActor(record)} ${getSentence(record)}`,
     reason ? `: "${reason}"` : '',
     hasFailed ? ` [${[outcome ?? phase, failure?.code].filter(Boolean).join(' ')}]` : '',
   ].join('');

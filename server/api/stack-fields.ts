@@ -40,6 +40,7 @@ const legacyTypes: ReadonlySet<string> = new Set([
   'LocalData',
   'Progress',
   'Subject',
+  'SummaryParts',
   'NextStep',
   'StepView',
   'MutationCall',

@@ -5,12 +5,15 @@ import { type Failure, toFailureInfo } from '../platform/failure.ts';
 import { createLoop } from '../platform/loop.ts';
 import type { Actor } from './actor.ts';
 import type { AuditDeps } from './deps.ts';
+import type { AuditTarget } from './record.ts';
 
 export type Denial = {
   /** The requested mutation or field, or `authenticate`, `attachAgent` or `enrolHost`. */
   action: string;
   actor: Actor;
   failure: Failure;
+  /** What the request named. A record that combines several denials has none. */
+  targets?: readonly AuditTarget[];
   requestId?: string | null;
   sourceAddress: string | null;
 };
@@ -75,7 +78,14 @@ export const createDenials = ({
     const overflowKey = JSON.stringify([failure.code]);
     const group = groups.get(overflowKey) ?? {
       ...initial,
-      denial: { ...denial, action: 'various', actor: anonymousActor, requestId: null, sourceAddress: null },
+      denial: {
+        ...denial,
+        targets: [],
+        action: 'various',
+        actor: anonymousActor,
+        requestId: null,
+        sourceAddress: null,
+      },
     };
     groups.set(overflowKey, group);
     return group;
@@ -99,12 +109,14 @@ export const createDenials = ({
         continue;
       }
       group.counted = 0;
-      await write({ ...denial, requestId: null }, { count, from, to }).catch((error: unknown) => {
-        if (group.counted === 0) group.to = to;
-        group.counted += count;
-        group.from = from;
-        log.warn({ err: error, count }, 'denials were counted and could not be recorded yet');
-      });
+      await write({ ...denial, targets: [], requestId: null }, { count, from, to }).catch(
+        (error: unknown) => {
+          if (group.counted === 0) group.to = to;
+          group.counted += count;
+          group.from = from;
+          log.warn({ err: error, count }, 'denials were counted and could not be recorded yet');
+        },
+      );
     }
   };
   const loop = createLoop({

@@ -23,7 +23,13 @@ export type AuditRecordPhase =
   | 'ACCESS'
   | 'OBSERVED'
   | 'DENIED';
-export type AuditTarget = { kind: string; id: string | null; name: string; unchanged?: true };
+export type AuditTarget = {
+  kind: string;
+  id: string | null;
+  name: string;
+  unchanged?: true;
+  memberNodeId?: string;
+};
 
 export type AuditEntry = {
   phase: AuditRecordPhase;

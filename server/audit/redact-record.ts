@@ -12,7 +12,7 @@ export const getProgramName = (command: string): string => {
   return firstWord.split('/').at(-1) ?? '';
 };
 
-export const parseRedactedInput = ({ action, inputJson }: Row): unknown => {
+export const parseRedactedInput = ({ action, inputJson }: Pick<Row, 'action' | 'inputJson'>): unknown => {
   const input = redact(JSON.parse(inputJson ?? 'null'));
   return action === 'runInTask' && typeof input?.program === 'string'
     ? { ...input, program: getProgramName(input.program) }

@@ -1,4 +1,5 @@
 // Resolves the names in a filter for audit records or operations to ids.
+import { finalStates, isFinal } from '../../shared/operation-states.ts';
 import { redactText } from '../../shared/redact.ts';
 import { suggestName } from '../../shared/similar-names.ts';
 import type { Database } from '../platform/database/database.ts';
@@ -41,6 +42,16 @@ export type FindMachines = (objects: readonly NamedObject[], name: string) => Pr
 
 const columns = { cluster: 'clusterId', actor: 'actorId', action: 'action' } as const;
 const maxListed = 10;
+const parseOutcome = (text: string): string => {
+  const outcome = text.toUpperCase();
+  if (isFinal(outcome)) return outcome;
+  throw new Failure(
+    'BAD_USER_INPUT',
+    `there is no outcome ${redactText(text.slice(0, 255))}`,
+    `use one of ${finalStates.join(', ')}`,
+  );
+};
+
 const hostIdPattern = /^host_[\da-f]{16}$/;
 
 /** A key or account that has not acted yet is known as the target of the record that created it. */
@@ -216,6 +227,7 @@ export const createResolveAuditFilter = ({
     if (machine != null && filter.target != null)
       throw new Failure('BAD_USER_INPUT', 'the filter has both machine and target', 'use only one of them');
     if (filter.action != null) await checkAction(filter.action);
+    const outcome = filter.outcome == null ? undefined : parseOutcome(filter.outcome);
     const [cluster] = filter.cluster == null ? [] : await resolveIds('cluster', filter.cluster, scope);
     // The cluster narrows the other names, because each cluster can have a node or service of the same name.
     const narrowed = cluster === undefined ? scope : narrowToCluster(scope, cluster);
@@ -224,6 +236,6 @@ export const createResolveAuditFilter = ({
       ...(machine == null ? [] : await resolveMachine(machine, narrowed)),
       ...(filter.target == null ? [] : await resolveIds('target', filter.target, narrowed)),
     ];
-    return { ...filter, cluster, actor, target: targets.length > 1 ? targets : targets[0] };
+    return { ...filter, outcome, cluster, actor, target: targets.length > 1 ? targets : targets[0] };
   };
 };

@@ -3,6 +3,7 @@ import './schema/enums.ts';
 import './schema/actions.ts';
 import './schema/visible-records.ts';
 import './schema/record.ts';
+import './schema/summary.ts';
 import './schema/head.ts';
 import './schema/verification.ts';
 import './schema/filter.ts';

@@ -27,6 +27,9 @@ const commonInputSchema = z.object({
 
 export type CommonInput = z.infer<typeof commonInputSchema>;
 
+export const omitCommonInput = (raw: Record<string, unknown>): Record<string, unknown> =>
+  Object.fromEntries(Object.entries(raw).filter(([name]) => !Object.hasOwn(commonInputSchema.shape, name)));
+
 const toInputFailure = (error: z.ZodError): Failure => {
   const issue = error.issues[0];
   return new Failure(
@@ -43,8 +46,8 @@ export const parseInput = <T>(
   raw: Record<string, unknown>,
   schema: z.ZodType<T>,
 ): { common: CommonInput; actionInput: T; rawInput: Record<string, unknown> } => {
-  const { reason, dryRun, waitSeconds, idempotencyKey, override, ...actionFields } = raw;
-  const parsedCommon = commonInputSchema.safeParse({ reason, dryRun, waitSeconds, idempotencyKey, override });
+  const actionFields = omitCommonInput(raw);
+  const parsedCommon = commonInputSchema.safeParse(raw);
   if (!parsedCommon.success) throw toInputFailure(parsedCommon.error);
   const parsed = schema.safeParse(actionFields);
   if (!parsed.success) throw toInputFailure(parsed.error);

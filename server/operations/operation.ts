@@ -20,6 +20,8 @@ export type Target = {
   failure: FailureInfo | null;
   /** It was already as requested (unchanged.ts). */
   unchanged?: true;
+  /** Set for a host that was asked to join, and was this node already. */
+  memberNodeId?: string;
 };
 
 export type Step = {

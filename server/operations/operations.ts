@@ -21,7 +21,7 @@ import { createMergeObservedChanges, type FindObservedChanges } from './observed
 import type { Operation } from './operation.ts';
 import { findClusterRefusal, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { createOperationRunner, type OperationRunner, type RunOptions } from './operation-runner.ts';
-import { type FindTargetName, toRefusedTargets } from './refused-targets.ts';
+import { type FindTargetName, toDeniedTargets, toRefusedTargets } from './refused-targets.ts';
 import { createOperationStore } from './store.ts';
 import { validateOperation } from './validation.ts';
 
@@ -282,7 +282,8 @@ export const createOperations = ({
         { mutation: name },
         action.permission,
       );
-      await denials.denied({ ...requester, action: name, failure });
+      const targets = await toDeniedTargets(findTargetName, requester.actor, action, input);
+      await denials.denied({ ...requester, action: name, targets, failure });
       throw failure;
     }
     const { common, actionInput, rawInput } = parseInput(input, action.input);

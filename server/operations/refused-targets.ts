@@ -1,6 +1,9 @@
 // The targets of an operation that was refused before they were resolved.
 import { redactText } from '../../shared/redact.ts';
 import type { Actor } from '../audit/actor.ts';
+import type { AuditTarget } from '../audit/record.ts';
+import type { AnyAction } from './action.ts';
+import { omitCommonInput } from './input.ts';
 import type { Target } from './operation.ts';
 
 /** Returns undefined if the actor may not see the object, because the refusal would reveal it. */
@@ -22,3 +25,18 @@ export const toRefusedTargets = (
       return { kind, name: redactText(found ?? name), id: null, state: 'PENDING', failure: null };
     }),
   );
+
+const maxDeniedNameLength = 255;
+
+/** A caller without the permission chooses these names, so only a few short ones are recorded. */
+export const toDeniedTargets = async (
+  findName: FindTargetName,
+  actor: Actor,
+  action: AnyAction,
+  input: Record<string, unknown>,
+): Promise<AuditTarget[]> => {
+  const parsed = action.input.safeParse(omitCommonInput(input));
+  const named = parsed.success ? (action.namedTargets?.(parsed.data) ?? []) : [];
+  const targets = await toRefusedTargets(findName, actor, named.slice(0, maxLookups));
+  return targets.map(({ kind, id, name }) => ({ kind, id, name: name.slice(0, maxDeniedNameLength) }));
+};

@@ -2,6 +2,7 @@
 import './schema/enums.ts';
 import './schema/impact.ts';
 import './schema/operation.ts';
+import './schema/summary.ts';
 import './schema/visible-operations.ts';
 import './schema/backlinks.ts';
 import './schema/filter.ts';

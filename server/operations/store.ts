@@ -80,11 +80,12 @@ export const createOperationStore = ({
     actor: operation.actor,
     clusterId: operation.clusterId,
     stack: operation.stack,
-    targets: operation.targets.map(({ kind, id, name, unchanged }) => ({
+    targets: operation.targets.map(({ kind, id, name, unchanged, memberNodeId }) => ({
       kind,
       id,
       name,
       ...(unchanged && { unchanged }),
+      ...(memberNodeId && { memberNodeId }),
     })),
     reason: operation.reason,
     requestId: operation.requestId,

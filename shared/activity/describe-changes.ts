@@ -1,9 +1,15 @@
-// Describes an action's changes in prose, without field names: `removed the label disk=ssd from w-1 and w-2`.
+// Describes the changes of nodes and the scale of services in prose, without field names: `removed the label disk=ssd from w-1 and w-2`.
 import { formatList, plural } from '../wording.ts';
+import { conjugate } from './conjugate.ts';
+import { formatTargetNames, type Target } from './phrase.ts';
+import { availabilityVerbs } from './special-phrases.ts';
 import { summarizeValues, type Verbosity } from './summarize-values.ts';
-import { type CompletedAction, type FieldChange, type Target, toFieldChanges } from './target-changes.ts';
+import { type CompletedAction, type FieldChange, toFieldChanges } from './target-changes.ts';
 import type { Change } from './value-changes.ts';
-import { describeAction, formatTargetNames } from './verbs.ts';
+import { describeRequest } from './verbs.ts';
+
+/** `values` has the old and new values that `text` does not state. It can be empty. */
+export type Description = { text: string; values: string };
 
 /** Groups the targets whose changes have the same description. */
 const groupTargetsByText = (
@@ -13,12 +19,15 @@ const groupTargetsByText = (
   const groups = new Map<string, Target[]>();
   for (const change of fieldChanges) {
     const text = describe(change);
-    if (text !== null && change.target) groups.set(text, [...(groups.get(text) ?? []), change.target]);
+    if (text === null || !change.target) continue;
+    if (!groups.has(text)) groups.set(text, []);
+    groups.get(text)?.push(change.target);
   }
   return groups;
 };
 
-const formatLabel = (key: string, value: unknown): string => (value === '' ? key : `${key}=${String(value)}`);
+export const formatLabel = (key: string, value: unknown): string =>
+  value === '' ? key : `${key}=${String(value)}`;
 const isNullish = (value: unknown): boolean => value === null || value === undefined;
 
 /** Labels that were added to or removed from the same targets are combined into one phrase. */
@@ -68,76 +77,45 @@ const describeLabelChanges = (fieldChanges: readonly FieldChange[]): string[] =>
   ];
 };
 
-const availabilityTemplates: Readonly<Record<string, string>> = {
-  ACTIVE: 'activated {}',
-  PAUSE: 'paused {}',
-  DRAIN: 'drained {}',
-};
-
 const describeValueChange = (change: FieldChange): string | null => {
   const { field, old, new: newValue } = change;
   // The target was removed along with all its values.
   if (isNullish(newValue)) return null;
-  if (field === 'availability') return availabilityTemplates[String(newValue)] ?? null;
+  const verb = field === 'availability' && availabilityVerbs.get(newValue);
+  if (verb) return `${conjugate(verb, 'done')} {}`;
   if (field === 'role') return newValue === 'MANAGER' ? 'promoted {} to manager' : 'demoted {} to worker';
   if (field === 'replicas' && typeof newValue === 'number' && old !== null)
     return `scaled {} from ${String(old)} to ${plural(newValue, 'task')}`;
   return null;
 };
 
-/** Names the removed volumes, because only their data cannot be restored. */
-const describePrune = (
-  { action, targets }: CompletedAction,
-  fieldChanges: readonly FieldChange[],
-): string => {
-  const pruned = describeAction(action, targets, 'done');
-  const volumes = fieldChanges.flatMap(({ field }) => /^volumes\.(.+)/.exec(field)?.[1] ?? []);
-  if (volumes.length === 0) return pruned;
-  const removed = `removed the ${volumes.length === 1 ? 'volume' : 'volumes'} ${formatList(volumes)}`;
-  return volumes.length < fieldChanges.length
-    ? `${pruned} and ${removed}`
-    : `${removed} from ${formatTargetNames(targets)}`;
-};
-
-/** The values of a new, removed or replaced object are not what happened to it, and the other verbs say it all. */
-const selfExplanatoryActions =
-  /^(rotate|create|remove|add|delete|decommission)|(Added|Removed)$|^(pause|resume|unfollow)Stack$/;
-
 /** A graceful drain pauses its node first, which is a step of the drain and not a change of its own. */
-const mergeDrainSteps = (changes: CompletedAction['changes']): CompletedAction['changes'] => {
+export const mergeDrainSteps = (changes: CompletedAction['changes']): CompletedAction['changes'] => {
   const merged: Change[] = [];
+  const lastIndexByPath = new Map<string, number>();
   for (const change of changes) {
     const isDrain = /(^|\.)availability$/.test(change.path) && change.new === 'DRAIN';
-    const index = isDrain ? merged.findLastIndex(({ path }) => path === change.path) : -1;
+    const index = (isDrain ? lastIndexByPath.get(change.path) : undefined) ?? -1;
     const previous = merged[index];
     if (previous?.new === 'PAUSE') merged[index] = { ...change, old: previous.old };
-    else merged.push(change);
+    else lastIndexByPath.set(change.path, merged.push(change) - 1);
   }
   return merged;
 };
 
-/** Describes an action that succeeded. `values` has the old and new values that `text` does not state. */
-export const describeChanges = (
-  recorded: CompletedAction,
-  verbosity: Verbosity,
-): { text: string; values: string } => {
+/** Describes an action that succeeded by what it changed. More than two different changes become values. */
+export const describeChanges = (recorded: CompletedAction, verbosity: Verbosity): Description => {
   const completed = { ...recorded, changes: mergeDrainSteps(recorded.changes) };
-  const { action, targets, changes } = completed;
-  const changedTargets = targets.filter(({ unchanged }) => !unchanged);
-  if (targets.length > 0 && changedTargets.length === 0)
-    return { text: `asked to ${describeAction(action, targets, 'base')}, which changed nothing`, values: '' };
-  const done = describeAction(action, changedTargets, 'done');
-  if (selfExplanatoryActions.test(action)) return { text: done, values: '' };
+  const { changes } = completed;
   const fieldChanges = toFieldChanges(completed);
-  if (action === 'pruneHosts') return { text: describePrune(completed, fieldChanges), values: '' };
   const phrases = [
     ...[...groupTargetsByText(fieldChanges, describeValueChange)].map(([text, owners]) =>
       text.replace('{}', () => formatTargetNames(owners)),
     ),
     ...describeLabelChanges(fieldChanges),
   ];
-  if (phrases.length === 0 || phrases.length > 2 || /^rollback|RolledBack$/.test(action))
-    return { text: done, values: summarizeValues(completed, verbosity) };
+  if (phrases.length === 0 || phrases.length > 2)
+    return { text: describeRequest(completed, 'done'), values: summarizeValues(completed, verbosity) };
   // `drained w-1` does not state the availability before.
   const isStated = fieldChanges.map(
     (change) =>

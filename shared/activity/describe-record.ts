@@ -1,10 +1,18 @@
-// Describes an audit record in one sentence, for the console and `skep audit --summary`.
-import { describeChanges } from './describe-changes.ts';
-import { summarizeValues, type Verbosity } from './summarize-values.ts';
-import type { CompletedAction } from './target-changes.ts';
-import { describeAction } from './verbs.ts';
+// Describes an audit record or an operation in one sentence. The server returns it as `summary`.
+import { isOpen } from '../operation-states.ts';
+import type { Description } from './describe-changes.ts';
+import { describeAttempt, describeSuccess } from './describe-results.ts';
+import type { Verbosity } from './summarize-values.ts';
+import { type CompletedAction, sortChangesByTarget } from './target-changes.ts';
+import type { Change } from './value-changes.ts';
+import { describeRequest } from './verbs.ts';
 
-export type DescribedRecord = CompletedAction & { phase: string };
+/** An operation has the phase OUTCOME, or DRY_RUN, and its state as `outcome`. */
+export type DescribedRecord = Omit<CompletedAction, 'changes'> & {
+  phase: string;
+  /** Missing if the reader may not see them. */
+  changes?: readonly Change[] | undefined;
+};
 
 /** Returns the actor's display name. Docker does not report who made a change through other tools. */
 export const formatActor = ({ kind, name }: { kind: string; name: string }): string =>
@@ -28,23 +36,50 @@ export const formatRecordActor = ({
 export const isChange = ({ action }: { action: string }): boolean =>
   !/^(sign(In|Out)|preflight)$/.test(action);
 
-/** Returns the two parts of the sentence, such as `deployed shop` and `app shop:1 → shop:2`. `values` can be empty. */
-export const summarizeRecord = (
-  record: DescribedRecord,
-  verbosity: Verbosity = 'brief',
-): { text: string; values: string } => {
+/** Skep 0.3.0 and earlier did not mark unchanged targets, but these actions recorded each change. */
+const recordsAllChanges =
+  /^(promoteNodes|demoteNodes|drainNodes|setNodeAvailability|updateNodeLabels|scaleService)$/;
+
+const withoutValues = (text: string): Description => ({ text, values: '' });
+
+/** Returns the two parts of the sentence, such as `deployed shop` and `app shop:1 → shop:2`. */
+export const summarizeRecord = (record: DescribedRecord, verbosity: Verbosity = 'brief'): Description => {
   const { action, targets, outcome, phase } = record;
-  if (phase === 'INTENT') return { text: `asked to ${describeAction(action, targets, 'base')}`, values: '' };
-  if (phase !== 'DENIED' && (outcome === null || outcome === 'SUCCEEDED'))
-    return describeChanges(record, verbosity);
-  return {
-    text: `tried to ${describeAction(action, targets, 'base')}`,
-    values: summarizeValues(record, verbosity),
-  };
+  const changes = sortChangesByTarget({ ...record, changes: record.changes ?? [] });
+  const request = describeRequest(record, 'base');
+  const changedTargets = targets.filter(({ unchanged }) => !unchanged);
+  const isUnchanged = outcome === 'SUCCEEDED' && targets.length > 0 && changedTargets.length === 0;
+  if (phase === 'INTENT') return withoutValues(`asked to ${request}`);
+  if (phase === 'DRY_RUN' && outcome !== 'SUCCEEDED') return withoutValues(`could not ${request}`);
+  if (phase === 'DRY_RUN') return withoutValues(`would ${isUnchanged ? 'not need to ' : ''}${request}`);
+  if (outcome === 'QUEUED') return withoutValues(`is waiting to ${request}`);
+  if (isOpen(outcome ?? '')) return withoutValues(`is ${describeRequest(record, 'doing')}`);
+  if (phase === 'DENIED' || (outcome !== null && outcome !== 'SUCCEEDED'))
+    return { text: `tried to ${request}`, values: describeAttempt({ ...record, changes }, verbosity) };
+  if (isUnchanged) return withoutValues(`asked to ${request}, which changed nothing`);
+  if (record.changes?.length === 0 && recordsAllChanges.test(action))
+    return withoutValues(`asked to ${request}, but no change was recorded`);
+  return describeSuccess({ ...record, targets: changedTargets, changes }, verbosity);
 };
 
-/** Returns the sentence without its subject: `deployed shop (app shop:1 → shop:2)`, or `tried to drain w-1`. */
+/** `tried to` alone means that it failed. */
+const outcomeNotes: ReadonlyMap<string | null, string> = new Map([
+  ['REFUSED', 'refused'],
+  ['CANCELLED', 'cancelled'],
+  ['CANCELLING', 'being cancelled'],
+  ['UNRESOLVED', 'result unknown'],
+]);
+
+const describeOutcome = ({ phase, outcome, input }: DescribedRecord): string => {
+  if (phase === 'DENIED') return Number(input?.count) > 1 ? `denied ${Number(input?.count)} times` : 'denied';
+  return phase === 'DRY_RUN' ? '' : (outcomeNotes.get(outcome) ?? '');
+};
+
+export const appendValues = (text: string, values: string): string =>
+  values === '' ? text : `${text} (${values})`;
+
+/** Returns the sentence without its subject: `deployed shop (app shop:1 → shop:2)`, or `tried to drain w-1 (refused)`. */
 export const describeRecord = (record: DescribedRecord, verbosity: Verbosity = 'brief'): string => {
   const { text, values } = summarizeRecord(record, verbosity);
-  return values === '' ? text : `${text} (${values})`;
+  return appendValues(text, [describeOutcome(record), values].filter(Boolean).join('; '));
 };

@@ -1,5 +1,6 @@
 // Summarizes the old and new values of a record on one line: `app shop:1 → shop:2, variable MODE changed`.
 import { formatEnum } from '../wording.ts';
+import { containsId, inferStackName, isStackAction } from './phrase.ts';
 import {
   type CompletedAction,
   groupChangesByTarget,
@@ -7,7 +8,6 @@ import {
   type TargetChanges,
 } from './target-changes.ts';
 import { formatValues, type ValueChange } from './value-changes.ts';
-import { inferStackName, isStackAction } from './verbs.ts';
 
 /** `brief` fits a row of a list, and `full` leaves nothing out. */
 export type Verbosity = 'brief' | 'full';
@@ -22,20 +22,28 @@ const shortenImages = (change: ValueChange): ValueChange => {
   return old?.[2] && next?.[2] && isSameRepository ? { ...change, old: old[2], new: next[2] } : change;
 };
 
-const toNoun = (field: string): string =>
-  field
-    .replace(/^Env$/, 'variables')
-    .replace(/^Env\./, 'variable ')
-    .replace(/^Labels\./, 'label ')
-    .replace(/^ContainerLabels\./, 'container label ')
-    .replace(/^[A-Z](?=[a-z ]+$)/, (letter) => letter.toLowerCase());
+/** The keys of these maps are the user's own text. */
+const mapKeyPattern = /^(.*?(?:labels|env|sysctls|options|opts|variables))\.(.*)$/is;
+
+/** Turns `UpdateConfig.Delay` into `update config delay`, and `Env.MODE` into `variable MODE`. */
+const toNoun = (field: string): string => {
+  const [, path = field, key] = mapKeyPattern.exec(field) ?? [];
+  const words = path
+    .replace(/^Spec\./, '')
+    .replace(/([a-z])([A-Z])/g, '$1 $2')
+    .replaceAll('.', ' ')
+    .replace(/\b[A-Z](?=[a-z])/g, (letter) => letter.toLowerCase())
+    .replace(/^env$/, 'variables');
+  return key === undefined ? words : `${words.replace(/s$/, '')} ${key}`;
+};
 
 const describeValue = (change: ValueChange, followsName: boolean, verbosity: Verbosity): string => {
   if (change.field === 'Image') return `${followsName ? '' : 'image '}${formatValues(shortenImages(change))}`;
   const { field, kind, old, new: next } = change;
   const noun = toNoun(field);
   const values = [old, next].filter((value) => value !== null).join(' → ');
-  if (values === '' || (verbosity === 'brief' && values.length > maxBriefLength)) return `${noun} ${kind}`;
+  const isTooLong = verbosity === 'brief' && values.length > maxBriefLength;
+  if (values === '' || isTooLong || containsId(values)) return `${noun} ${kind}`;
   if (kind === 'changed') return `${noun} ${values}`;
   return `${noun}${/^(Container)?Labels\./.test(field) ? '=' : ' '}${values} ${kind}`;
 };

@@ -1,11 +1,9 @@
 // Groups the changes of an audit record by the object that they belong to.
+import { isId, type Request, type Target } from './phrase.ts';
 import { type Change, toValueChanges, type ValueChange } from './value-changes.ts';
 
-export type Target = { kind: string; id: string | null; name: string; unchanged?: boolean };
-export type CompletedAction = {
-  action: string;
+export type CompletedAction = Request & {
   outcome: string | null;
-  targets: readonly Target[];
   changes: readonly Change[];
   failure?: { message: string; subjects?: readonly { name: string; code: string | null }[] } | null;
 };
@@ -21,13 +19,39 @@ export type TargetChanges = {
 
 /** Assigns each change to its target. In an operation, a path starts with the target's id, or else its name. */
 export const toFieldChanges = ({ targets, changes }: CompletedAction): FieldChange[] => {
-  const getPrefix = ({ id, name }: Target): string => `${id ?? name}.`;
+  const byKey = new Map(
+    targets.toReversed().map((target) => [target.memberNodeId ?? target.id ?? target.name, target]),
+  );
   return changes.map(({ path, ...values }) => {
-    const target = targets.find((candidate) => path.startsWith(getPrefix(candidate)));
-    const owner = target ?? (targets.length === 1 ? targets[0] : undefined);
-    return { target: owner, field: target ? path.slice(getPrefix(target).length) : path, ...values };
+    // A name, such as that of a registry, can have dots itself.
+    const ends = [...path.matchAll(/\./g)].map(({ index }) => index);
+    const end = ends.find((index) => byKey.has(path.slice(0, index)));
+    if (end !== undefined)
+      return { target: byKey.get(path.slice(0, end)), field: path.slice(end + 1), ...values };
+    // The targets of a join are hosts, but its changes have the ids of their new nodes.
+    const [first = 0] = ends;
+    const field = isId(path.slice(0, first)) ? path.slice(first + 1) : path;
+    return { target: targets.length === 1 ? targets[0] : undefined, field, ...values };
   });
 };
+
+/** Targets are changed in parallel, so the recorded order differs from run to run. */
+export const sortChangesByTarget = (completed: CompletedAction): Change[] => {
+  const positions = new Map<Target | undefined, number>(
+    completed.targets.map((target, index) => [target, index]),
+  );
+  const owners = toFieldChanges(completed);
+  return completed.changes
+    .map((change, index) => ({ change, position: positions.get(owners[index]?.target) ?? 0 }))
+    .sort((a, b) => a.position - b.position)
+    .map(({ change }) => change);
+};
+
+/** A node joins drained until it has its labels. The other values are lists of ids. */
+const isInternalChange = (action: string, field: string): boolean =>
+  (action === 'joinHosts' && field === 'availability') ||
+  (action === 'recoverCluster' && field === 'managers') ||
+  (action === 'rebuildCluster' && field.endsWith('clusters'));
 
 const inverseKinds = { added: 'removed', removed: 'added', changed: 'changed' } as const;
 
@@ -63,6 +87,7 @@ const isRolledBackByDocker = ({ failure }: CompletedAction, target: Target | und
 export const groupChangesByTarget = (completed: CompletedAction): TargetChanges[] => {
   const byTarget = new Map<Target | undefined, Change[]>();
   for (const { target, field, ...values } of toFieldChanges(completed)) {
+    if (isInternalChange(completed.action, field)) continue;
     if (!byTarget.has(target)) byTarget.set(target, []);
     byTarget.get(target)?.push({ path: field, ...values });
   }

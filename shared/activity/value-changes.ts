@@ -20,6 +20,7 @@ const fieldNames: readonly (readonly [path: RegExp, name: string])[] = [
   [/^command$/i, 'Entrypoint'],
   [/^args$/i, 'Command'],
   [/^EndpointSpec\.Ports$/, 'Ports'],
+  [/^approvals\..*/, 'Approval'],
   [/^networkNames$/, 'Networks'],
   [/^Placement\.Constraints$/, 'Constraints'],
   [/^(EndpointSpec\.Mode|endpointMode)$/, 'Endpoint mode'],

@@ -1,4 +1,6 @@
 // The sentences and lines that describe changes in the console and in `skep`.
+import { readFileSync } from 'node:fs';
+import { buildSchema, type GraphQLEnumType } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import {
   type DescribedRecord,
@@ -171,7 +173,7 @@ describe('the sentence of a record', () => {
       action: 'decommissionNodes',
       targets,
     });
-    expect(describeRecord(record, 'full')).toBe('decommissioned a');
+    expect(describeRecord(record, 'full')).toBe('decommissioned a (removed from the swarm)');
   });
 
   it('does not report a change of a target that was already as requested', () => {
@@ -197,7 +199,7 @@ describe('the sentence of a record', () => {
   it('does not report a denial or an intent as done', () => {
     expect(
       describeRecord(toRecord([], { phase: 'DENIED', outcome: null, action: 'readLogs', targets: [] })),
-    ).toBe('tried to read the logs');
+    ).toBe('tried to read the logs (denied)');
     expect(describeRecord(toRecord([], { phase: 'INTENT', outcome: null }))).toBe('asked to deploy shop');
   });
 });
@@ -205,5 +207,66 @@ describe('the sentence of a record', () => {
 it('leaves out the id of a target that was not found', () => {
   const targets = [{ kind: 'OPERATION', id: null, name: '019b6a52-7c1e-7000-8000-0123456789ab' }];
   const record = { action: 'undoOperation', phase: 'OUTCOME', outcome: 'REFUSED', targets, changes: [] };
-  expect(describeRecord(record)).toBe('tried to undo an action');
+  expect(describeRecord(record)).toBe('tried to undo an action (refused)');
+});
+
+describe('the table of sentences', () => {
+  const schema = buildSchema(readFileSync(new URL('../../schema.graphql', import.meta.url), 'utf8'));
+  const actions = new Set([
+    ...Object.keys(schema.getMutationType()?.getFields() ?? {}),
+    ...(schema.getType('AuditAction') as GraphQLEnumType).getValues().map(({ name }) => name),
+  ]);
+  const id = 'jd1tsyxry89dtr6wdb0txoysb';
+  const node = { kind: 'NODE', id, name: 'n1' };
+  const summarize = (action: string, fields: Partial<DescribedRecord>): string =>
+    describeRecord({
+      action,
+      phase: 'OUTCOME',
+      outcome: 'SUCCEEDED',
+      targets: [node],
+      changes: [],
+      ...fields,
+    });
+
+  it('has every mutation and action of the schema, also without the name of a target', () => {
+    expect([...actions]).toEqual(expect.arrayContaining(['drainNodes', 'nodeChanged']));
+    const unknown = [{ kind: 'NODE', id: null, name: id }];
+    for (const action of actions)
+      for (const targets of action === 'sealAudit' ? [[]] : [[], unknown]) {
+        const sentence = summarize(action, { outcome: 'REFUSED', targets });
+        expect(sentence, action).toMatch(/^tried to [a-z]+( [\w’-]+)* \(refused\)$/);
+        expect(sentence, action).not.toMatch(new RegExp(`run ${action}|${id}| (of|on|for|from|to) \\(`));
+      }
+  });
+
+  it.each([
+    ['QUEUED', 'is waiting to drain n1'],
+    ['RUNNING', 'is draining n1'],
+    ['CANCELLING', 'is draining n1 (being cancelled)'],
+    ['FAILED', 'tried to drain n1'],
+    ['CANCELLED', 'tried to drain n1 (cancelled)'],
+    ['UNRESOLVED', 'tried to drain n1 (result unknown)'],
+    // Skep 0.3.0 recorded this for a node that was drained already.
+    ['SUCCEEDED', 'asked to drain n1, but no change was recorded'],
+  ])('describes a drain that is %s', (outcome, expected) => {
+    expect(summarize('drainNodes', { outcome })).toBe(expected);
+  });
+
+  it('inserts what a user typed as it is', () => {
+    const name = "{node} $& $' {}";
+    expect(summarize('createApiKey', { targets: [{ kind: 'API_KEY', id: 'k', name }] })).toBe(
+      `created the API key ${name}`,
+    );
+    expect(summarize('updateNodeLabels', { changes: [change(`${id}.labels.myKey`, null, name)] })).toBe(
+      `added the label myKey=${name} to n1`,
+    );
+  });
+
+  it('names the cluster of a recovery, and not the ids of its managers', () => {
+    const targets = [{ kind: 'HOST', id: 'h', name: 'n2' }];
+    const changes = [change(`${id}.managers`, [id], [])];
+    expect(summarize('recoverCluster', { targets, changes, clusterName: 'prod' })).toBe(
+      'recovered the cluster prod from n2',
+    );
+  });
 });

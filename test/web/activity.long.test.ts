@@ -44,7 +44,9 @@ describe.skipIf(browserSkipReason)(
       }));
       await rows().filter({ hasText: 'Someone outside Skep' }).first().waitFor();
       await row.getByRole('link', { name: 'Details' }).click();
-      await page.getByRole('heading', { level: 1, name: `Changed the labels of ${node.hostname}` }).waitFor();
+      await page
+        .getByRole('heading', { level: 1, name: `Changed the label zone from a to b on ${node.hostname}` })
+        .waitFor();
       await page
         .getByRole('link', { name: /^Record/ })
         .first()

@@ -16,7 +16,9 @@ export const AuditFilter = builder.inputType('AuditFilter', {
     actor: t.id({ description: 'Id or name of a key, user or host.' }),
     action: t.string({ description: 'A value of `AuditAction`.' }),
     actions: t.field({ type: [getActionEnum()], description: 'Any of these actions.' }),
-    outcome: t.string(),
+    outcome: t.string({
+      description: 'The final state of an operation, such as SUCCEEDED, in any letter case.',
+    }),
     phase: t.field({ type: [AuditPhase] }),
     target: t.id({
       description:

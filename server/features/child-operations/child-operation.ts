@@ -2,6 +2,7 @@
 // found by its idempotency key after a restart.
 import { hash } from 'node:crypto';
 import { isFinal } from '../../../shared/operation-states.ts';
+import { formatStepReason } from '../../../shared/step-reason.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { GuardName, Operation } from '../../operations/operation.ts';
@@ -38,17 +39,6 @@ const toIdempotencyKey = ({ id }: Operation, key: string): string => {
   return fullKey.length <= maxKeyLength ? fullKey : `${id}:${hash('sha256', key)}`;
 };
 
-const parentNouns: Readonly<Record<string, string>> = {
-  undoOperation: 'undo',
-  rebuildCluster: 'rebuild',
-  replaceHost: 'replacement',
-};
-
-const formatChildReason = ({ id, action, reason }: Operation): string => {
-  const parent = `${parentNouns[action] ?? 'fleet'} ${id}`;
-  return (reason === null ? parent : `${parent}: ${reason}`).slice(0, maxReasonLength);
-};
-
 /** Finds the child that an earlier process or attempt requested. Returns null if it was never recorded. */
 export const findExistingChild = (
   operations: Operations,
@@ -83,7 +73,7 @@ export const startChild = async (operations: Operations, run: Run, step: ChildSt
   const request = operations
     .perform(getRequester(parent), step.mutation, {
       ...step.input,
-      reason: formatChildReason(parent),
+      reason: formatStepReason(parent).slice(0, maxReasonLength),
       idempotencyKey,
       override,
       waitSeconds: queueSeconds,

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { scrubSecrets } from '../../../shared/secrets.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import type { Operation, Target } from '../../operations/operation.ts';
+import type { Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
@@ -24,15 +24,6 @@ import { warnAboutSkippedHosts } from './skipped-hosts.ts';
 import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
 
 const inputSchema = z.object({ document: z.string().min(1), stacks: stackFilesInputSchema });
-
-/**
- * Returns the ids of the child operations that an applyFleet has started, in order. Other operations have
- * none.
- */
-export const getChildOperationIds = ({ action, plan }: Operation): string[] =>
-  action === 'applyFleet' && plan != null
-    ? Object.values((plan as ApplyPlan).begun).flatMap(({ id }) => id ?? [])
-    : [];
 
 /**
  * Prevents concurrent applies to one cluster. The key uses the name, because the cluster may not exist yet.

@@ -34,8 +34,8 @@ export const OperationTargetRef = builder.objectRef<Target>('OperationTarget').i
 });
 
 /** Steps that earlier versions stored name their operation only in the detail. */
-const parseOlderStepOperationId = ({ detail }: Step): string | null =>
-  /^operation (\S+)$/.exec(detail ?? '')?.[1] ?? null;
+export const getChildOperationId = ({ childOperationId, detail }: Step): string | null =>
+  childOperationId ?? /^operation (\S+)$/.exec(detail ?? '')?.[1] ?? null;
 
 const StepRef = builder.objectRef<Step>('OperationStep').implement({
   description: 'One step of an operation.',
@@ -57,7 +57,7 @@ const StepRef = builder.objectRef<Step>('OperationStep').implement({
     childOperationId: t.id({
       nullable: true,
       description: 'The operation that does the work of this step, as in `applyFleet` and `undoOperation`.',
-      resolve: (step) => step.childOperationId ?? parseOlderStepOperationId(step),
+      resolve: getChildOperationId,
     }),
     startedAt: t.field({ type: 'DateTime', resolve: ({ startedAt }) => new Date(startedAt) }),
     endedAt: t.field({

@@ -68,5 +68,6 @@ export const retireHost = async (
     // The agent could connect at any moment, so it is locked out first.
     if (!host.revokedAt) await revokeHost(deps, hostId, operationId);
     await hosts.remove(hostId, { operationId });
+    run.changed(nodeId, [{ path: 'host', old: host.name, new: null }]);
   });
 };

@@ -152,6 +152,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
       if (!hasStarted) authorizeJoinRole(deps, run.operation.actor, plan);
       return joinNewNode(run, plan, requested, nodeId);
     }
+    target.memberNodeId = nodeId;
     const isChanged = await updateMember(deps, run, plan, { host, requested, nodeId });
     await waitUntilReady(run, plan, host.id, nodeId);
     if (!isChanged) markUnchanged(run, target);

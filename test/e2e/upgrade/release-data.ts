@@ -24,6 +24,7 @@ import {
 } from '../../support/releases.ts';
 import { runServerCommand } from '../../support/server-command.ts';
 import { subscribeSse } from '../../support/sse.ts';
+import { findUnreadableSummaries, readSummaries } from '../../support/summaries.ts';
 import { until } from '../../support/until.ts';
 import { testReleaseAccess } from './release-access.ts';
 import { testReleaseTeam } from './release-team.ts';
@@ -119,6 +120,12 @@ export const testReleaseData = (
   it('has the complete audit log', async () => {
     await expectAuditLogIntact(graphql, name);
     expect(await readAudit(graphql, { action: 'restored' })).toEqual([]);
+  });
+
+  it('has a readable sentence for each record', async () => {
+    const records = await readSummaries(graphql);
+    expect(records.map(({ summary }) => summary)).toContainEqual(expect.stringMatching(/^added the label /));
+    expect(findUnreadableSummaries(records)).toEqual([]);
   });
 
   it('reports who changed the nodes, from its audit log and its open maintenance', async () => {

@@ -1,22 +1,19 @@
 // A row on the Activity page. It expands to show what changed and offers to undo it.
 
 import { Fragment, type ReactNode, useState } from 'react';
-import {
-  describeRecord,
-  formatActor,
-  formatRecordActor,
-  summarizeRecord,
-} from '../../../shared/activity/describe-record.ts';
+import { Link } from 'wouter';
+import { formatActor, formatRecordActor } from '../../../shared/activity/describe-record.ts';
 import { describeAction } from '../../../shared/activity/verbs.ts';
+import { getOwnReason } from '../../../shared/step-reason.ts';
 import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { FailureText } from '../ui/failure-text.tsx';
 import { capitalize, formatDateTime, formatDuration } from '../ui/format.ts';
 import { State, type StateName } from '../ui/state.tsx';
+import { foldSteps } from './fold-steps.ts';
 import { describeOutage, getOutageKey, mergeByTime, type Outage } from './outages.tsx';
 import { RecordChanges } from './record-changes.tsx';
 import { canUndo, UndoButton } from './undo.tsx';
-import { foldUndoSteps } from './undo-steps.ts';
 import type { AuditRecord } from './use-audit-log.ts';
 
 const timeFormat = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit' });
@@ -73,10 +70,10 @@ const RecordState = ({ record: { phase, outcome } }: { record: AuditRecord }) =>
   return <span className="quiet">{phase === 'OBSERVED' ? 'Seen' : 'Done'}</span>;
 };
 
-/** @param steps the records of an undo's steps, which have its changes. */
+/** @param steps the records of its steps, which have its changes. */
 const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonly AuditRecord[] }) => {
-  const { seq, at, reason, actor, outcome, failure, operationId, durationMs } = record;
-  const { text, values } = summarizeRecord(record);
+  const { seq, at, actor, outcome, failure, operationId, durationMs } = record;
+  const { text, values } = record.summaryParts;
   const hasExecuted = outcome === 'SUCCEEDED' || outcome === 'FAILED';
   return (
     <ExpandableRow
@@ -84,7 +81,7 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
       at={at}
       summary={capitalize(text)}
       values={values}
-      reason={reason}
+      reason={getOwnReason(record)}
       actorLabel={formatRecordActor(record)}
       state={<RecordState record={record} />}
     >
@@ -93,15 +90,21 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
           <FailureText failure={failure} />
         </div>
       )}
-      {[record, ...steps].map((done) => (
-        <RecordChanges key={done.seq} record={done} />
+      <RecordChanges record={record} />
+      {steps.map((step) => (
+        <Fragment key={step.seq}>
+          <p data-step={step.action}>
+            <Link href={`/activity/${step.operationId}`}>{capitalize(step.summary)}</Link>
+          </p>
+          <RecordChanges record={step} />
+        </Fragment>
       ))}
       <div className="acts">
         {hasExecuted && operationId && canUndo(record) && (
           <UndoButton
             id={operationId}
             place={{ cluster: record.cluster?.id, stack: record.stack }}
-            description={`This undoes what ${formatActor(actor)} did: ${describeRecord(record)}.`}
+            description={`This undoes what ${formatActor(actor)} did: ${record.summary}.`}
           />
         )}
         <LinkButton href={operationId ? `/activity/${operationId}` : `/activity/${seq}`}>Details</LinkButton>
@@ -112,13 +115,13 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
 };
 
 export const ActiveOperationRow = ({ running }: { running: RunningOperationPartsFragment }) => {
-  const { id, action, startedAt, actor, targets, progress, reason } = running;
+  const { id, action, startedAt, actor, targets, progress } = running;
   return (
     <ExpandableRow
       id={id}
       at={startedAt}
       summary={capitalize(describeAction(action, targets, 'doing'))}
-      reason={reason}
+      reason={getOwnReason(running)}
       actorLabel={formatActor(actor)}
       state={<State is="busy">{progress ? `${progress.done} of ${progress.total}` : 'In progress'}</State>}
     >
@@ -159,7 +162,7 @@ export const HistoryRows = ({
   records: readonly AuditRecord[];
   outages?: readonly Outage[];
 }) =>
-  mergeByTime(foldUndoSteps(records), outages).map((item, index, items) => {
+  mergeByTime(foldSteps(records), outages).map((item, index, items) => {
     const day = formatDay(item.at);
     const previous = items[index - 1];
     return (

@@ -15,6 +15,8 @@ import { Page } from '../ui/page.tsx';
 import { useQueryParam } from '../ui/use-query-param.ts';
 import { ActiveOperationRow, formatDay, HistoryRows } from './activity-row.tsx';
 import { DateFilter } from './date-filter.tsx';
+import { formatFilterLabel } from './filter-label.ts';
+import { foldSteps, withoutStepsOf } from './fold-steps.ts';
 import { describeOutage, useOutages } from './outages.tsx';
 import { getSearchText } from './search-text.ts';
 import { type AuditRecord, useAuditLog } from './use-audit-log.ts';
@@ -106,14 +108,15 @@ export default () => {
       (text.trim() === '' || matchesQuery(getSearchText(record), text)),
   );
   const needsMore =
-    hasRecords && visibleRecords.length < minVisibleRows && records.length < maxAutoLoadedRecords;
+    hasRecords && foldSteps(visibleRecords).length < minVisibleRows && records.length < maxAutoLoadedRecords;
   useEffect(() => {
     if (!isLoading && needsMore && errors.length === 0) more();
   }, [isLoading, needsMore, errors.length, more]);
   const hasDates = search.has('from') || search.has('to');
   const objectId = search.get('target') ?? search.get('machine');
-  const activeOperations =
-    isSearching || objectId !== null || search.has('to') ? [] : (running.data?.operations.edges ?? []);
+  const showsOpen = !isSearching && objectId === null && !search.has('to');
+  const open = (showsOpen && running.data?.operations.edges.map(({ node }) => node)) || [];
+  const activeOperations = withoutStepsOf(open, open);
   const activeFilters = filterParams.filter((name) => !/^(cluster|from|to)$/.test(name) && search.has(name));
   const oldest = records.at(-1);
   const { outages, hasMore: hasMoreOutages } = useOutages(
@@ -188,19 +191,22 @@ export default () => {
           onChange={(id) => setGroupId(id || null)}
         />
         <DateFilter />
-        {activeFilters.length > 0 && (
+        {activeFilters[0] && (
           <Button icon="close" onClick={() => setSearch({})}>
-            Only one {activeFilters[0] === 'target' ? 'object' : activeFilters[0]}
+            {formatFilterLabel(activeFilters[0], search.get(activeFilters[0]) ?? '', records)}
           </Button>
         )}
       </search>
       <ErrorList errors={errors} onRetry={reload} />
       <div className="history">
         {activeOperations.length > 0 && <h2>Now</h2>}
-        {activeOperations.map(({ node }) => (
+        {activeOperations.map((node) => (
           <ActiveOperationRow key={node.id} running={node} />
         ))}
-        <HistoryRows records={visibleRecords} outages={visibleOutages} />
+        <HistoryRows
+          records={activeFilters.length > 0 ? visibleRecords : withoutStepsOf(open, visibleRecords)}
+          outages={visibleOutages}
+        />
       </div>
       {isLoading && records.length === 0 && <Loading what="the activity" />}
       {!isLoading && visibleRecords.length + visibleOutages.length === 0 && errors.length === 0 && (

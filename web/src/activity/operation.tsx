@@ -5,6 +5,7 @@ import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { describeAction } from '../../../shared/activity/verbs.ts';
 import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { isFinal, isProgressMisleading } from '../../../shared/operation-states.ts';
+import { getOwnReason } from '../../../shared/step-reason.ts';
 import {
   OperationPageDocument,
   type OperationPageQuery,
@@ -43,16 +44,8 @@ const stateNames: Readonly<Record<string, StateName>> = {
 };
 const toStateName = (state: string): StateName => stateNames[state] ?? 'busy';
 
-const formatOperationTitle = ({
-  action,
-  state,
-  targets,
-}: Pick<Operation, 'action' | 'state' | 'targets'>): string => {
-  if (state === 'SUCCEEDED') return capitalize(describeAction(action, targets, 'done'));
-  return isFinal(state)
-    ? `Tried to ${describeAction(action, targets, 'base')}`
-    : capitalize(describeAction(action, targets, 'doing'));
-};
+const formatOperationTitle = ({ action, state, targets, summaryParts }: Operation): string =>
+  capitalize(isFinal(state) ? summaryParts.text : describeAction(action, targets, 'doing'));
 
 /**
  * Links to the step's child operation, if any. Each part of a fleet document runs as a separate operation.
@@ -132,13 +125,13 @@ const Steps = ({ operation }: { operation: Operation }) => {
 };
 
 const OperationButtons = ({ operation }: { operation: Operation }) => {
-  const { id, action, targets, state, actor } = operation;
+  const { id, summaryParts, state, actor } = operation;
   if (isFinal(state))
     return canUndo(operation) && (state === 'SUCCEEDED' || state === 'FAILED') ? (
       <UndoButton
         id={id}
         place={{ cluster: operation.cluster?.id, stack: operation.stack }}
-        description={`This undoes what ${formatActor(actor)} did: ${describeAction(action, targets, 'done')}.`}
+        description={`This undoes what ${formatActor(actor)} did: ${summaryParts.text}.`}
       />
     ) : null;
   return <StopButton operation={operation} />;
@@ -200,8 +193,8 @@ export const OperationPage = ({ id }: { id: string }) => {
         <ErrorList errors={errors} onRetry={reload} />
       </Page>
     );
-  const { state, actor, startedAt, endedAt, reason, progress, failure, guards, warnings, overrides } =
-    operation;
+  const { state, actor, startedAt, endedAt, progress, failure, guards, warnings, overrides } = operation;
+  const reason = getOwnReason(operation);
   const otherFailures = listOtherFailedTargets(operation);
   const clusterId = operation.cluster?.id;
   // The failure of a refusal already states the safety checks that were not overridden. A warning can repeat one.
@@ -226,6 +219,11 @@ export const OperationPage = ({ id }: { id: string }) => {
           . By {formatActor(actor)}, <Timestamp at={startedAt} />
           {durationMs !== null && `, took ${formatDuration(durationMs)}`}
           {reason && `: “${reason}”`}
+          {operation.parentOperationId && (
+            <>
+              . A step of <Link href={`/activity/${operation.parentOperationId}`}>another operation</Link>
+            </>
+          )}
         </>
       }
       actions={<OperationButtons operation={operation} />}
@@ -274,9 +272,7 @@ export const OperationPage = ({ id }: { id: string }) => {
             {operation.children.map((child) => (
               <li key={child.id}>
                 <State is={toStateName(child.state)}>{''}</State>
-                <Link href={`/activity/${child.id}`}>
-                  {formatOperationTitle({ ...child, targets: child.targets as Operation['targets'] })}
-                </Link>
+                <Link href={`/activity/${child.id}`}>{capitalize(child.summary)}</Link>
               </li>
             ))}
           </ul>

@@ -5,9 +5,9 @@ import { isChange } from '../../../shared/activity/describe-record.ts';
 import { RecentDocument, RunningDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
+import { foldSteps, withoutStepsOf } from './fold-steps.ts';
 import { getOutageKey, mergeByTime, OutageText, useOutages } from './outages.tsx';
 import { ChangeRow, CompletedRow, RunningRow } from './rows.tsx';
-import { foldUndoSteps } from './undo-steps.ts';
 
 const maxRows = 8;
 
@@ -16,8 +16,9 @@ export const RecentChanges = ({ cluster }: { cluster: string | null }) => {
   const running = useLiveQuery(RunningDocument, { cluster }, { topics: ['operation'] });
   const records = recent.data?.auditLog.edges.map(({ node }) => node).filter(isChange) ?? [];
   const { outages } = useOutages({ cluster, first: maxRows });
-  const items = mergeByTime(foldUndoSteps(records), outages).slice(0, maxRows);
-  const activeOperations = running.data?.operations.edges.map(({ node }) => node) ?? [];
+  const open = running.data?.operations.edges.map(({ node }) => node) ?? [];
+  const activeOperations = withoutStepsOf(open, open);
+  const items = mergeByTime(foldSteps(withoutStepsOf(open, records)), outages).slice(0, maxRows);
   if (items.length + activeOperations.length === 0) return null;
   return (
     <Section title="Recent changes" end={<Link href="/activity">All activity</Link>}>

@@ -4,7 +4,7 @@ import { type CompletedAction, groupChangesByTarget } from '../../../shared/acti
 import { formatEnum } from '../ui/format.ts';
 import { ValueChanges } from '../versions/diff.tsx';
 
-export const RecordChanges = ({ record }: { record: CompletedAction }) =>
+export const RecordChanges = ({ record }: { record: Omit<CompletedAction, 'input'> }) =>
   groupChangesByTarget(record).map(({ target, lifecycle, changes, isRolledBack }) => (
     <div key={`${target?.id} ${target?.name}`} className="changed-object" data-changed={target?.name}>
       {target && (

@@ -1,7 +1,7 @@
 // The page of an audit record, with all of its fields.
 
 import { Link } from 'wouter';
-import { describeRecord, formatRecordActor } from '../../../shared/activity/describe-record.ts';
+import { formatRecordActor } from '../../../shared/activity/describe-record.ts';
 import { RecordPageDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
@@ -36,7 +36,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
     <Page
       title={`Record ${seq}`}
       breadcrumbs={path}
-      text={`${formatRecordActor(record)} ${describeRecord(record)}${reason ? `: “${reason}”` : ''}`}
+      text={`${formatRecordActor(record)} ${record.summary}${reason ? `: “${reason}”` : ''}`}
       actions={
         <>
           {seq > 1 && <LinkButton href={`/activity/${seq - 1}`}>Previous</LinkButton>}

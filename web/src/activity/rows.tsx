@@ -1,8 +1,8 @@
 // List rows that describe a change as a sentence with time, actor, action and reason.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
-import { describeRecord, formatActor, formatRecordActor } from '../../../shared/activity/describe-record.ts';
-import { describeAction } from '../../../shared/activity/verbs.ts';
+import { formatActor, formatRecordActor } from '../../../shared/activity/describe-record.ts';
+import { getOwnReason } from '../../../shared/step-reason.ts';
 import type { AuditRecordPartsFragment, RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { State } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
@@ -33,23 +33,27 @@ export const ChangeRow = ({
 );
 
 export const RunningRow = ({ running }: { running: RunningOperationPartsFragment }) => {
-  const { id, action, actor, targets, progress, reason, startedAt } = running;
+  const { id, summary, actor, progress, startedAt } = running;
   return (
     <ChangeRow
       at={startedAt}
-      reason={reason}
+      reason={getOwnReason(running)}
       end={<State is="busy">{progress ? `${progress.done} of ${progress.total}` : 'In progress'}</State>}
     >
-      {formatActor(actor)} is <Link href={`/activity/${id}`}>{describeAction(action, targets, 'doing')}</Link>
+      {formatActor(actor)} <Link href={`/activity/${id}`}>{summary}</Link>
     </ChangeRow>
   );
 };
 
 export const CompletedRow = ({ record }: { record: AuditRecordPartsFragment }) => {
-  const { seq, at, reason, operationId } = record;
+  const { seq, at, summary, operationId } = record;
   return (
-    <ChangeRow at={at} reason={reason} end={<Link href={`/activity/${operationId ?? seq}`}>Details</Link>}>
-      {formatRecordActor(record)} {describeRecord(record)}
+    <ChangeRow
+      at={at}
+      reason={getOwnReason(record)}
+      end={<Link href={`/activity/${operationId ?? seq}`}>Details</Link>}
+    >
+      {formatRecordActor(record)} {summary}
     </ChangeRow>
   );
 };

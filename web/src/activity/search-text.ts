@@ -1,5 +1,5 @@
 // The text in which Activity searches: all that an expanded row shows, not only its summary.
-import { describeRecord, formatRecordActor } from '../../../shared/activity/describe-record.ts';
+import { formatRecordActor } from '../../../shared/activity/describe-record.ts';
 import { groupChangesByTarget } from '../../../shared/activity/target-changes.ts';
 import { formatValueChange } from '../../../shared/activity/value-changes.ts';
 import type { AuditRecord } from './use-audit-log.ts';
@@ -18,7 +18,7 @@ export const getSearchText = (record: AuditRecord): string => {
         record.action,
         record.failure?.message,
       ],
-      describeRecord(record, 'full'),
+      record.summary,
       ...record.targets.map(({ name }) => name),
       ...groupChangesByTarget(record).flatMap(({ changes }) => changes.map(formatValueChange)),
     ].join(' ');

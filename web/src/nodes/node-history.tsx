@@ -5,8 +5,8 @@ import {
   NodeHistoryDocument,
   type NodeHistoryQuery,
 } from '../../generated/documents.ts';
+import { foldSteps } from '../activity/fold-steps.ts';
 import { ChangeRow, CompletedRow } from '../activity/rows.tsx';
-import { foldUndoSteps } from '../activity/undo-steps.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { formatEnum } from '../ui/format.ts';
 import { Section } from '../ui/page.tsx';
@@ -51,7 +51,7 @@ export const MachineHistory = ({
     ...new Map([...nodeRecords, ...hostRecords].map((record) => [record.seq, record])).values(),
   ];
   const rows = [
-    ...foldUndoSteps(records).map((record) => ({
+    ...foldSteps(records).map((record) => ({
       at: record.at,
       row: <CompletedRow key={record.seq} record={record} />,
     })),

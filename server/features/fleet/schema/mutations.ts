@@ -1,9 +1,7 @@
-// The fleet mutations, and the field that lists the child operations of an apply.
-import { builder, withPermission } from '../../../graphql/builder.ts';
-import { OperationRef } from '../../../operations/schema/operation.ts';
+// The fleet mutations.
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { FleetStackInput } from '../../stacks/schema/inputs.ts';
-import { applyFleetMutation, getChildOperationIds } from '../apply.ts';
+import { applyFleetMutation } from '../apply.ts';
 import { forgetFleetMutation } from '../forget.ts';
 
 operationMutation(applyFleetMutation, {
@@ -22,17 +20,3 @@ operationMutation(forgetFleetMutation, {
     'Forgets a cluster’s fleet document, so that Skep no longer reports drift. The cluster does not change. NOT_FOUND: there is no document.',
   fields: (t) => ({ cluster: t.id({ required: true }) }),
 });
-
-builder.objectField(OperationRef, 'children', (t) =>
-  t.field({
-    type: [OperationRef],
-    ...withPermission(
-      'operation:read',
-      'The operations that `applyFleet` started, in order. Empty for other operations and in events; to get them, query the operation by id.',
-    ),
-    resolve: async (operation, _, { operations }) => {
-      const found = await Promise.all(getChildOperationIds(operation).map((id) => operations.find(id)));
-      return found.filter((child) => child !== null);
-    },
-  }),
-);

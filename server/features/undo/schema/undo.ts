@@ -3,6 +3,7 @@ import { AuditRecordRef } from '../../../audit/schema/record.ts';
 import { builder } from '../../../graphql/builder.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { payloadMutation } from '../../../operations/schema/operation-mutation.ts';
+import { findParent } from '../../child-operations/schema/parents.ts';
 import type { UndoPlan } from '../undo.ts';
 import { undoOperationMutation } from '../undo.ts';
 
@@ -28,14 +29,11 @@ builder.objectField(AuditRecordRef, 'undoOperationId', (t) =>
   t.id({
     nullable: true,
     description: 'The undo that made this change as one of its steps. The undo has a record of its own.',
-    resolve: async ({ operationId, reason }, _, { operations }) => {
-      // Callers can imitate a step's reason and key, so only the plan of the undo is trusted.
-      if (operationId === null || !reason?.startsWith('undo ')) return null;
-      const [parentId] = (await operations.find(operationId))?.idempotencyKey?.split(':') ?? [];
-      const parent = parentId ? await operations.find(parentId) : null;
-      if (parent?.action !== 'undoOperation') return null;
-      const steps = Object.values(getUndoPlan(parent)?.begun ?? {});
-      return steps.some(({ id }) => id === operationId) ? parent.id : null;
+    deprecationReason:
+      'Use `parentOperationId`, which also covers fleet documents, rebuilds and replacements.',
+    resolve: async (row, _, context) => {
+      const parent = await findParent(context, row);
+      return parent?.action === 'undoOperation' ? parent.id : null;
     },
   }),
 );

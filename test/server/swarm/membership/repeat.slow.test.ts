@@ -133,7 +133,7 @@ describe('repeated commands and renamed machines (SIMULATED engines)', () => {
       err: 'Nothing changed.\n',
     });
     expect((await skep('audit --summary')).out).toContain(
-      `asked to change the availability of ${name(worker)}, which changed nothing`,
+      `asked to pause ${name(worker)}, which changed nothing`,
     );
   });
 

@@ -1,0 +1,128 @@
+// The fields `summary` and `summaryParts`. Sentences are made on reading, from what the caller may see.
+import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
+import {
+  type DescribedRecord,
+  describeRecord,
+  summarizeRecord,
+} from '../../../shared/activity/describe-record.ts';
+import { isId, type Request, type Target } from '../../../shared/activity/phrase.ts';
+import { usesInput } from '../../../shared/activity/verbs.ts';
+import { isObject } from '../../../shared/json.ts';
+import { builder } from '../../graphql/builder.ts';
+import type { Context } from '../../graphql/context.ts';
+import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
+import { AuditRecordRef } from './record.ts';
+import { seesAllRecords } from './visible-records.ts';
+
+type Intent = Pick<Row, 'action' | 'clusterId' | 'targetsJson' | 'inputJson'>;
+
+const readIntent = async ({ db }: Context, operationId: string): Promise<Intent | undefined> => {
+  const [intent] = await db.sql.all<Intent>(
+    `SELECT "action", "clusterId", "targetsJson", "inputJson" FROM "AuditRecord" WHERE "operationId" = ? AND "phase" = 'INTENT'`,
+    [operationId],
+  );
+  return intent;
+};
+
+const getVisibleInput = (context: Context, intent: Intent | undefined): Request['input'] => {
+  const input = intent && seesAllRecords(context, intent.clusterId) && parseRedactedInput(intent);
+  return isObject(input) ? input : undefined;
+};
+
+const getClusterName = ({ clusters }: Context, clusterId: string | null): string | undefined =>
+  clusterId === null ? undefined : clusters.find(clusterId)?.name;
+
+/** The console asks for logs by id, and their record has only what was asked for. */
+const withServiceName = ({ state }: Context, clusterId: string | null, target: Target): Target => {
+  if (clusterId === null || target.kind !== 'SERVICE' || !isId(target.name)) return target;
+  return {
+    ...target,
+    name: state.services(clusterId).find(({ id }) => id === target.name)?.name ?? target.name,
+  };
+};
+
+/** A cancellation, an undo and a control of a maintenance have the cluster and the stacks of their operation. */
+const findRelated = async (
+  context: Context,
+  clusterId: string | null,
+  { action, targets, input }: Request,
+): Promise<Request | undefined> => {
+  const id = action === 'undoOperation' ? input?.id : targets.find(({ kind }) => kind === 'OPERATION')?.id;
+  const intent = typeof id === 'string' ? await readIntent(context, id) : undefined;
+  if (intent?.clusterId !== clusterId) return undefined;
+  return {
+    action: intent.action,
+    targets: JSON.parse(intent.targetsJson),
+    input: usesInput(intent.action) ? getVisibleInput(context, intent) : undefined,
+    clusterName: getClusterName(context, clusterId),
+  };
+};
+
+/**
+ * Adds what only other records know. The intent is missing once it was archived; the sentence is then less exact.
+ * @param operationId its intent has the input, unless the record has one itself.
+ */
+export const completeRecord = async (
+  context: Context,
+  record: DescribedRecord,
+  { clusterId, operationId }: { clusterId: string | null; operationId: string | null },
+): Promise<DescribedRecord> => {
+  const needsIntent = usesInput(record.action) || record.action === 'initCluster';
+  const intent =
+    needsIntent && !record.input && operationId !== null ? await readIntent(context, operationId) : undefined;
+  const request = {
+    ...record,
+    input: record.input ?? getVisibleInput(context, intent),
+    clusterName: getClusterName(context, clusterId),
+  };
+  return { ...request, related: await findRelated(context, clusterId, request) };
+};
+
+const toDescribedRecord = (row: Row, context: Context): Promise<DescribedRecord> => {
+  const { phase, action, outcome, clusterId, failureJson } = row;
+  const targets: Target[] = JSON.parse(row.targetsJson);
+  const record = {
+    phase,
+    action,
+    outcome,
+    targets:
+      phase === 'ACCESS' ? targets.map((target) => withServiceName(context, clusterId, target)) : targets,
+    changes: parseRedactedJson<DescribedRecord['changes']>(row.changesJson),
+    // A sentence takes from the failure only whether a target was rolled back.
+    failure: failureJson === null ? null : JSON.parse(failureJson),
+    input: phase === 'DENIED' || usesInput(action) ? getVisibleInput(context, row) : undefined,
+  };
+  return completeRecord(context, record, row);
+};
+
+export const SummaryPartsRef = builder.objectRef<DescribedRecord>('SummaryParts').implement({
+  description: 'The parts of a `summary`, for a client that shows the outcome itself.',
+  fields: (t) => ({
+    text: t.string({
+      description: 'For example `deployed shop`, or `tried to drain web-1`.',
+      resolve: (record) => summarizeRecord(record).text,
+    }),
+    values: t.string({
+      description: 'The most important old and new values, such as `web shop:1 → shop:2`. Can be empty.',
+      resolve: (record) => summarizeRecord(record).values,
+    }),
+    allValues: t.string({
+      description: 'The same without omissions.',
+      resolve: (record) => summarizeRecord(record, 'full').values,
+    }),
+  }),
+});
+
+export const summaryDescription =
+  'What happened to what, without the actor: `drained web-1`, `tried to drain web-1 (refused)`. For people; the wording can change. It is plain text, and can contain what users typed.';
+
+builder.objectFields(AuditRecordRef, (t) => ({
+  summary: t.string({
+    description: summaryDescription,
+    resolve: async (row, _, context) => describeRecord(await toDescribedRecord(row, context)),
+  }),
+  summaryParts: t.field({
+    type: SummaryPartsRef,
+    resolve: (row, _, context) => toDescribedRecord(row, context),
+  }),
+}));

@@ -1,0 +1,2 @@
+// The GraphQL schema for the steps of an operation.
+import './schema/parents.ts';

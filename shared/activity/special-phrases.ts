@@ -1,0 +1,158 @@
+// The phrases that need more than the names of their targets.
+import { formatEnum } from '../wording.ts';
+import {
+  fillTargets,
+  fillTemplate,
+  formatTargetNames,
+  getInputText,
+  inferStackName,
+  isId,
+  type Phrase,
+  type Request,
+} from './phrase.ts';
+
+export const availabilityVerbs: ReadonlyMap<unknown, string> = new Map([
+  ['ACTIVE', 'activate'],
+  ['PAUSE', 'pause'],
+  ['DRAIN', 'drain'],
+]);
+
+export const setAvailability: Phrase = (request) =>
+  fillTargets(
+    `${availabilityVerbs.get(request.input?.availability) ?? 'change the availability of'} {node}`,
+    request,
+  );
+
+export const join: Phrase = (request) => {
+  const { role, availability } = request.input ?? {};
+  const state = availability === 'DRAIN' ? 'drained ' : availability === 'PAUSE' ? 'paused ' : '';
+  const noun = role === 'MANAGER' ? 'manager' : 'worker';
+  const joined = fillTargets('join {host} to the swarm', request);
+  // The input of a denial has only its count.
+  if (!request.input || 'count' in request.input) return joined;
+  return `${joined} as ${request.targets.length > 1 ? `${state}${noun}s` : `a ${state}${noun}`}`;
+};
+
+export const withForce =
+  (template: string): Phrase =>
+  (request) =>
+    `${fillTargets(template, request)}${request.input?.force === true ? ' by force' : ''}`;
+
+export const withNewName =
+  (template: string, preposition: string): Phrase =>
+  (request) => {
+    const name = getInputText(request, 'name');
+    const isNew = name !== undefined && name !== request.targets[0]?.name;
+    return `${fillTargets(template, request)}${isNew ? ` ${preposition} ${name}` : ''}`;
+  };
+
+export const withStack =
+  (template: string): Phrase =>
+  ({ targets }) =>
+    fillTemplate(template, inferStackName(targets));
+
+const getClusterName = (request: Request): string => {
+  const clusters = request.targets.filter(({ kind }) => kind === 'CLUSTER');
+  return formatTargetNames(clusters) || (request.clusterName ?? '');
+};
+
+const withClusterName = (phrase: string, preposition: string, name: string | undefined): string =>
+  name && !isId(name) ? `${phrase} ${preposition} ${name}` : phrase;
+
+/** The target is named `worker of prod`. */
+export const withJoinToken =
+  (verb: string): Phrase =>
+  ({ targets, clusterName }) => {
+    const [, role, name = clusterName] = /^(worker|manager) of (.*)$/s.exec(targets[0]?.name ?? '') ?? [];
+    return withClusterName(`${verb} ${role ? `the ${role}` : 'a'} join token`, 'of', name);
+  };
+
+/** The target is named `unlock key of prod`. */
+export const withUnlockKey =
+  (verb: string): Phrase =>
+  ({ targets }) =>
+    withClusterName(`${verb} the unlock key`, 'of', targets[0]?.name.replace(/^unlock key of /, ''));
+
+/** The targets of its steps are the hosts. The cluster may have been renamed or forgotten since. */
+export const dissolve: Phrase = (request) => {
+  const hosts = formatTargetNames(request.targets.filter(({ kind }) => kind === 'HOST'));
+  const name = getClusterName(request);
+  if (name === '' && hosts !== '') return `shut down the swarm of ${hosts}`;
+  return fillTemplate('shut down {the cluster}', name);
+};
+
+export const recover: Phrase = (request) =>
+  `recover the cluster ${request.clusterName ? `${request.clusterName} ` : ''}${fillTargets('from {host}', request)}`;
+
+/** Once it has begun, its last target is named `take over the name, … of prod`. */
+export const rebuild: Phrase = ({ targets }) => {
+  const lost = targets.slice(-1).map((target) => ({
+    ...target,
+    name: target.name.replace(/^take over the name.*? of /, ''),
+  }));
+  return fillTargets('rebuild {the cluster}', { targets: lost });
+};
+
+export const applyFleet: Phrase = (request) => {
+  // The targets of a document that was planned are its steps.
+  const named = request.targets.filter(({ name }) => !name.includes(' '));
+  return withClusterName('apply a fleet document', 'to', getClusterName({ ...request, targets: named }));
+};
+
+export const rebalance: Phrase = (request) =>
+  request.targets.length > 0
+    ? fillTargets('rebalance {service}', request)
+    : fillTemplate('rebalance {the cluster}', getClusterName(request));
+
+export const replaceHost: Phrase = ({ targets: [old, replacement] }) =>
+  [
+    fillTargets('replace {the host}', { targets: old ? [old] : [] }),
+    formatTargetNames(replacement ? [replacement] : []),
+  ]
+    .filter(Boolean)
+    .join(' with ');
+
+export const controlMaintenance =
+  (verb: string): Phrase =>
+  ({ targets, related }) => {
+    const nodes = formatTargetNames(targets) || formatTargetNames(related?.targets ?? []);
+    return `${verb} the maintenance${nodes && ` of ${nodes}`}`;
+  };
+
+/** The first target of a rotation that has begun is the new version. */
+export const rotate =
+  (noun: string): Phrase =>
+  ({ targets }) => {
+    const [version, ...others] = targets;
+    const services = others.filter(({ kind }) => kind === 'SERVICE');
+    return version && services.length > 0
+      ? `switch ${formatTargetNames(services)} to the new ${formatEnum(version.kind)} ${version.name}`
+      : fillTargets(`replace {the ${noun}}`, { targets });
+  };
+
+export const withOptionalNames =
+  (phrase: string, preposition: string) =>
+  ({ targets }: Request): string => {
+    const names = formatTargetNames(targets);
+    return names === '' ? phrase : `${phrase} ${preposition} ${names}`;
+  };
+
+export const withSilence =
+  (prefix: string, fallback: string): Phrase =>
+  ({ targets }) => {
+    const names = formatTargetNames(targets);
+    return names === '' ? fallback : `${prefix} “${names}”`;
+  };
+
+/** Says `disable` or `enable` if the request does nothing else. */
+export const updateOrSwitch =
+  (noun: string, reference: string): Phrase =>
+  (request) => {
+    const [entry, ...others] = Object.entries(request.input ?? {}).filter(
+      ([field, value]) => field !== reference && value != null,
+    );
+    const [field, value] = others.length === 0 ? (entry ?? []) : [];
+    const isSwitch = field === 'enabled' || field === 'disabled';
+    const verb = isSwitch ? (value === (field === 'enabled') ? 'enable' : 'disable') : 'change';
+    return fillTargets(`${verb} {the ${noun}}`, request);
+  };

@@ -1,0 +1,29 @@
+// The reason of a step of a fleet document, undo, rebuild or replacement: `undo ID: the reason of the undo`.
+
+const parentNouns: Readonly<Record<string, string>> = {
+  undoOperation: 'undo',
+  rebuildCluster: 'rebuild',
+  replaceHost: 'replacement',
+};
+
+const parentPattern =
+  /^(?:fleet|undo|rebuild|replacement) ([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})(?:: |$)/;
+
+export const formatStepReason = (parent: { id: string; action: string; reason: string | null }): string => {
+  const prefix = `${parentNouns[parent.action] ?? 'fleet'} ${parent.id}`;
+  return parent.reason === null ? prefix : `${prefix}: ${parent.reason}`;
+};
+
+/** A caller can imitate such a reason, so only the parent itself can confirm its steps. */
+export const parseParentId = (reason: string | null): string | undefined =>
+  parentPattern.exec(reason ?? '')?.[1];
+
+/** Returns the reason as the user gave it. */
+export const withoutParentId = (reason: string | null): string | null =>
+  reason?.replace(parentPattern, '') || null;
+
+/** Keeps the whole reason if the server says that it is no step. Servers up to 0.3.0 do not say. */
+export const getOwnReason = (record: {
+  reason: string | null;
+  parentOperationId?: string | null;
+}): string | null => (record.parentOperationId === null ? record.reason : withoutParentId(record.reason));
