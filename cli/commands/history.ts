@@ -50,9 +50,11 @@ const formatDriftWarning = (
   services: string[],
   isNewest: boolean,
 ): string => {
-  if (!isNewest && cause !== 'REMOVE')
-    return `Warning: these services were changed outside the stack file since version ${number}: ${services.join(', ')}. See: skep stack history ${stack} --diff ${number}`;
-  const command = cause === 'REMOVE' ? `services ${stack}` : `rollback ${stack} --to ${number} --dry-run`;
+  // Skep saves an outside change as a version a few seconds later. Only then is there a version to compare with.
+  const compare = isNewest
+    ? `rollback ${stack} --to ${number} --dry-run`
+    : `history ${stack} --diff ${number}`;
+  const command = cause === 'REMOVE' ? `services ${stack}` : compare;
   return `Warning: version ${number} is not what runs now. These services differ: ${services.join(', ')}. See: skep stack ${command}`;
 };
 

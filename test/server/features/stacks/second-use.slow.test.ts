@@ -102,8 +102,14 @@ describe.concurrent(`later changes of a stack, on ${enginesLabel}`, () => {
     await lab.deploy('drift', { web: service('2'), api: service('1') });
     expect(await skep('stack history drift')).toMatchObject({ code: 0, err: '' });
     await lab.perform('rollbackService', { cluster: lab.cluster, service: 'drift_web' });
+    const warning = 'version 2 is not what runs now. These services differ: drift_web.';
+    expect((await skep('stack history drift')).err).toContain(warning);
+    await until(
+      async () => (await lab.listVersions('drift')).length === 3,
+      'the change is saved as a version',
+    );
     expect((await skep('stack history drift')).err).toContain(
-      'version 2 is not what runs now. These services differ: drift_web.',
+      `${warning} See: skep stack history drift --diff 2`,
     );
   });
 
