@@ -17,6 +17,22 @@ export const maxUnusedRecords = 1_000;
 export const hasService = (state: SwarmState, { clusterId, serviceId }: DataRecord): boolean =>
   serviceId !== null && (state.readAt(clusterId).services === null || state.hasService(clusterId, serviceId));
 
+/**
+ * Whether a read of the node may reach another machine than the one with its recorded data. A copy answers alone while
+ * the agent of its original is away, and what it lacks is not gone.
+ */
+export const mayReachCopy = (
+  { hosts, inventory }: Pick<Deps, 'hosts' | 'inventory'>,
+  nodeId: string,
+): boolean => {
+  const readerId = hosts.findByNode(nodeId)?.id;
+  const others = hosts.listByNode(nodeId).filter(({ id, revokedAt }) => id !== readerId && !revokedAt);
+  return others.some(
+    ({ id, status }) =>
+      status === 'CONNECTED' || inventory.listOnNode(nodeId).some(({ hostId }) => hostId === id),
+  );
+};
+
 /** Returns null if Skep knows neither the record's machine nor its service any longer. */
 const followHost = ({ hosts, clusters, state }: Deps, record: DataRecord): DataRecord | null => {
   const known = hosts.find(record.hostId ?? '');

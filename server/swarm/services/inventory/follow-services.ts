@@ -7,8 +7,9 @@ import type { HostResources } from '../../nodes/impact/local-data.ts';
 import { type ResourceDeps, readHostResources } from '../../nodes/impact/read-resources.ts';
 import type { Task } from '../../nodes/tasks.ts';
 import { toCachedImpactService, toImpactTasks } from '../impact-state.ts';
+import { restartsAfterSuccess } from '../kinds/service-kind.ts';
 import type { CachedService, SwarmState } from '../state.ts';
-import { hasService } from './follow-hosts.ts';
+import { hasService, mayReachCopy } from './follow-hosts.ts';
 import {
   type DataHome,
   findHomesInHistory,
@@ -58,7 +59,7 @@ const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examinati
   return readHostResources(
     deps,
     {
-      nodes: [...nodeIds].flatMap((id) => nodes.get(id) ?? []),
+      nodes: [...nodeIds].filter((id) => !mayReachCopy(deps, id)).flatMap((id) => nodes.get(id) ?? []),
       tasks: queried.flatMap(({ service, context, records }) => [
         ...toImpactTasks(context.tasks),
         ...records.map(({ slot }) => ({ serviceId: service.id, slot })),
@@ -142,9 +143,10 @@ export const createServiceFollower = (deps: Deps) => {
     const items = await mapInSlices(due, (service): Examination => {
       const tasks = state.tasks(cluster.id, service.id);
       const spec = toCachedImpactService(service, tasks);
+      const refilledSlots = restartsAfterSuccess(service) ? (service.replicas ?? 0) : 0;
       return {
         service,
-        context: { service: spec, tasks, nodes: cluster.nodes, resources: new Map() },
+        context: { service: spec, tasks, nodes: cluster.nodes, resources: new Map(), refilledSlots },
         newTasks: tasks.filter(({ id }) => started.get(service.id)?.taskIds.has(id) === false),
         records: stored.get(service.id) ?? orphans.filter(({ serviceName }) => serviceName === service.name),
       };

@@ -17,7 +17,7 @@ export type DataHome = LocalData & {
   /** Whether it is network storage. Null if the host did not report it. */
   isShared: boolean | null;
   /**
-   * Where the slot runs instead, and since when. Null while the data is in use or the slot has no task. `isPast`
+   * Where the slot runs instead, and since when. Null while the data is in use or the slot gets no task. `isPast`
    * means that it had already moved when Skep first looked.
    */
   move: { nodeId: string; hostname: string; source: string; at: string; isPast?: true } | null;
@@ -30,6 +30,8 @@ export type HomeContext = {
   tasks: readonly Task[];
   nodes: ReadonlyMap<string, HostedNode>;
   resources: ReadonlyMap<string, HostResources>;
+  /** The number of slots that Docker refills however their tasks end. */
+  refilledSlots?: number;
 };
 
 /** Task history older than this is not used, so that an upgrade does not report long-settled moves. */
@@ -134,8 +136,9 @@ export const findHomesInHistory = (context: HomeContext, now: Date): DataHome[] 
  * as every home stays in use.
  */
 export const updateHomes = (context: HomeContext, homes: readonly DataHome[], now: Date): DataHome[] => {
-  const { service, tasks, nodes, resources } = context;
+  const { service, tasks, nodes, resources, refilledSlots = 0 } = context;
   const places = listCurrentPlaces(context);
+  const filledSlots = new Set(tasks.filter(hasNotEnded).map(({ slot }) => slot));
   const updated = homes.flatMap((home): DataHome[] => {
     const mount = service.mounts.find(({ source, holdsData }) => holdsData && source === home.mount);
     if (!mount) return [];
@@ -144,8 +147,9 @@ export const updateHomes = (context: HomeContext, homes: readonly DataHome[], no
     if (user) return [{ ...user, isShared: user.isShared ?? home.isShared }];
     const elsewhere = places.find((place) => place.slot === home.slot && place.mount === home.mount);
     if (!elsewhere) {
-      const hasTask = tasks.some((task) => task.slot === home.slot && hasNotEnded(task));
-      return [hasTask ? home : { ...home, move: null }];
+      // A read can fall between the end of a task and the creation of its successor.
+      const isInUse = filledSlots.has(home.slot) || filledSlots.size < refilledSlots;
+      return [isInUse ? home : { ...home, move: null }];
     }
     const { nodeId, hostname, source } = elsewhere;
     const isShared = elsewhere.isShared ?? home.isShared ?? isSharedOn(mount, source, resources.get(nodeId));

@@ -1,5 +1,4 @@
 // Reads the volumes of hosts into the inventory, and measures which of them are empty.
-import { listCopies } from '../../../hosts/copies.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -10,6 +9,7 @@ import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { type ResourceDeps, readNodeResources } from '../../nodes/impact/read-resources.ts';
 import type { Task } from '../../nodes/tasks.ts';
 import type { SwarmState } from '../state.ts';
+import { mayReachCopy } from './follow-hosts.ts';
 import type { Inventory, InventoryChange } from './inventory.ts';
 import { isAnonymousVolume, isMounted, mergeScan } from './merge-scan.ts';
 import type { DataRecord } from './record.ts';
@@ -46,8 +46,7 @@ export const createHostScanner = (deps: Deps) => {
     return null;
   };
   const findHost = (nodeId: string, command: string): Host | null => {
-    // The volumes of a copied machine must not replace the records of its original.
-    const host = listCopies(hosts, nodeId).length > 0 ? null : hosts.findByNode(nodeId);
+    const host = mayReachCopy(deps, nodeId) ? null : hosts.findByNode(nodeId);
     return host?.status === 'CONNECTED' && host.report?.allow.includes(command) ? host : null;
   };
 

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { checkConsoleExamples } from '../../../support/console-examples.ts';
 import { createEngineApi, readSwarmSettings } from '../../../support/engine-api.ts';
+import { startIdleStopwatch } from '../../../support/idle-time.ts';
 import { createManualShell } from '../../../support/manual-shell.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createProblemLog, type ProblemLog } from '../../../support/problem-log.ts';
@@ -10,6 +11,8 @@ import { createService, listRunningTasks } from '../../../support/services.ts';
 import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
+
+const speed = 10;
 
 describe('a node that two hosts report', () => {
   let system: System;
@@ -46,7 +49,7 @@ describe('a node that two hosts report', () => {
 
   beforeAll(async () => {
     system = await startSystem({
-      engines: { kind: 'simulated', version: '28.5', speed: 10 },
+      engines: { kind: 'simulated', version: '28.5', speed },
       prefix: 'web-',
     });
     perform = createPerform(system.server.url, system.server.adminKey);
@@ -73,7 +76,7 @@ describe('a node that two hosts report', () => {
   afterAll(() => system?.stop());
 
   it('is an error within a minute, which names both hosts', async () => {
-    const clonedAt = system.now();
+    const readIdleMs = startIdleStopwatch();
     await cloneOriginal();
     expect(await problems.waitFor('NODE_COPIED')).toMatchObject({
       severity: 'ERROR',
@@ -84,7 +87,7 @@ describe('a node that two hosts report', () => {
       nextStep: { command: 'skep swarm leave --host web-4' },
       alternativeStep: { command: 'skep swarm leave --host web-3' },
     });
-    expect(system.now().getTime() - clonedAt.getTime()).toBeLessThan(60_000);
+    expect(readIdleMs() * speed).toBeLessThan(60_000);
     expect(await isHealthy()).toBe(false);
   });
 
@@ -124,9 +127,12 @@ describe('a node that two hosts report', () => {
     expect(volumes.gaps).toEqual([{ failure: { code: 'NODE_COPIED' } }]);
   });
 
-  it('still knows who had the node first after that host has reconnected', async () => {
+  it('still knows who had the node first, and its data, after that host has reconnected', async () => {
     await stopAgent(original);
     await until(async () => !(await problems.find('NODE_COPIED')), 'an old report is no copy');
+    // This scans the node's volumes, as the server also does by itself. The copy has none.
+    const { warnings } = await perform('decommissionNodes', { nodes: [nodeId], dryRun: true });
+    expect(warnings).toContainEqual(expect.objectContaining({ code: 'DATA_STAYS' }));
     await original.agent.start();
     expect((await problems.waitFor('NODE_COPIED')).nextStep.command).toBe('skep swarm leave --host web-4');
   });
