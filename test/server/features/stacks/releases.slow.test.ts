@@ -200,8 +200,10 @@ describe.concurrent(`the target of a rollback, on ${enginesLabel}`, () => {
     const warning = /undone: The update of undone_web failed; Swarm rolled it back. Cause: .*exit code 3/;
     await until(async () => warning.test((await skep('stack ls')).err), 'the rollback is shown');
     expect((await skep('stack history undone')).err).toMatch(warning);
-    expect((await skep('audit --summary --stack undone')).out).toMatch(
-      /Swarm +rolled back the failed update of undone_web/,
+    const record = /Swarm +rolled back the failed update of undone_web/;
+    await until(
+      async () => record.test((await skep('audit --summary --stack undone')).out),
+      'it is recorded',
     );
     await lab.deploy('undone', { web: service('1') });
     expect((await skep('stack ls')).err).not.toContain('undone');

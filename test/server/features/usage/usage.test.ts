@@ -168,7 +168,7 @@ describe('usage on simulated engines', () => {
     const printTasks = async (): Promise<string> => (await createAdminCli(system)('service ps monitor')).out;
     await until(async () => (await printTasks()).match(/Running \d/g)?.length === 3, 'its tasks run');
     await system.withFrozenClock(async () => {
-      expect(await usageOf(1)).not.toBeNull();
+      await until(() => usageOf(1), 'its usage is current');
       await agent.stop();
       await until(
         async () =>

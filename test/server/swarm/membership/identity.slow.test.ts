@@ -6,6 +6,7 @@ import { queryDatabase } from '../../../support/database.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { scrape } from '../../../support/metrics.ts';
+import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform, type Perform, type PerformResult } from '../../../support/perform.ts';
 import { createProblemLog, type ProblemLog } from '../../../support/problem-log.ts';
 import { createService, removeServices, writingCommand } from '../../../support/services.ts';
@@ -155,6 +156,7 @@ describe(`the identity of a machine (${enginesLabel})`, () => {
     await createEngineApi(returning.host).post('/swarm/leave');
     await joinWithDocker(returning);
     await system.server.start();
+    await waitForAgents(system.graphql);
     const newId = await readNodeId(returning);
     await until(
       async () => (await readHost(returning)).memberships[0].nodeId === newId,
