@@ -264,6 +264,8 @@ export type World = {
   readonly waiters: Set<() => void>;
   /** The transitions that a test postpones. */
   readonly held: Set<Transition>;
+  /** By service name, the errors with which its next tasks are rejected. */
+  readonly rejections: Map<string, string[]>;
   /** Whether the scheduler chooses among equal nodes by address, and not by their random ids. */
   placesByAddress?: boolean;
   readonly log: (message: string, fields: JsonObject) => void;

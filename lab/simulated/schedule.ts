@@ -131,10 +131,13 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
   setTaskState(world, cluster, task, waitingState, 'scheduler assigned task to node');
   world.clock.after(START_MS, () => {
     const image = getString(getObject(task.spec, 'ContainerSpec'), 'Image');
-    const auth = cluster.services.get(task.serviceId)?.registryAuth ?? '';
+    const service = cluster.services.get(task.serviceId);
+    if (!isStillDesired(waitingState)) return;
     // The image is pulled before the delay is over.
-    if (isStillDesired(waitingState) && !canPull(image, auth))
-      setTaskState(world, cluster, task, 'rejected', 'preparing', `No such image: ${image}`);
+    const error = canPull(image, service?.registryAuth ?? '')
+      ? world.rejections.get(getString(service?.spec ?? {}, 'Name'))?.shift()
+      : `No such image: ${image}`;
+    if (error) setTaskState(world, cluster, task, 'rejected', 'preparing', error);
   });
   world.clock.after(START_MS + delayMs, () => {
     task.isDelayed = false;

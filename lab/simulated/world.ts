@@ -100,6 +100,8 @@ export type SimulatedWorld = {
    * @returns a function that releases it.
    */
   hold(transition: Transition): () => void;
+  /** Makes their nodes reject the next tasks of the service with this name, one for each error. */
+  rejectNextTasks(service: string, errors: readonly string[]): void;
   /** Makes the scheduler choose among equal nodes by address, so that a run can be repeated. */
   placeByAddress(): void;
   /** Drops a task from the history, as Docker does at its retention limit. */
@@ -300,6 +302,7 @@ export const createWorld = ({
     effects: [],
     waiters: new Set(),
     held: new Set(),
+    rejections: new Map(),
     log,
   };
   const hosts = new Set<SimulatedEngine>();
@@ -338,6 +341,7 @@ export const createWorld = ({
       for (const cluster of world.clusters) cluster.tasks.delete(id);
     },
     now: clock.now,
+    rejectNextTasks: (service, errors) => void world.rejections.set(service, [...errors]),
     placeByAddress: () => {
       world.placesByAddress = true;
     },

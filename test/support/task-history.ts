@@ -57,6 +57,7 @@ const desiredStates: Record<string, string> = {
   complete: 'shutdown',
   failed: 'shutdown',
   rejected: 'shutdown',
+  unattached: 'shutdown',
   shutdown: 'shutdown',
   ready: 'ready',
 };
@@ -64,11 +65,13 @@ const desiredStates: Record<string, string> = {
 const errors: Record<string, string> = {
   failed: 'task: non-zero exit (1)',
   rejected: 'error while removing network: unknown network app_default id n1',
+  unattached: 'node is missing network attachments, ip addresses may be exhausted',
 };
 
 /**
  * Parses `ready 4 5, complete 0 4 | running 0 2`: slots are separated by `|`, and a task has its state, the time
- * of its creation, that of its state, and optionally a desired state.
+ * of its creation, that of its state, and optionally a desired state. `unattached` means rejected because
+ * its node had no address in a network.
  */
 export const parseHistory = (history: string): Task[] =>
   history
@@ -87,7 +90,11 @@ export const parseHistory = (history: string): Task[] =>
           DesiredState: desiredState ?? desiredStates[State] ?? 'running',
           CreatedAt: toTimestamp(Number(createdAt)),
           UpdatedAt: Timestamp,
-          Status: { State, Timestamp, Err: errors[State] ?? null },
+          Status: {
+            State: State === 'unattached' ? 'rejected' : State,
+            Timestamp,
+            Err: errors[State] ?? null,
+          },
         });
       }),
     );

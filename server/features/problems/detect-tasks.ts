@@ -25,7 +25,7 @@ import { findRestartLoop, getRestartGraceMs, type RestartLoop } from './detect-r
 import { findVacatedNodes } from './displaced-tasks.ts';
 import type { Finding, ProblemKind } from './problem.ts';
 import { type DetectionContext, identifyFinding } from './service-finding.ts';
-import { getStartupGraceMs, getStateAgeMs, isRunning } from './task-timing.ts';
+import { getFailureGraceMs, getStartupGraceMs, getStateAgeMs, isRunning } from './task-timing.ts';
 
 const crashLoopThreshold = 3;
 const crashWindowMs = 600_000;
@@ -105,9 +105,11 @@ const diagnoseSlot = (service: Service, slotTasks: readonly Task[], now: Date): 
     kind,
     since: new Date(Math.max(...onsets.map(({ stateAt }) => Date.parse(stateAt)))),
     graceMs:
-      loop || hasFailed(representative) || kind === 'RESTART_GIVEN_UP'
+      loop || kind === 'RESTART_GIVEN_UP'
         ? 0
-        : Math.max(getStartupGraceMs(service, representative), getRestartGraceMs(service, slotTasks, now)),
+        : hasFailed(representative)
+          ? getFailureGraceMs(failures)
+          : Math.max(getStartupGraceMs(service, representative), getRestartGraceMs(service, slotTasks, now)),
     loop,
     isRunningNow: running !== undefined,
   };

@@ -1,6 +1,7 @@
 // Detects updates of a service that are paused or make no progress.
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import { wasRejectedForAddress } from '../../swarm/nodes/task-cause.ts';
 import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
 import { listSlotRuns } from '../../swarm/services/kinds/run-status.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
@@ -8,7 +9,7 @@ import { getUpdateState, hasFailed, isPaused } from '../../swarm/services/rollou
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { Finding } from './problem.ts';
 import { type DetectionContext, identifyFinding } from './service-finding.ts';
-import { getStartupGraceMs, isRunning } from './task-timing.ts';
+import { getFailureGraceMs, getStartupGraceMs, isRunning } from './task-timing.ts';
 
 const stuckMs = 300_000;
 /** The shorter limit for an update whose new task waits for a node while the old one keeps running. */
@@ -52,6 +53,15 @@ const detectPausedUpdate = async (
       ? { since: status?.completedAt ?? status?.startedAt ?? null, graceMs: 0 }
       : { since: null, graceMs: pauseGraceMs }),
   } as const;
+  // The new spec is not at fault, so a rollback would not help.
+  if (failed && cause?.next && wasRejectedForAddress(failed))
+    return {
+      ...finding,
+      cause: cause.text,
+      next: cause.next,
+      since: new Date(failed.stateAt),
+      graceMs: getFailureGraceMs(tasks.filter((task) => hasFailed(task) && isFromThisUpdate(task))),
+    };
   if (cause || !failed)
     return {
       ...finding,

@@ -1,9 +1,11 @@
 // Defines how long a task may stay in a state before it is late. All functions are pure.
+import { wasRejectedForAddress } from '../../swarm/nodes/task-cause.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
 import { isUpdating } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
 const slowStartMs = 120_000;
+const rejectionGraceMs = 60_000;
 /** Docker's default for `StopGracePeriod`. */
 const defaultStopGraceSeconds = 10;
 
@@ -20,3 +22,10 @@ export const getStartupGraceMs = (service: Service, { state }: Task): number => 
   const stopMs = isUpdating(service) ? (service.stopGraceSeconds ?? defaultStopGraceSeconds) * 1_000 : 0;
   return stopMs + (state === 'PENDING' ? 2_000 : 30_000);
 };
+
+/**
+ * Docker can reject a task by mistake (rollout/rejected-start.ts). Its successor then needs time to start, and an
+ * operation to resume the update. Any other failure, and a second one, is a problem at once.
+ */
+export const getFailureGraceMs = (failures: readonly Task[]): number =>
+  failures.length === 1 && failures.every(wasRejectedForAddress) ? rejectionGraceMs : 0;

@@ -47,6 +47,11 @@ const updateStep = (
   flag: string,
   mutation: NextStep['mutation'] = null,
 ) => nextStep(text, `skep service update ${flag} ${sh`${service}`}`, mutation ?? stepView('SERVICE_EDITOR'));
+const forceUpdateStep = (text: string, context: TaskContext): NextStep =>
+  updateStep(text, context, '--force', {
+    name: 'updateService',
+    input: { cluster: context.cluster, service: context.service, forceUpdate: true },
+  });
 const resourcesMutation = ({ cluster, service }: TaskContext, limits: object): NextStep['mutation'] => ({
   name: 'updateService',
   input: { cluster, service, resources: limits },
@@ -55,7 +60,10 @@ const endsWithPattern = (text: string): RegExp => new RegExp(`${text}(?:: unknow
 
 const addressesExhaustedPattern = endsWithPattern('ip addresses may be exhausted');
 
-/** Whether the task was rejected because its node got no address. */
+/** The cause of such a rejection if no subnet is known to be full. See rollout/rejected-start.ts. */
+export const lateAddressText = 'its node had not joined one of its networks yet';
+
+/** Whether the task was rejected because its node had no address. That does not prove that a subnet is full. */
 export const wasRejectedForAddress = ({ error }: Task): boolean =>
   addressesExhaustedPattern.test(error?.trim() ?? '');
 
@@ -128,18 +136,8 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
   [
     addressesExhaustedPattern,
     (_, context) => [
-      'one of its networks has no free IP address',
-      context.endpoints.networks.length === 0 && context.endpoints.ports.length > 0
-        ? nextStep(
-            'Replace the ingress network with one that has a larger subnet',
-            'skep network inspect ingress',
-            stepView('NETWORKS'),
-          )
-        : updateStep(
-            'Create a network with a larger subnet, and use it',
-            context,
-            '--network-rm OLD --network-add NEW',
-          ),
+      lateAddressText,
+      forceUpdateStep('If the update is paused or no new task has started, try again', context),
     ],
   ],
   [
@@ -236,10 +234,7 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     endsWithPattern('failed to mount local volume: (.+?)'),
     ([reason], context) => [
       `a volume could not be mounted on ${context.node}`,
-      updateStep('Check the volume’s server and path, then try again', context, '--force', {
-        name: 'updateService',
-        input: { cluster: context.cluster, service: context.service, forceUpdate: true },
-      }),
+      forceUpdateStep('Check the volume’s server and path, then try again', context),
       reason,
     ],
   ],
@@ -274,10 +269,7 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     /non-zero exit \(255\)$/,
     (_, context) => [
       `its node ${context.node} or the engine there stopped while it ran, or its program ended with exit code 255`,
-      updateStep('If no new task has started, start one', context, '--force', {
-        name: 'updateService',
-        input: { cluster: context.cluster, service: context.service, forceUpdate: true },
-      }),
+      forceUpdateStep('If no new task has started, start one', context),
     ],
   ],
   [

@@ -7,7 +7,7 @@ import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { subnetsOverlap } from '../../platform/subnet.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import type { Cause } from '../nodes/task-cause.ts';
+import { type Cause, wasRejectedForAddress } from '../nodes/task-cause.ts';
 import {
   type AddressUsage,
   computeAddressUsage,
@@ -152,6 +152,10 @@ const suspectAttachableNetwork = (used: readonly AddressUsage[]): Cause | null =
   };
 };
 
+/** Docker also rejects a task if its node's address merely comes late. With a full subnet, the next one gets none either. */
+const wasRejectedOnce = ({ tasks }: ServiceWithTasks): boolean =>
+  tasks.filter(wasRejectedForAddress).length === 1 && !tasks.some(({ state }) => state === 'NEW');
+
 /** Explains why a task of the service gets no address. Returns null if none of its networks can be named. */
 export const explainFullSubnet = (
   usages: readonly AddressUsage[],
@@ -163,7 +167,10 @@ export const explainFullSubnet = (
     .filter(({ services }) => services.some(({ service }) => service.id === serviceId))
     .sort((a, b) => b.needed - b.capacity - (a.needed - a.capacity));
   const usage = used.find(({ needed, capacity }) => needed >= capacity);
-  if (!usage) return suspectAttachableNetwork(used);
+  if (!usage) {
+    const user = used[0]?.services.find(({ service }) => service.id === serviceId);
+    return user && wasRejectedOnce(user) ? null : suspectAttachableNetwork(used);
+  }
   const { network, capacity, services } = usage;
   const summary = `${describeNetwork(network)} has no free IP address`;
   const names = services.map(({ service }) => service.name);

@@ -7,6 +7,7 @@ import { waitFor } from '../../../operations/wait.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
+import { createResumedWarning } from './rejected-start.ts';
 import { createReplacementDetector, type ReplacementOptions } from './replacement.ts';
 import { createNotConvergedFailure, type RolloutEvidence } from './rollout-failure.ts';
 import {
@@ -88,7 +89,8 @@ const createProgressReporter = (
 /**
  * Swarm pauses an update at each run that exits with code 0 within the monitor time, which leaves the other slots
  * on the old spec. It also ignores an identical spec while the paused updater is still in its `delay` (swarmkit
- * orchestrator/update, `Supervisor.Update`). Another write continues the update in both cases.
+ * orchestrator/update, `Supervisor.Update`). Another write continues the update in both cases, and after a task that
+ * was rejected by mistake (rejected-start.ts).
  */
 const createUpdateResumer = (run: Run, { resend, wasPaused = false }: ConvergeOptions) => {
   const timeStopped = createConditionTimer(run);
@@ -96,16 +98,21 @@ const createUpdateResumer = (run: Run, { resend, wasPaused = false }: ConvergeOp
   // Each slot can cause one pause and one ignored write.
   const canResume = ({ service, tasks }: ServiceRead): boolean =>
     resend !== undefined && attempts < 2 * groupTasksBySlot(service, tasks).size;
-  const resumeIfStopped = async (observed: ObservedRuns): Promise<void> => {
-    const { read } = observed;
+  const resumeIfStopped = async (verdict: Verdict): Promise<void> => {
+    const { read, recovery } = verdict;
     const { service } = read;
-    const isExpected = (wasPaused && attempts === 0) || haveRunsSucceeded(observed);
+    const isExpected = recovery
+      ? recovery === 'RECOVERED'
+      : (wasPaused && attempts === 0) || haveRunsSucceeded(verdict);
+    const isPausedByMistake = recovery === 'RECOVERED' && isPaused(service);
     const isIdle = getUpdateState(service) === null || isPaused(service);
-    const isStopped = isExpected && isIdle && !isJob(service) && hasOutdatedTasks(read) && canResume(read);
+    const isUnfinished = isPausedByMistake || hasOutdatedTasks(read);
+    const isStopped = isExpected && isIdle && !isJob(service) && isUnfinished && canResume(read);
     const delayMs = (service.updateConfig?.delaySeconds ?? 0) * 1_000;
     if (timeStopped(isStopped) < delayMs + orchestratorGraceMs) return;
     attempts += 1;
     await resend?.(attempts, read);
+    if (isPausedByMistake) run.warn(createResumedWarning(service));
     timeStopped(false);
   };
   return { canResume, resumeIfStopped };

@@ -2,7 +2,11 @@
 
 import type { FailedTask } from '../../../platform/failure.ts';
 import { explainAllocationWait } from '../../nodes/allocation-wait.ts';
-import { describeMemoryLimitExceeded, wasRejectedForAddress } from '../../nodes/task-cause.ts';
+import {
+  describeMemoryLimitExceeded,
+  lateAddressText,
+  wasRejectedForAddress,
+} from '../../nodes/task-cause.ts';
 import { hasCompleted, type Task } from '../../nodes/tasks.ts';
 import type { Service } from '../swarm-service.ts';
 import { groupTasksBySlot, hasFailed, isFinishedRun } from './rollout-status.ts';
@@ -26,7 +30,7 @@ const describeTaskError = (
 ): string | null => {
   if (hasExitedEarly(service, tasks, task)) return earlyExitReason;
   if (!task.error) return null;
-  if (wasRejectedForAddress(task)) return describeFullSubnet() ?? task.error;
+  if (wasRejectedForAddress(task)) return describeFullSubnet() ?? lateAddressText;
   const unhealthy = /unhealthy container(:.*)?$/s.exec(task.error);
   if (unhealthy) return `its health check failed${unhealthy[1]?.trimEnd() ?? ''}`;
   const { memoryLimitBytes } = service.resources;

@@ -10,6 +10,7 @@ import { getDeclaredKind, getRestartDelayMs } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import type { Service } from '../swarm-service.ts';
 import { findCrashLoopLifetimesMs, hasDied } from './crash-loop.ts';
+import { getRecovery, type Recovery } from './rejected-start.ts';
 import {
   createJobFailure,
   createNotConvergedFailure,
@@ -63,7 +64,8 @@ export type VerdictOptions = {
  * fail the change at its deadline.
  */
 type VerdictState = 'PENDING' | 'RUN_UNFINISHED' | 'CONVERGED';
-export type Verdict = RolloutEvidence & ObservedRuns & { state: VerdictState; failure: Failure | null };
+type Evidence = RolloutEvidence & ObservedRuns & { recovery: Recovery | null };
+export type Verdict = Evidence & { state: VerdictState; failure: Failure | null };
 
 const getMonitorMs = (service: Service, rollingBack = false): number =>
   ((rollingBack ? service.rollbackConfig : service.updateConfig)?.monitorSeconds ?? 0) * 1_000 ||
@@ -132,7 +134,7 @@ export const createRolloutEvaluator = (
       isJob(service) ? upToDate.has(task.id) : !previousTaskIds.has(task.id) || hasNotEnded(task),
     );
 
-  const hasUpdateFailed = (observed: ObservedRuns, canResume: boolean): boolean => {
+  const hasUpdateFailed = (observed: Evidence, canResume: boolean): boolean => {
     const { read } = observed;
     if (unchanged) return isPaused(read.service) && hasOutdatedTasks(read);
     if (
@@ -140,6 +142,7 @@ export const createRolloutEvaluator = (
       ['rollback_completed', 'rollback_paused'].includes(getUpdateState(read.service) ?? '')
     )
       return true;
+    if (observed.recovery) return false;
     return (
       isPausedByFailure(read) && !(haveRunsSucceeded(observed) && (canResume || !hasOutdatedTasks(read)))
     );
@@ -160,7 +163,7 @@ export const createRolloutEvaluator = (
         Date.parse(next.createdAt) + getRestartDelayMs(observed.read.service) > deadline.getTime(),
     );
 
-  const findFailure = (evidence: RolloutEvidence & ObservedRuns, canResume: boolean): Failure | null => {
+  const findFailure = (evidence: Evidence, canResume: boolean): Failure | null => {
     const { read, tasks } = evidence;
     const { service } = read;
     if (hasUpdateFailed(evidence, canResume))
@@ -187,9 +190,10 @@ export const createRolloutEvaluator = (
       : null;
   };
 
-  const getState = (observed: ObservedRuns): VerdictState => {
+  const getState = (observed: Evidence): VerdictState => {
     const { read } = observed;
     const { service } = read;
+    if (observed.recovery && isPaused(service)) return 'PENDING';
     const { desired, running } = getRolloutStatus(read);
     // A global service has no tasks if no node fits, but also until the orchestrator has created them.
     const isEmpty = !unchanged && isGlobal(service) && desired === 0;
@@ -213,7 +217,16 @@ export const createRolloutEvaluator = (
     if (!unchanged && !rollingBack && getUpdateState(read.service) === 'rollback_started')
       rollbackReason = read.service.updateStatus?.message ?? null;
     const startedIds = new Set(read.tasks.filter(isStartedByChange).map(({ id }) => id));
-    const evidence = { read, startedIds, tasks: getRecentTasks(read), isOverdue, describeFullSubnet };
+    const monitorMs = getMonitorMs(read.service, rollingBack);
+    const recovery = canResume ? getRecovery({ read, startedIds }, ages, monitorMs) : null;
+    const evidence = {
+      read,
+      startedIds,
+      recovery,
+      tasks: getRecentTasks(read),
+      isOverdue,
+      describeFullSubnet,
+    };
     return { ...evidence, failure: findFailure(evidence, canResume), state: getState(evidence) };
   };
 };

@@ -238,3 +238,20 @@ it.each([
   }));
   expect(findRestartLoop(buildService({}), tasks, toDate(300)) !== null).toBe(isLoop);
 });
+
+it('gives the successor of a task whose node had no address a minute, but not a second one', async () => {
+  const paused: ServiceOptions = { update: ['paused', 100] };
+  const earlier = 'unattached 100 103, shutdown 0 102';
+  const recovery = { 104: `ready 103 103, ${earlier}`, 120: `running 103 109, ${earlier}` };
+  expect(await play(paused, recovery)).toEqual([]);
+  expect(await play(paused, { ...recovery, 170: recovery[120] })).toMatchObject([
+    {
+      kind: 'UPDATE_PAUSED',
+      cause: 'its node had not joined one of its networks yet',
+      next: { command: 'skep service update --force app' },
+    },
+  ]);
+  expect(await play(paused, { 109: `ready 108 108, unattached 103 108, ${earlier}` })).toMatchObject([
+    { kind: 'TASKS_MISSING', severity: 'ERROR' },
+  ]);
+});

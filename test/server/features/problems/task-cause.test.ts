@@ -35,8 +35,8 @@ it.each([
   ],
   [
     'node is missing network attachments, ip addresses may be exhausted',
-    'one of its networks has no free IP address',
-    'network with a larger subnet',
+    'its node had not joined one of its networks yet',
+    'skep service update --force web',
   ],
   [
     'network sandbox join failed: subnet sandbox join failed for "10.0.3.0/24": error creating vxlan interface: file exists',
@@ -132,10 +132,15 @@ it('reports where an assigned task waits, and nothing for one that runs or exite
 });
 
 it('names an attachable network that standalone containers may have filled', () => {
-  const explain = (attachable: boolean) => {
+  const explain = (attachable: boolean, task = ended(null, 'NEW'), earlier: Task[] = []) => {
     const network = { name: 'small', attachable, subnets: [{ subnet: '10.9.0.0/29', ipRange: null }] };
-    const usage = { network, capacity: 5, needed: 2, services: [{ service: { id: 'web' } }] };
-    return getTaskCause(ended(null, 'NEW'), {
+    const usage = {
+      network,
+      capacity: 5,
+      needed: 2,
+      services: [{ service: { id: 'web' }, tasks: [task, ...earlier] }],
+    };
+    return getTaskCause(task, {
       ...about,
       endpoints: { networks: ['small'], ports: [] },
       explainFullSubnet: () => explainFullSubnet([usage as never], {} as never, 'web', true),
@@ -146,4 +151,7 @@ it('names an attachable network that standalone containers may have filled', () 
     next: { command: 'docker ps --filter network=small' },
   });
   expect(explain(false)?.text).toContain('one of its networks may be full');
+  const rejected = ended('node is missing network attachments, ip addresses may be exhausted', 'REJECTED');
+  expect(explain(true, rejected)?.text).toBe('its node had not joined one of its networks yet');
+  expect(explain(true, rejected, [rejected])?.text).toContain('the network small may be full');
 });

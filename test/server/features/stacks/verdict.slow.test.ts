@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { enginesForConcurrentTests, enginesLabel } from '../../../support/engines.ts';
 import {
+  crashingService,
   listWarningCodes,
   type StackSystem,
   service,
@@ -66,6 +67,60 @@ describe.concurrent(`the verdict on a change, on ${enginesLabel}`, () => {
       { code: 'TASKS_RESTARTED', message: expect.stringContaining('(137)') },
     ]);
   });
+
+  describe.skipIf(enginesForConcurrentTests.kind === 'real')(
+    'if a node’s address in a network comes late',
+    () => {
+      const lateAddress = 'node is missing network attachments, ip addresses may be exhausted';
+      const reject = (name: string, ...errors: string[]) =>
+        lab.system.machines.world?.rejectNextTasks(name, errors);
+      const resumed = { ...succeeded, warnings: [{ code: 'UPDATE_RESUMED' }] };
+
+      it('resumes a deployment, a rollback and a restart when the next task runs', async () => {
+        await lab.deploy('race', { web: service('1') });
+        const changes = [
+          ['2', () => lab.tryDeploy('race', { web: service('2') })],
+          ['1', () => lab.rollBack('race')],
+          ['1', () => perform('updateService', { service: 'race_web', forceUpdate: true })],
+        ] as const;
+        for (const [index, [release, apply]] of changes.entries()) {
+          reject('race_web', lateAddress);
+          expect(await apply(), `change ${index}`).toMatchObject(resumed);
+          expect(await lab.listReleases('race_web')).toEqual([release]);
+          expect((await lab.inspect('race_web')).UpdateStatus).toBeUndefined();
+        }
+      });
+
+      it('does not resume if the next task fails', async () => {
+        await lab.deploy('bad', { web: service('1') });
+        reject('bad_web', lateAddress);
+        expect(await lab.tryDeploy('bad', { web: crashingService('2') })).toMatchObject({
+          ...crashed('bad_web'),
+          warnings: [],
+        });
+        expect((await lab.inspect('bad_web')).UpdateStatus.State).toBe('paused');
+      });
+
+      it('fails at the second rejection, does not blame the subnet, and gives a step that works', async () => {
+        await lab.deploy('twice', { web: service('1') });
+        reject('twice_web', lateAddress, lateAddress);
+        expect((await lab.tryDeploy('twice', { web: service('2') })).failure.message).toMatch(
+          /the update of twice_web is paused: its node had not joined one of its networks yet$/,
+        );
+        const findProblem = async () =>
+          (await lab.system.graphql('{ problems { what cause nextStep { command } } }')).problems.find(
+            ({ what, cause }: any) =>
+              what === 'the update of twice_web is paused' && /not joined/.test(cause),
+          );
+        expect((await until(findProblem, 'the pause is listed')).nextStep.command).toBe(
+          'skep service update --force twice_web',
+        );
+        expect(await perform('updateService', { service: 'twice_web', forceUpdate: true })).toMatchObject(
+          succeeded,
+        );
+      });
+    },
+  );
 
   it('fails the scaling of several services for a late crash', async () => {
     const stopped = { replicas: 0 };
