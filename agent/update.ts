@@ -57,7 +57,7 @@ const download = async (serverUrl: string): Promise<Buffer> => {
 };
 
 /**
- * @param program this process's own file. It is replaced only if the install command put it into the state
+ * @param program this process's own file. It is replaced only if the install line put it into the state
  * folder.
  * @param end shuts this process down gracefully. Its supervisor then starts the new program.
  */

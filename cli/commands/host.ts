@@ -54,7 +54,7 @@ const columns: Column<HostFieldsFragment>[] = [
 const parseServerUrl = (command: string | null | undefined): string =>
   /--server (\S+)/.exec(command ?? '')?.[1] ?? 'wss://SERVER/agent';
 
-/** Whether the install command points to a loopback address, on which a server listens by default. */
+/** Whether the install line points to a loopback address, on which a server listens by default. */
 const isLocalOnly = (line: string | null | undefined): boolean =>
   isLoopbackHost(/\bhttps?:\/\/(\[.*?\]|[\w.-]+)/.exec(line ?? '')?.[1] ?? '');
 

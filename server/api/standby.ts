@@ -50,7 +50,7 @@ export const createStandby = ({
   };
   const handleReadyz: RequestHandler = (_, response) =>
     sendUnavailable(response, 'text/plain', `standby: ${state.problem ?? getHint()}`);
-  // The install command is not redirected, because its pin and enrolment secret are meant for the address
+  // The install line is not redirected, because its pin and enrolment secret are meant for the address
   // that it contains.
   const handleInstall: RequestHandler = (_, response) => {
     // If both servers share one URL, status 503 makes a load balancer try the other server.

@@ -1,8 +1,8 @@
-// Parses the `allow` input of an enrolment, and turns it into the variables of the install command.
+// Parses the `allow` input of an enrolment, and turns it into the variables of the install line.
 import * as z from 'zod';
 import { allowPresetNames, allowPresets, isAllowPreset } from '../../../shared/allow-presets.ts';
 
-/** The permissions that the install command can add to those of an agent. */
+/** The permissions that the install line can add to those of an agent. */
 export const extraAgentPermissions = [
   'services',
   'services:privileged',

@@ -1,5 +1,5 @@
 // Runs the commands of docs/two-servers.md on two machines. It starts from one self-signed
-// server on SQLite, with hosts added by the install command, and then kills the active server.
+// server on SQLite, with hosts added by the install line, and then kills the active server.
 // The first server also runs the examples of other pages that need an installed server.
 
 import { type ChildProcess, spawn } from 'node:child_process';

@@ -35,7 +35,7 @@ test.each([
   expect(allowedBy(value)).toEqual(expect.arrayContaining([...allow, ...lacking]));
 });
 
-test('permissions that the install command supports are granted by running it', () => {
+test('permissions that the install line supports are granted by running it', () => {
   const hosts = ['a', 'b'].map((name) => ({ name, report: { allow: allowedBy('default,services') } }));
   expect(buildAllowHint(hosts as never, ['services:privileged'])).toBe(
     'run this command and paste its line on a, b: skep host add --hosts 2 --allow services:privileged',

@@ -118,7 +118,8 @@ export const planDeployment = async (
   const drift = await findDrift(history, current);
   const fileDrift = await findDriftFromFile(history, current, drift);
   markOverwrites(plan.steps, current, fileDrift);
-  // A rebuild brings versions that are older than their cluster. Nobody has removed the services that it left out.
+  // A version that is older than its cluster was copied by a rebuild. A missing service was then skipped by the rebuild
+  // and not removed by a user, so creating it overwrites no change.
   const writtenAt = findLastWritten(history)?.createdAt;
   if (writtenAt && writtenAt < (deps.clusters.find(clusterId)?.createdAt ?? writtenAt))
     for (const step of plan.steps) if (step.does === 'CREATE') step.overwrites = [];

@@ -1,4 +1,5 @@
-// Adds `Stack.rolledBackUpdates`: the failed updates that Swarm has rolled back by itself, whoever made them.
+// Adds `Stack.rolledBackUpdates`: the failed service updates that Swarm rolled back automatically, including
+// those that were started with the Docker CLI.
 import { builder } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { getUpdateState, hasFailed } from '../../../swarm/services/rollout/rollout-status.ts';
