@@ -3,7 +3,6 @@
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/clock.ts';
-import { requiresConfirmation } from '../../shared/confirmation.ts';
 import { hasRedactedValues } from '../../shared/redact.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { Failure, optionsLost, toFailureInfo } from '../platform/failure.ts';
@@ -171,12 +170,12 @@ export const createOperationRunner = ({
       if (refusal) return { secret: null, outcome: { state: 'REFUSED', failure: toFailureInfo(refusal) } };
       operation.state = 'RUNNING';
       // The validated plan and targets must be stored before the first command is sent, because a restart
-      // resumes from them. So must a warning about data, which a second validation would no longer find.
+      // resumes from them. So must the warnings, because a resumed operation is not validated again.
       const { plan, targets } = active.lastSaved;
       if (action.writesServerData) await persist(active);
       else if (
         !isDeepStrictEqual([plan, targets], [operation.plan, operation.targets]) ||
-        operation.warnings.some(requiresConfirmation)
+        operation.warnings.length > 0
       ) {
         recorded = persist(active);
         recorded.catch(() => undefined);

@@ -84,6 +84,22 @@ describe('an operation whose start was not saved, on SIMULATED engines', () => {
     expect(await availability()).toBe('pause');
   });
 
+  it('keeps the warnings of its validation', async () => {
+    env.SKEP_FAILPOINTS = 'command.afterSend=kill';
+    await restart();
+    const nodes = [at(system.members, 1).host.hostname];
+    await expect(
+      startOperation(system.graphql, 'promoteNodes', { cluster, nodes, waitSeconds: 60 }),
+    ).rejects.toThrow();
+    delete env.SKEP_FAILPOINTS;
+    await restartKilledServer(system);
+    const query =
+      '{ operations(filter: { action: "promoteNodes" }, first: 1) { edges { node { id warnings { code } } } } }';
+    const { id, warnings } = (await system.graphql(query)).operations.edges[0].node;
+    expect(warnings).toContainEqual({ code: 'EVEN_MANAGERS' });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
+  });
+
   it('leaves a consistent audit log', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await findAuditFaults(system.graphql)).toEqual([]);
