@@ -39,7 +39,8 @@ export const formatQuietDifference = ({ kind, name, path }: Difference): string 
 export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: FleetPlan): string => {
   const formatStep = (difference: Difference): string => {
     if (!difference.changeable) return unchangeableLabel;
-    if (difference.isSkipped) return 'none: it does not answer';
+    if (difference.isSkipped)
+      return difference.actual === 'COPIED' ? 'none: see skep problems' : 'none: it does not answer';
     const step = steps.find((candidate) =>
       candidate.differences.some((other) => isSameDifference(other, difference)),
     );

@@ -14,6 +14,7 @@ import { allowSchema } from './agents/allow-input.ts';
 import type { HostDeps } from './deps.ts';
 import { type Enrolments, enrolmentMinutes, newEnrolmentId } from './enrolments.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from './host.ts';
+import { toHostReference } from './host-reference.ts';
 import type { Hosts } from './registry.ts';
 import { listRevokedHostWarnings, type RevocationWarningDeps } from './revocation-warnings.ts';
 
@@ -221,7 +222,7 @@ export const releaseHostAction = (deps: HostActionDeps) =>
         throw new Failure(
           'ENGINE_CLAIMED',
           `engine ${engine} belongs to host ${owner.name}`,
-          `check the id; if ${owner.name} is an outdated entry for this machine, run: skep host revoke ${owner.name}`,
+          `check the id; if ${owner.name} is an outdated entry for this machine, run: skep host revoke ${toHostReference(owner, deps.hosts.list())}`,
         );
       const reported = host.quarantine.engineId;
       if (engine === null || reported === null || [reported, host.engineId].includes(engine))

@@ -1,4 +1,5 @@
 // Names a host in a suggested command that removes something.
+import { sh } from '../../shared/shell-quote.ts';
 import { isSameMachine } from '../../shared/similar-names.ts';
 import type { Host } from './host.ts';
 
@@ -11,3 +12,9 @@ export const toHostReference = ({ id, name }: Pick<Host, 'id' | 'name'>, hosts: 
   )
     ? id
     : name;
+
+/** `skep host replace` takes the old name also if the replacement has it as its hostname. */
+export const formatReplaceCommand = (old: Host, replacement: Host, hosts: readonly Host[]): string => {
+  const others = hosts.filter(({ id }) => id !== replacement.id);
+  return sh`skep host replace ${toHostReference(old, others)} ${toHostReference(replacement, hosts)}`;
+};

@@ -5,8 +5,12 @@ import type { Host } from './host.ts';
 
 export type LikelyReplacement = { old: Host; replacement: Host };
 
-const hasOldAddress = ({ old: { report }, replacement }: LikelyReplacement): boolean => {
-  const address = report && (report.swarm?.nodeAddress ?? findOnlyAddress(report));
+const getHostname = ({ report }: Host): string => report?.hostname.toLowerCase() ?? '';
+const getOldAddress = ({ report }: Host): string | null | undefined =>
+  report && (report.swarm?.nodeAddress ?? findOnlyAddress(report));
+
+const hasOldAddress = ({ old, replacement }: LikelyReplacement): boolean => {
+  const address = getOldAddress(old);
   return replacement.report?.addresses.some((other) => other.address === address) ?? false;
 };
 
@@ -34,16 +38,44 @@ const selectUnambiguous = (
     return best.length === 1 ? best : [];
   });
 
+/**
+ * Keeps the two earliest retired hosts of each group, and the two earliest others. A later one is plausible only if
+ * they are, and two already make a pair ambiguous. So thousands of hosts can share a hostname.
+ */
+const indexEarliest = (
+  hosts: readonly Host[],
+  getKey: (host: Host) => string,
+  getTime: (host: Host) => Date,
+): Map<string, Host[]> => {
+  const sorted = hosts.toSorted((a, b) => getTime(a).getTime() - getTime(b).getTime());
+  const pickEarliest = (group: readonly Host[]): Host[] =>
+    [...groupBy(group, ({ retiredAt }) => retiredAt === null).values()].flatMap((part) => part.slice(0, 2));
+  return new Map([...groupBy(sorted, getKey)].map(([key, group]) => [key, pickEarliest(group)]));
+};
+
 export const listLikelyReplacements = (hosts: readonly Host[]): LikelyReplacement[] => {
-  const getHostname = ({ report }: Host): string => report?.hostname.toLowerCase() ?? '';
-  const gone = groupBy(
-    hosts.filter(({ status, report }) => status !== 'CONNECTED' && report !== null),
-    getHostname,
+  const gone = hosts.filter(({ status, report }) => status !== 'CONNECTED' && report !== null);
+  const byHostname = indexEarliest(gone, getHostname, (old) => old.lastSeenAt ?? old.enrolledAt);
+  const byAddress = indexEarliest(
+    gone,
+    (old) => `${getHostname(old)} ${getOldAddress(old)}`,
+    (old) => old.enrolledAt,
   );
+  const listCandidates = (replacement: Host): Host[] => {
+    const hostname = getHostname(replacement);
+    const namesakes = byHostname.get(hostname);
+    if (!namesakes) return [];
+    const withAddress = (replacement.report?.addresses ?? []).flatMap(
+      ({ address }) => byAddress.get(`${hostname} ${address}`) ?? [],
+    );
+    return [...new Set([...namesakes, ...withAddress])];
+  };
   const pairs = hosts
     .filter(({ status, replaces }) => status === 'CONNECTED' && replaces.length === 0)
     .flatMap((replacement) =>
-      (gone.get(getHostname(replacement)) ?? []).map((old) => ({ old, replacement })).filter(isPlausible),
+      listCandidates(replacement)
+        .map((old) => ({ old, replacement }))
+        .filter(isPlausible),
     );
   return selectUnambiguous(selectUnambiguous(pairs, 'replacement'), 'old');
 };

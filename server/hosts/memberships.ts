@@ -75,21 +75,29 @@ export const storeMemberships = (sql: PreparedWrite, before: Host, after: Host):
   }
 };
 
-/** `leftAt` is null if Skep only stops watching the node. */
-export type RemovedNode = Pick<HostMembership, 'nodeId' | 'joinedAt' | 'leftAt'> & { settings: NodeSettings };
+/** `leftAt` is null if Skep only stops watching the node. `hostId` is the host that the node was matched to. */
+export type RemovedNode = Pick<HostMembership, 'nodeId' | 'joinedAt' | 'leftAt'> & {
+  hostId: string | null;
+  settings: NodeSettings;
+};
+
+/** Whether the host was a copy that has left the node to its original. It must not get the original's settings. */
+export const isFormerCopy = (host: Host, { nodeId, hostId }: RemovedNode): boolean =>
+  (hostId ?? host.id) !== host.id && host.membership?.nodeId !== nodeId;
 
 /** Completes the memberships in a node, also those of forgotten hosts. */
 export const storeRemovedNode = (
   sql: PreparedWrite,
   { nodeId, joinedAt, leftAt, settings: { hostname, role, availability, labels } }: RemovedNode,
+  exceptHostIds: readonly string[] = [],
 ): void =>
   sql.run(
-    'UPDATE "HostMembership" SET "hostname" = ?, "role" = ?, "availability" = ?, "labelsJson" = ?, "joinedAt" = ?, "leftAt" = COALESCE("leftAt", ?) WHERE "nodeId" = ?',
-    [hostname, role, availability, JSON.stringify(labels), joinedAt, leftAt, nodeId],
+    `UPDATE "HostMembership" SET "hostname" = ?, "role" = ?, "availability" = ?, "labelsJson" = ?, "joinedAt" = ?, "leftAt" = COALESCE("leftAt", ?) WHERE "nodeId" = ?${' AND "hostId" <> ?'.repeat(exceptHostIds.length)}`,
+    [hostname, role, availability, JSON.stringify(labels), joinedAt, leftAt, nodeId, ...exceptHostIds],
   );
 
 /** Applies to a cached host what `storeRemovedNode` wrote. */
-export const applyRemovedNode = (host: Host, removed: RemovedNode): Host => ({
+export const applyRemovedNode = (host: Host, { hostId: _, ...removed }: RemovedNode): Host => ({
   ...host,
   memberships: host.memberships.map((membership) =>
     membership.nodeId === removed.nodeId

@@ -18,6 +18,7 @@ import { createHostIndex } from './host-index.ts';
 import {
   applyRemovedNode,
   followMembership,
+  isFormerCopy,
   type RemovedNode,
   storeMemberships,
   storeRemovedNode,
@@ -311,10 +312,17 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
      * @returns a function that updates the cache. Call it once the transaction is committed.
      */
     recordRemovedNodes: (tx: Transaction, nodes: readonly RemovedNode[]): (() => void) => {
-      for (const node of nodes) storeRemovedNode(tx.$sql, node);
+      const updates = nodes.map((node) => ({
+        node,
+        copyIds: hosts
+          .listByPastNode(node.nodeId)
+          .flatMap((host) => (isFormerCopy(host, node) ? [host.id] : [])),
+      }));
+      for (const { node, copyIds } of updates) storeRemovedNode(tx.$sql, node, copyIds);
       return () => {
-        for (const node of nodes)
-          for (const host of hosts.listByPastNode(node.nodeId)) hosts.upsert(applyRemovedNode(host, node));
+        for (const { node, copyIds } of updates)
+          for (const host of hosts.listByPastNode(node.nodeId))
+            if (!copyIds.includes(host.id)) hosts.upsert(applyRemovedNode(host, node));
       };
     },
     /**

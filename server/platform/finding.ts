@@ -1,6 +1,6 @@
 // The structured part of a warning, a failed guard or a failure. Clients lay it out, so that none has to parse a message.
 import { maxSubjects } from '../../shared/max-subjects.ts';
-import type { NextStep } from './next-step.ts';
+import { formatNextStep, type NextStep } from './next-step.ts';
 
 /** An object that a finding is about. */
 export type Subject = {
@@ -51,6 +51,18 @@ export const hostSubject = (
 ): Subject => toSubject({ kind: 'HOST', id, name }, detail, nextStep);
 
 export const formatSubject = ({ name, detail }: Subject): string => (detail ? `${name} ${detail}` : name);
+
+/**
+ * Adds the `message` for clients that do not read the details.
+ * @param summary starts the message in place of the title, if that lacks facts that only the subjects have.
+ */
+export const withMessage = <const Finding extends FindingDetails & { title: string }>(
+  finding: Finding,
+  summary = finding.title,
+): Finding & { message: string } => ({
+  ...finding,
+  message: [summary, ...(finding.nextSteps ?? []).map(formatNextStep)].join('. '),
+});
 
 /** Returns only the details that have a value, to be spread into another finding. */
 export const pickFindingDetails = ({ title, subjects, nextSteps }: FindingDetails): FindingDetails => ({

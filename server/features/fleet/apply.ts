@@ -113,7 +113,10 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
           'change the document, or remove the object and apply the document again',
         );
       const result = await validateSteps(deps, currentPlan, operation);
-      return { ...result, warnings: [...warnAboutSkippedHosts(currentPlan), ...result.warnings] };
+      return {
+        ...result,
+        warnings: [...warnAboutSkippedHosts(currentPlan, deps.hosts.list()), ...result.warnings],
+      };
     },
     execute: async (run, plan, { stackFiles }) => {
       const stepDeps = { ...deps, stackFiles };

@@ -36,15 +36,16 @@ const compareLabels = ({ entry }: DeclaredHost, labels: Readonly<Record<string, 
 
 const skipped = { isSkipped: true } as const;
 
-const compareNode = (declared: DeclaredHost, node: NodeObservation): Difference[] => {
+const compareNode = (declared: DeclaredHost, node: NodeObservation, isCopied: boolean): Difference[] => {
   const { entry, host } = declared;
   const subject = { kind: 'NODE' as const, id: node.id, name: host.name, changeable: true };
   const isDown = node.status.state === 'DOWN';
   const isNamed = entry.host !== null;
   // Only a promotion needs the machine. The managers store all other changes.
   const skipsRole = isDown && !isNamed && entry.role === 'MANAGER';
+  const status = isCopied ? 'COPIED' : isDown && isNamed ? 'DOWN' : null;
   return [
-    ...(isDown && isNamed ? [{ path: 'status', declared: 'READY', actual: 'DOWN', ...skipped }] : []),
+    ...(status ? [{ path: 'status', declared: 'READY', actual: status, ...skipped }] : []),
     ...(node.role === entry.role
       ? []
       : [{ path: 'role', declared: entry.role, actual: node.role, ...(skipsRole && skipped) }]),
@@ -70,13 +71,18 @@ const compareHost = ({ host, entry }: DeclaredHost): Difference => ({
   ...(entry.host === null && getUnreachableFailure(host, host.status === 'CONNECTED') && skipped),
 });
 
-export const compareNodes = (declared: readonly DeclaredHost[], { nodes }: FleetState): NodeComparison[] =>
+export const compareNodes = (
+  declared: readonly DeclaredHost[],
+  { nodes, copiedNodeIds }: FleetState,
+): NodeComparison[] =>
   declared.map((declaredHost) => {
     const node = findNodeForHost(declaredHost.host, nodes);
     return {
       ...declaredHost,
       node,
-      differences: node ? compareNode(declaredHost, node) : [compareHost(declaredHost)],
+      differences: node
+        ? compareNode(declaredHost, node, copiedNodeIds.has(node.id))
+        : [compareHost(declaredHost)],
     };
   });
 

@@ -24,7 +24,7 @@ import type { Difference, FleetPlan, FleetPlanner, PlanOptions } from './fleet-p
 import { warnAboutSkippedHosts } from './skipped-hosts.ts';
 import type { StackFiles } from './stack-files.ts';
 
-export type ApplyFleetDeps = Pick<ClusterDeps, 'clusters' | 'clock'> & {
+export type ApplyFleetDeps = Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock'> & {
   /** A getter, because the operations are created from their actions, including this one. */
   operations: () => Operations;
   authorize: Authorize;
@@ -43,7 +43,7 @@ export type ApplyPlan = {
   begun: Record<string, ChildRecord>;
 };
 
-export type StepDeps = Pick<ApplyFleetDeps, 'operations' | 'planFleet' | 'clock'> & {
+export type StepDeps = Pick<ApplyFleetDeps, 'operations' | 'planFleet' | 'hosts' | 'clock'> & {
   /** Undefined after a restart, because stack files are not stored. */
   stackFiles: StackFiles | undefined;
 };
@@ -175,7 +175,7 @@ export const waitForConvergence = (deps: StepDeps, run: Run, plan: ApplyPlan): P
         remaining = lastPlan.differences.filter(({ isSkipped }) => !isSkipped);
         if (remaining.length > 0 || lastPlan.clusterId === null) return null;
         // A machine may have stopped answering since the validation.
-        for (const warning of warnAboutSkippedHosts(lastPlan)) run.warn(warning);
+        for (const warning of warnAboutSkippedHosts(lastPlan, deps.hosts.list())) run.warn(warning);
         run.observed(startedAt);
         return lastPlan.clusterId;
       },

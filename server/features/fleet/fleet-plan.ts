@@ -23,7 +23,7 @@ export type Difference = {
   actual: unknown;
   /** False if Skep cannot resolve the difference; the object must be removed and recreated manually. */
   changeable: boolean;
-  /** Set if no step resolves it now, because the machine does not answer. It does not block the other steps. */
+  /** Set if no step resolves it now, because the machine does not answer or was copied. It blocks no other step. */
   isSkipped?: true;
 };
 

@@ -3,6 +3,7 @@
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { isHostInScope } from '../../hosts/actions.ts';
+import { listCopies } from '../../hosts/copies.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
@@ -26,6 +27,8 @@ export type FleetState = {
   /** Null if the cluster does not exist yet. */
   cluster: Pick<Cluster, 'id' | 'name'> | null;
   nodes: readonly NodeObservation[];
+  /** The nodes that several hosts report. */
+  copiedNodeIds: ReadonlySet<string>;
   /** The hosts that the document may reference, sorted by name. */
   hosts: readonly Host[];
   /** Null if they were not read, because the document does not need them. */
@@ -89,6 +92,7 @@ export const readFleetState = async (
     return {
       cluster: null,
       nodes: [],
+      copiedNodeIds: new Set(),
       hosts: listHosts(),
       networks: null,
       services: null,
@@ -112,6 +116,7 @@ export const readFleetState = async (
   return {
     cluster,
     nodes,
+    copiedNodeIds: new Set(nodes.flatMap(({ id }) => (listCopies(deps.hosts, id).length > 0 ? [id] : []))),
     hosts: listHosts(),
     networks: networks?.networks ?? null,
     services,

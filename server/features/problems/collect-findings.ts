@@ -20,6 +20,7 @@ import { isReplacedCluster } from '../recovery/lost-hosts.ts';
 import type { RebuildRecords } from '../recovery/rebuild-records.ts';
 import type { Usage } from '../usage/usage.ts';
 import { addCutOffWriters } from './cut-off-writers.ts';
+import { createAgentlessCopyDetector } from './detect-agentless-copies.ts';
 import { detectAnonymousData } from './detect-anonymous-data.ts';
 import { detectExpiringKeys } from './detect-api-keys.ts';
 import { type BackupSource, detectBackupProblems } from './detect-backups.ts';
@@ -98,6 +99,7 @@ export const createFindingCollector = (
   const network = createNetworkDetector(sources);
   const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
   const detectFlapping = createFlappingDetector(connectionGraceMs, published, clock.now());
+  const detectAgentlessCopies = createAgentlessCopyDetector(hosts);
   const disks = createDiskDetector({ diagnoseDisk: sources.diagnoseDisk, usage, state, wake, clock, log });
   const detectServerCertificate = createServerCertificateDetector(sources.getServerCertificate);
 
@@ -130,6 +132,7 @@ export const createFindingCollector = (
       ...sources.standby.detect(),
       ...(await detectUnfinishedRebuilds(sources, operations)),
     );
+    findings.push(...detectAgentlessCopies(clusters.list(), now));
     findings.push(...detectOutdatedAgents(hosts.list(), clusters, sources.serverVersion));
     for (const cluster of clusters.list()) {
       if (cluster.dissolvedAt) continue;
@@ -179,15 +182,16 @@ export const createFindingCollector = (
       !clusters.find(clusterId)?.readError && state.knowsTasks(clusterId, service)
         ? state.tasks(clusterId, service)
         : null;
-    await mapInSlices(hosts.list(), (host) => {
+    const allHosts = hosts.list();
+    await mapInSlices(allHosts, (host) => {
       const hostUsage = {
         usage: usage.getHostUsage(host.id),
         clockAheadMs: usage.clockAheadMs(host.id),
         unreadableDisk: usage.getUnreadableDisk(host.id),
       };
       findings.push(
-        ...detectHostProblems(host, hostUsage, connectionGraceMs),
-        ...detectOrphanedHost(host, clusters, connectionGraceMs),
+        ...detectHostProblems(host, hostUsage, connectionGraceMs, allHosts),
+        ...detectOrphanedHost(host, sources, connectionGraceMs),
         ...detectFailoverProblems(host, agentUrls),
         ...disks.detect(host),
       );

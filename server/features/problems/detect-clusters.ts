@@ -69,6 +69,8 @@ const detectStateProblems = (
     ];
   // One or two managers never tolerate a failure, which is reported as a note instead.
   if (!isLost && (managers < 3 || tolerates > 0)) return [];
+  // The managers take longer to mark a node as Down than a restart of its engine does.
+  const isConfirmed = isLost || managerStates.some(({ node }) => node.status.state === 'DOWN');
   return [
     {
       ...base,
@@ -80,7 +82,7 @@ const detectStateProblems = (
         ? `${Math.max(offlineCount, managers - reachable)} of ${managers} managers of ${name} are missing`
         : `${name} loses quorum if one more manager fails`,
       since: null,
-      graceMs: offlineCount > 0 ? 0 : isLost ? Math.min(10_000, connectionGraceMs) : connectionGraceMs,
+      graceMs: offlineCount > 0 ? 0 : isConfirmed ? Math.min(10_000, connectionGraceMs) : connectionGraceMs,
     },
   ];
 };

@@ -7,6 +7,7 @@ import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { matchesAllConstraints, matchesConstraint } from '../../swarm/nodes/constraints.ts';
 import { formatLocalData, formatMount } from '../../swarm/nodes/impact/local-data.ts';
+import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import { type DataHome, findHomeNode } from '../../swarm/services/inventory/homes.ts';
@@ -98,14 +99,12 @@ const suggestWayBack = (
   const [only] = targets.length === 1 ? targets : [];
   const perSlot = leftBehind.find(({ mount }) => mount.includes('.Slot'));
   if (!only && perSlot) return suggestReplicaReturn(cluster, service, perSlot, tasks);
-  const hasUniqueName = ({ id, hostname }: NodeObservation): boolean =>
-    ![...cluster.nodes.values()].some((node) => node.id !== id && node.hostname === hostname);
   const toRefs = (nodes: readonly NodeObservation[]): string =>
-    nodes.map((node) => sh`${hasUniqueName(node) ? node.hostname : node.id}`).join(' ');
+    nodes.map((node) => sh`${toNodeReference(node, cluster.nodes.values())}`).join(' ');
   const label = `data.${service.name}`;
   const constraint = !only
     ? `node.labels.${label}==true`
-    : hasUniqueName(only)
+    : toNodeReference(only, cluster.nodes.values()) === only.hostname
       ? `node.hostname==${only.hostname}`
       : `node.id==${only.id}`;
   const conflicting = service.constraints.filter(

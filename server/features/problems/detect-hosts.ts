@@ -5,6 +5,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { formatAgentCopyReset } from '../../hosts/copies.ts';
 import { getEngineError, isEngineUnreachable } from '../../hosts/engine-error.ts';
 import { getHostClusterId, getHostNodeId, type Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { formatRejoinCommand } from '../../hosts/rejoin-command.ts';
 import { findLostNodeAddress } from '../../hosts/renames.ts';
@@ -93,7 +94,7 @@ const withManagerRemoval = (cluster: Cluster, node: ObservedNode, finding: Findi
 export const detectNodeProblems = (
   cluster: Cluster,
   node: ObservedNode,
-  hosts: Pick<Hosts, 'findByMember'>,
+  hosts: Pick<Hosts, 'find' | 'findByMember'>,
   connectionGraceMs: number,
   extendCutOff = (diagnosis: Diagnosis): Diagnosis => diagnosis,
 ): Finding[] => {
@@ -121,7 +122,7 @@ export const detectNodeProblems = (
       },
     ];
   }
-  const successor = findSuccessor(cluster, id);
+  const successor = findSuccessor(hosts, cluster, id);
   if (successor)
     return [
       withManagerRemoval(cluster, node, {
@@ -219,6 +220,7 @@ export const detectHostProblems = (
     unreadableDisk,
   }: { usage: HostUsage | null; clockAheadMs: number | null; unreadableDisk?: UnreadableDisk | null },
   connectionGraceMs: number,
+  allHosts: readonly Host[] = [],
 ): Finding[] => {
   const { id, name, status, report, quarantine, lastSeenAt, membership } = host;
   const coveredBy = membership ? getTopicProblemId('node', membership.nodeId) : null;
@@ -298,7 +300,7 @@ export const detectHostProblems = (
         cause: error?.split('. ')[0] || 'its engine does not say why',
         next: nextStep(
           'Let it leave, then join it again',
-          `${sh`skep swarm leave --force --host ${name}`} && ${formatRejoinCommand(name, host.memberships[0]?.settings)}`,
+          `${sh`skep swarm leave --force --host ${toHostReference(host, allHosts)}`} && ${formatRejoinCommand(name, host.memberships[0]?.settings)}`,
           { name: 'leaveSwarm', input: { hosts: [id], force: true } },
         ),
       },

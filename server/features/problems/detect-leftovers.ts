@@ -1,4 +1,5 @@
 // Detects what a drain or maintenance has left behind: a drained node, and temporary changes of services.
+
 import { describeNodeChange } from '../../../shared/node-change-verbs.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import {
@@ -14,6 +15,7 @@ import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { NodeChangeEntry, NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
 import { toNodeView } from '../../swarm/nodes/node.ts';
+import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 import type { Finding } from './problem.ts';
 
@@ -22,11 +24,15 @@ const drainedGraceMs = 300_000;
 /** Skep removes leftovers by itself within seconds, unless something prevents it. */
 const leftoverGraceMs = 20_000;
 
-const activateStep = (text: string, clusterId: string, { id, hostname }: NodeObservation) =>
-  nextStep(text, sh`skep node update --availability active ${hostname}`, {
-    name: 'setNodeAvailability',
-    input: { cluster: clusterId, nodes: [id], availability: 'ACTIVE' },
-  });
+const activateStep = (text: string, cluster: Cluster, node: NodeObservation) =>
+  nextStep(
+    text,
+    sh`skep node update --availability active ${toNodeReference(node, cluster.nodes.values())}`,
+    {
+      name: 'setNodeAvailability',
+      input: { cluster: cluster.id, nodes: [node.id], availability: 'ACTIVE' },
+    },
+  );
 
 const describeDrain = (change: NodeChangeEntry | null): string => {
   if (!change) return 'it takes no tasks. Skep did not see who drained it';
@@ -56,7 +62,7 @@ export const createDrainedNodeDetector = (nodeChanges: NodeChangeHistory) => {
         what: `${node.hostname} is still drained`,
         since: change?.at ?? null,
         cause: describeDrain(change),
-        next: activateStep('Let it take tasks again', cluster.id, node),
+        next: activateStep('Let it take tasks again', cluster, node),
         graceMs: drainedGraceMs,
       });
     }
@@ -111,7 +117,7 @@ const describeLeftover = (
           sh`skep service ps ${name}`,
           stepView('SERVICE'),
         )
-      : activateStep(`Activate ${hostname} when it is up. Skep then removes the pin`, cluster.id, node);
+      : activateStep(`Activate ${hostname} when it is up. Skep then removes the pin`, cluster, node);
   return { ...pinned, next, alternative: unpin };
 };
 

@@ -2,6 +2,7 @@
 
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { formatSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
@@ -42,7 +43,11 @@ export const detectCopiedNode = (
   ];
 };
 
-export const detectOrphanedHost = (host: Host, clusters: Clusters, connectionGraceMs: number): Finding[] => {
+export const detectOrphanedHost = (
+  host: Host,
+  { clusters, hosts }: { clusters: Clusters; hosts: Hosts },
+  connectionGraceMs: number,
+): Finding[] => {
   const { id, name, status, membership } = host;
   if (status !== 'CONNECTED' || getMembership(host, clusters) !== 'ORPHANED') return [];
   const cluster = clusters.find(membership?.clusterId ?? '');
@@ -58,7 +63,7 @@ export const detectOrphanedHost = (host: Host, clusters: Clusters, connectionGra
       cause: `${cluster.name} no longer lists its node, but its engine has not left. It gets no tasks, and old ones may still run there`,
       next: nextStep(
         'Let it leave. To have it back, join it again afterwards',
-        sh`skep swarm leave --force --host ${name}`,
+        sh`skep swarm leave --force --host ${toHostReference(host, hosts.list())}`,
         { name: 'leaveSwarm', input: { hosts: [id], force: true } },
       ),
       graceMs: connectionGraceMs,

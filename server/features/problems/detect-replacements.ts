@@ -1,8 +1,8 @@
 // Detects a new host that seems to replace one that is gone, and a replacement that waits for its data.
 
 import { sh } from '../../../shared/shell-quote.ts';
-import type { Host } from '../../hosts/host.ts';
-import { toHostReference } from '../../hosts/host-reference.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
+import { formatReplaceCommand } from '../../hosts/host-reference.ts';
 import { type LikelyReplacement, listLikelyReplacements } from '../../hosts/likely-replacements.ts';
 import { formatSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
@@ -12,6 +12,7 @@ import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { listMemberships } from '../../swarm/membership/host-memberships.ts';
 import { createEmptyStartFinder, type EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
 import { describeHold } from '../../swarm/services/inventory/hold.ts';
+import { detectGlobalEmptyStarts } from './detect-global-data.ts';
 import { type Finding, getProblemId, type ProblemKind } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & EmptyStartDeps & { connectionGraceMs: number };
@@ -22,6 +23,9 @@ type Explanation = { finding: Finding; subjectIds: readonly string[] };
 /** These would advise to start the old machine, or to activate the new one. */
 const coveredKinds: ReadonlySet<ProblemKind> = new Set(['NODE_DOWN', 'AGENT_SILENT', 'NODE_DRAINED']);
 
+const wasManagerBefore = ({ clusters }: Deps, old: Host): boolean =>
+  listMemberships(clusters, old)[0]?.settings?.role === 'MANAGER';
+
 const suggestReplacing = (
   { old, replacement }: LikelyReplacement,
   wasManager: boolean,
@@ -29,10 +33,7 @@ const suggestReplacing = (
 ): NextStep =>
   nextStep(
     `If you added it for that, let it take the place of ${old.name}${wasManager ? ' as a manager' : ''}`,
-    `${sh`skep host replace ${toHostReference(
-      old,
-      hosts.filter(({ id }) => id !== replacement.id),
-    )} ${toHostReference(replacement, hosts)}`}${wasManager ? ' --role manager' : ''}`,
+    `${formatReplaceCommand(old, replacement, hosts)}${wasManager ? ' --role manager' : ''}`,
     {
       name: 'replaceHost',
       input: { hostId: old.id, replacementId: replacement.id, role: wasManager ? 'MANAGER' : 'WORKER' },
@@ -62,7 +63,7 @@ const detectLikelyReplacement = (deps: Deps, pair: LikelyReplacement): Explanati
   if (!swarm || (cluster && (cluster.readError || !cluster.adoptedAt || !canJoin))) return [];
   if (node ? node.status.state !== 'DOWN' : old.status !== 'DISCONNECTED') return [];
   if (node && deps.hosts.findByNode(node.id)?.status === 'CONNECTED') return [];
-  const wasManager = Boolean(cluster) && listMemberships(deps.clusters, old)[0]?.settings?.role === 'MANAGER';
+  const wasManager = Boolean(cluster) && wasManagerBefore(deps, old);
   const finding: Finding = {
     kind: 'HOST_REPLACED',
     severity: node ? 'ERROR' : old.retiredAt ? 'NOTE' : 'WARNING',
@@ -74,6 +75,7 @@ const detectLikelyReplacement = (deps: Deps, pair: LikelyReplacement): Explanati
     cause: `the new host has the same hostname, ${old.report?.hostname}, but it is another machine`,
     next: suggestReplacing(pair, wasManager, deps.hosts.list()),
     alternative: suggestRemoving(old, node),
+    ...(getHostClusterId(replacement) === null && { namesOutsideHost: true }),
     graceMs: node || old.retiredAt ? 0 : deps.connectionGraceMs,
   };
   return [{ finding, subjectIds: [old.id, ...(node ? [node.id] : [])] }];
@@ -116,9 +118,13 @@ const detectHeldNodes = (deps: Deps): Explanation[] =>
 const mentionReplacement = (deps: Deps, pairs: readonly LikelyReplacement[], finding: Finding): Finding => {
   const pair = pairs.find(({ old }) => finding.kind === 'AGENT_SILENT' && old.id === finding.subject.id);
   if (pair?.replacement.report?.swarm?.localState !== 'INACTIVE') return finding;
-  const wasManager = listMemberships(deps.clusters, pair.old)[0]?.settings?.role === 'MANAGER';
+  const wasManager = wasManagerBefore(deps, pair.old);
   const text = `If ${pair.replacement.name} is its replacement, wait until the old node is Down, then replace it`;
-  return { ...finding, alternative: { ...suggestReplacing(pair, wasManager, deps.hosts.list()), text } };
+  return {
+    ...finding,
+    namesOutsideHost: true,
+    alternative: { ...suggestReplacing(pair, wasManager, deps.hosts.list()), text },
+  };
 };
 
 /** Returns all findings with those about replacements, which take the place of the ones that they explain. */
@@ -128,12 +134,16 @@ export const addReplacementFindings = (deps: Deps, findings: Finding[]): Finding
     ...pairs.flatMap((pair) => detectLikelyReplacement(deps, pair)),
     ...detectHeldNodes(deps),
   ];
-  if (explanations.length + pairs.length === 0) return findings;
+  const emptyStarts = detectGlobalEmptyStarts(deps, pairs, (pair) =>
+    suggestReplacing(pair, wasManagerBefore(deps, pair.old), deps.hosts.list()),
+  );
+  if (explanations.length + pairs.length + emptyStarts.length === 0) return findings;
   const problemIds = new Map(
     explanations.flatMap(({ finding, subjectIds }) => subjectIds.map((id) => [id, getProblemId(finding)])),
   );
   return [
     ...explanations.map(({ finding }) => finding),
+    ...emptyStarts,
     ...findings.map((finding): Finding => {
       const problemId = problemIds.get(finding.subject.id);
       if (problemId === undefined) return mentionReplacement(deps, pairs, finding);

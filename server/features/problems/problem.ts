@@ -38,7 +38,7 @@ export const problemKinds = {
   NODE_FLAPPING: 'A node goes Down and comes back again and again.',
   NODE_DISCONNECTED: 'The managers do not know the state of a node.',
   NODE_STALE: 'A host joined again as another node, and its old node is still listed.',
-  NODE_COPIED: 'Several hosts report the same node, because a machine was copied. Its tasks run on each.',
+  NODE_COPIED: 'Several machines run the same node, because one was copied. Its tasks run on each.',
   HOST_REPLACED: 'A new host has the hostname of one that is gone, and seems to be its replacement.',
   REPLACEMENT_WITHOUT_DATA:
     'A replacement takes no tasks, because a service would start there without its data.',
@@ -107,6 +107,8 @@ export type Problem = {
   alternative?: NextStep;
   /** Another problem already explains this one. It may still raise its own alarm later. */
   isCovered?: boolean;
+  /** It names a likely replacement that is outside the cluster, which a grant for the cluster does not show. */
+  namesOutsideHost?: boolean;
   /** The stack of its service. */
   stack?: string;
   /** The explanation for a caller who sees only that stack. It names nothing of other stacks. */

@@ -47,7 +47,9 @@ export const createProblemPublisher = (
       const [old, problem] = [published.get(id) ?? null, current.get(id) ?? null];
       if (!old || !problem) return [{ id, old, problem, changes: [] }];
       const differences = diffProblems(old, problem);
-      const changes = differences.filter(({ path }) => !path.startsWith('stackExplanation'));
+      const changes = differences.filter(
+        ({ path }) => !path.startsWith('stackExplanation') && path !== 'namesOutsideHost',
+      );
       return differences.length > 0 ? [{ id, old, problem, changes }] : [];
     });
     const changed = compared.flat();

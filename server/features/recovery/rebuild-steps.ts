@@ -1,6 +1,8 @@
 // Lists the steps that lead to `skep cluster rebuild`.
 
 import { sh } from '../../../shared/shell-quote.ts';
+import type { Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -26,12 +28,16 @@ const formatInitFlags = ({ swarm }: Cluster): string[] => {
 };
 
 /** A worker is not made the manager, because services with `node.role==worker` would leave their data. */
-const listReplacementSteps = ({ name, host, node }: ObservedManager, { services }: LostState): NextStep[] => {
+const listReplacementSteps = (
+  { name, host, node }: ObservedManager,
+  { services }: LostState,
+  hosts: readonly Host[],
+): NextStep[] => {
   const allow = services.some(({ needsHostAccess }) => needsHostAccess) ? ' --allow full' : '';
   return [
     nextStep(
       `Install Docker on a machine with the hostname ${node.hostname}, so that it gets the labels and services of the old one. Then run the line that this prints on it`,
-      `${host ? sh`skep host forget ${name} && ` : ''}${sh`skep host add ${name}`}${allow}`,
+      `${host ? sh`skep host forget ${toHostReference(host, hosts)} && ` : ''}${sh`skep host add ${name}`}${allow}`,
     ),
   ];
 };
@@ -107,6 +113,7 @@ export const listRebuildSteps = (
   managers: readonly ObservedManager[],
   lost: LostState,
   clusters: readonly Cluster[],
+  hosts: readonly Host[],
 ): NextStep[] => {
   const { name, adoptedAt } = cluster;
   const { newName, exists } = findNewCluster(cluster, clusters);
@@ -147,7 +154,7 @@ export const listRebuildSteps = (
         ]
       : []),
     ...listDamagedStateSteps(managers),
-    ...(remaining || exists ? [] : listReplacementSteps(first, lost)),
+    ...(remaining || exists ? [] : listReplacementSteps(first, lost, hosts)),
     ...(leaveStep ? [leaveStep] : []),
     ...(exists ? [] : [nextStep('Create the new swarm', init.join(' '))]),
     ...listFinalSteps(name, newName, options, withLostData),

@@ -1,7 +1,10 @@
 // Plans the two ways out for a cluster that has lost all managers: restoring a copy of the swarm's state, and
 // rebuilding it in a new swarm.
+
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { stripPort } from '../../hosts/addresses.ts';
+import type { Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -70,11 +73,17 @@ const listExportSteps = (
 };
 
 /** A restored manager advertises its old address, also after `--force-new-cluster`. */
-const listRestoreSteps = (cluster: Cluster, managers: readonly ObservedManager[]): NextStep[] => {
+const listRestoreSteps = (
+  cluster: Cluster,
+  managers: readonly ObservedManager[],
+  hosts: readonly Host[],
+): NextStep[] => {
   const addresses = managers.map(
     ({ name, node }) => `${stripPort(node.managerStatus?.address ?? '')} for ${name}`,
   );
-  const away = managers.flatMap(({ host, state }) => (state === 'AGENT_AWAY' && host ? host.name : []));
+  const away = managers.flatMap(({ host, state }) =>
+    state === 'AGENT_AWAY' && host ? toHostReference(host, hosts) : [],
+  );
   return [
     nextStep(
       `Make sure that no old manager starts again. Give a machine with the same Docker version the address of the manager that the copy is from: ${addresses.join(', ')}. The swarm does not work with another address`,
@@ -83,7 +92,7 @@ const listRestoreSteps = (cluster: Cluster, managers: readonly ObservedManager[]
     ...stepIf(
       away.length,
       'If it is a new machine, forget the lost hosts',
-      away.map((name) => sh`skep host forget ${name}`).join(' && '),
+      away.map((reference) => sh`skep host forget ${reference}`).join(' && '),
     ),
     ...stepIf(away.length, 'Install an agent on it', 'skep host add'),
     ...stepIf(
@@ -135,8 +144,8 @@ export const planRecovery = async (
       ...listExportSteps(cluster.name, lost, lost.hasValues || !isLost, withConfigs),
       ...listRescueSteps(lost, listAnonymousRecords(deps.dataTracker, cluster.id), lostNodeIds),
     ],
-    restoreSteps: isLost ? listRestoreSteps(cluster, managers) : [],
-    rebuildSteps: listRebuildSteps(cluster, managers, lost, deps.clusters.list()),
+    restoreSteps: isLost ? listRestoreSteps(cluster, managers, deps.hosts.list()) : [],
+    rebuildSteps: listRebuildSteps(cluster, managers, lost, deps.clusters.list(), deps.hosts.list()),
     losses: await listExportLosses(deps, cluster.id, lost, { hasManager: !isLost, withConfigs }),
     rebuildLosses: listRebuildLosses(deps.dataTracker, cluster.id, lost, lostNodeIds),
   };

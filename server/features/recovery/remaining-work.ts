@@ -1,6 +1,8 @@
 // Describes what is left to do after a rebuild, with one step for each stack, service or setting.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
@@ -166,7 +168,8 @@ const describeForget = ({ into }: Context, from: Cluster): RemainingWork => ({
   ),
 });
 
-const describeLostHost = ({ into }: Context, { id, name, status, report }: Host): RemainingWork => {
+const describeLostHost = ({ into, hosts }: Context, { id, name, status, report }: Host): RemainingWork => {
+  const reference = toHostReference({ id, name }, hosts.list());
   const isConnected = status === 'CONNECTED';
   if (isConnected && report?.swarm)
     return {
@@ -177,11 +180,11 @@ const describeLostHost = ({ into }: Context, { id, name, status, report }: Host)
       cause: `${into.name} was rebuilt while ${name} was powered off`,
       next: nextStep(
         `Let ${name} leave the old swarm. This stops its tasks; volumes stay`,
-        sh`skep swarm leave --force --host ${name}`,
+        sh`skep swarm leave --force --host ${reference}`,
         { name: 'leaveSwarm', input: { hosts: [id], force: true } },
       ),
     };
-  const forget = sh`skep host forget ${name}`;
+  const forget = sh`skep host forget ${reference}`;
   return {
     kind: 'host',
     name,
@@ -190,7 +193,7 @@ const describeLostHost = ({ into }: Context, { id, name, status, report }: Host)
     cause: 'it still has the old swarm, so services would run twice if it started',
     next: nextStep(
       `Keep ${name} off for good, or erase its disk. Then forget it`,
-      isConnected ? `${sh`skep host revoke ${name}`} && ${forget}` : forget,
+      isConnected ? `${sh`skep host revoke ${reference}`} && ${forget}` : forget,
       isConnected ? null : { name: 'forgetHost', input: { id } },
     ),
   };

@@ -14,7 +14,7 @@ import {
   getQuorumAfterDemotion,
   isReachable,
 } from '../../swarm/clusters/health/quorum.ts';
-import { listMemberships } from '../../swarm/membership/host-memberships.ts';
+import { listMemberships, wasCopyOfNode } from '../../swarm/membership/host-memberships.ts';
 import { checkMemberIsUp } from '../../swarm/membership/repeated-join.ts';
 import { toQuorumImpact, warnAboutManagerCount } from '../../swarm/nodes/role-rules.ts';
 import { validateSteps } from '../child-operations/validate-steps.ts';
@@ -76,7 +76,15 @@ const inheritSettings = (
   old: Host,
   replacement: Host,
 ): boolean => {
-  const memberships = listMemberships(clusters, old).filter(({ clusterId }) => clusterId === plan.clusterId);
+  const isNodeOfOriginal = (nodeId: string): boolean => {
+    const node = clusters.findByNode(nodeId)?.nodes.get(nodeId);
+    const owner = hosts.find(node?.hostId ?? '');
+    // A host with the same engine is the same machine with a new agent.
+    return wasCopyOfNode(old, node) && owner?.id !== replacement.id && owner?.engineId !== old.engineId;
+  };
+  const memberships = listMemberships(clusters, old).filter(
+    ({ clusterId, nodeId }) => clusterId === plan.clusterId && !isNodeOfOriginal(nodeId),
+  );
   const settings = memberships[0]?.settings;
   plan.predecessors.unshift(...[old, ...old.replaces].map(({ id, name }) => ({ id, name })));
   plan.name = old.name;
@@ -145,7 +153,7 @@ export const validateReplacement = async (
     warnings: [
       ...result.warnings.filter(({ code }) => !supersededCodes.has(code)),
       ...(old && wasManager && futureNode.role !== 'MANAGER'
-        ? [warnAboutLostManager(old, replacement)]
+        ? [warnAboutLostManager(old, replacement, deps.hosts.list())]
         : quorum.warnings),
       ...(old ? warnAboutWorkingMember(old, current) : []),
       ...warnAboutStrandedServices(deps, plan, current),

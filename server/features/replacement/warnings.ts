@@ -1,11 +1,12 @@
 // The warnings of a replacement: what does not pass to the new machine.
-import { sh } from '../../../shared/shell-quote.ts';
+
 import type { Host } from '../../hosts/host.ts';
+import { formatReplaceCommand } from '../../hosts/host-reference.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { listSubjects, suggestPlacement, warnIfAny } from '../../operations/task-effect.ts';
-import { hostSubject, serviceSubject } from '../../platform/finding.ts';
+import { hostSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { formatNextStep, nextStep } from '../../platform/next-step.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
 import { warnAboutHold } from '../../swarm/services/inventory/hold.ts';
@@ -27,20 +28,15 @@ export const warnAboutHeldNode = (
 };
 
 /** The step also works after the replacement, as a repeat. */
-export const warnAboutLostManager = (old: Host, replacement: Host): Warning => {
-  const title = `${old.name} was a manager, but its replacement is a worker`;
-  const step = nextStep(
-    'Make it a manager',
-    sh`skep host replace ${old.name} ${replacement.name} --role manager`,
-  );
-  return {
+export const warnAboutLostManager = (old: Host, replacement: Host, hosts: readonly Host[]): Warning =>
+  withMessage({
     code: 'WAS_MANAGER',
-    message: `${title}. ${formatNextStep(step)}`,
     target: replacement.id,
-    title,
-    nextSteps: [step],
-  };
-};
+    title: `${old.name} was a manager, but its replacement is a worker`,
+    nextSteps: [
+      nextStep('Make it a manager', `${formatReplaceCommand(old, replacement, hosts)} --role manager`),
+    ],
+  });
 
 /** Leaves out the data that the warning about the held node names. */
 export const warnAboutOldData = (

@@ -103,7 +103,7 @@ export const listVolumes = async (
     let isListed = false;
     try {
       assertNotCopied(deps, node.id, 'so each of them has its own volumes');
-      const successor = findSuccessor(cluster, node.id);
+      const successor = findSuccessor(deps.hosts, cluster, node.id);
       if (successor && nodes.some(({ id }) => id === successor.id)) return;
       if (successor)
         throw new Failure(

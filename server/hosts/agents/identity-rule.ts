@@ -11,6 +11,7 @@ import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { formatAgentCopyReset } from '../copies.ts';
 import type { Host, Quarantine } from '../host.ts';
+import { toHostReference } from '../host-reference.ts';
 import type { Hosts } from '../registry.ts';
 import type { AgentConnection, AgentConnections } from './agent-connections.ts';
 import type { Commands } from './commands.ts';
@@ -36,7 +37,7 @@ export type IdentityRule = {
   checkReportedEngine(hostId: string, report: HostReport): Promise<void>;
 };
 
-const hostQuarantined = (host: Host, { message }: Quarantine): Failure =>
+const hostQuarantined = (host: Host, { message }: Quarantine, hosts: readonly Host[]): Failure =>
   new Failure(
     'HOST_QUARANTINED',
     `host ${host.name} is in quarantine: ${message}`,
@@ -45,7 +46,7 @@ const hostQuarantined = (host: Host, { message }: Quarantine): Failure =>
       nextStep(`${formatAgentCopyReset(host)}. Then release the host`, sh`skep host release ${host.name}`),
       nextStep(
         'If the key may be stolen, revoke the host and enrol it again',
-        sh`skep host revoke ${host.name}`,
+        sh`skep host revoke ${toHostReference(host, hosts)}`,
       ),
     ),
   );
@@ -103,7 +104,7 @@ export const createIdentityRule = ({
       });
     });
     agentConnections.get(host.id)?.close(4403, 'quarantined');
-    const failure = hostQuarantined(host, entry);
+    const failure = hostQuarantined(host, entry, hosts.list());
     commands.abandon(host.id, failure);
     log.error({ host: host.id, name: host.name, reason: details.reason }, 'a host is in quarantine');
     return failure;
@@ -152,7 +153,7 @@ export const createIdentityRule = ({
     const host = hosts.find(hostId);
     if (!host || host.revokedAt)
       throw new Failure('UNAUTHENTICATED', 'the host is unknown or revoked', 'enrol it again');
-    if (host.quarantine) throw hostQuarantined(host, host.quarantine);
+    if (host.quarantine) throw hostQuarantined(host, host.quarantine, hosts.list());
     return host;
   };
 

@@ -24,6 +24,7 @@ import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { hasLeft } from '../membership/cleanup.ts';
 import type { MembershipDeps } from '../membership/deps.ts';
+import { assertNoFormerNamesake } from '../membership/former-namesakes.ts';
 import { awaitDown, leaveHost } from '../membership/leave.ts';
 import {
   findHostToLeave,
@@ -32,6 +33,7 @@ import {
   removeNode,
 } from '../membership/remove.ts';
 import { awaitEmpty } from '../nodes/empty.ts';
+import { findHostOfNode } from '../nodes/node-host.ts';
 import { inRequestOrder, requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
@@ -49,7 +51,7 @@ import {
 import { startDrain } from './graceful.ts';
 import { warnAboutNodeRemoval } from './removal-warnings.ts';
 import { requireReplacements } from './require-replacements.ts';
-import { findHostOfNode, retireHost, warnAboutForgetting } from './retire-host.ts';
+import { retireHost, warnAboutForgetting } from './retire-host.ts';
 import { revertDrain } from './revert-drain.ts';
 import { validateDrain } from './validate-drain.ts';
 
@@ -300,10 +302,12 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
           { mutation: 'decommissionNodes', isAdditional: true },
           ...missing,
         );
+      await assertNoFormerNamesake(deps, nodes.nodes, resolved.plan);
       const members = resolved.plan.nodeIds.flatMap((id) => hosts.findByMember(id)?.id ?? []);
       const hostIds = Object.fromEntries(
         resolved.plan.nodeIds.flatMap((id) => {
-          const host = findHostOfNode(hosts, id);
+          const node = deps.clusters.findByNode(id)?.nodes.get(id);
+          const host = node && findHostOfNode(hosts, node);
           return host ? [[id, host.id]] : [];
         }),
       );

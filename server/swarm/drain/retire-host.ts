@@ -1,53 +1,42 @@
 // Retires or forgets the host of a node that a decommission has removed.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import { revokeHost } from '../../hosts/actions.ts';
 import type { HostDeps } from '../../hosts/deps.ts';
 import { type Host, hasJoinedAnotherNode } from '../../hosts/host.ts';
-import type { Hosts } from '../../hosts/registry.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { hostSubject } from '../../platform/finding.ts';
-import { formatNextStep, nextStep } from '../../platform/next-step.ts';
+import { hostSubject, withMessage } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 
 type Deps = Pick<HostDeps, 'hosts' | 'agentConnections' | 'commands' | 'clock'>;
 
-/** Finds the host that is this node or was it last, or else one that has joined again since. */
-export const findHostOfNode = (hosts: Hosts, nodeId: string): Host | null =>
-  hosts.findByMember(nodeId) ?? hosts.listByPastNode(nodeId)[0] ?? null;
-
-const warnAboutKeptHost = (host: Host): Warning => {
-  const title = `host ${host.name} is not forgotten, because it has joined again as another node`;
-  const step = nextStep(
-    'To take the machine out, decommission that node too',
-    sh`skep decommission --forget ${host.report?.swarm?.nodeId ?? host.name}`,
-  );
-  const message = `${title}. ${formatNextStep(step)}`;
-  return {
+const warnAboutRejoinedHost = (host: Host): Warning =>
+  withMessage({
     code: 'HOST_KEPT',
-    message,
     target: host.id,
-    title,
+    title: `host ${host.name} is not forgotten, because it has joined again as another node`,
     subjects: [hostSubject(host)],
-    nextSteps: [step],
-  };
-};
+    nextSteps: [
+      nextStep(
+        'To take the machine out, decommission that node too',
+        sh`skep decommission --forget ${host.report?.swarm?.nodeId ?? host.name}`,
+      ),
+    ],
+  });
 
 /** Says what forgetting the host of this node does not do. */
 export const warnAboutForgetting = (host: Host, nodeId: string): Warning[] => {
-  if (hasJoinedAnotherNode(host, nodeId)) return [warnAboutKeptHost(host)];
+  if (hasJoinedAnotherNode(host, nodeId)) return [warnAboutRejoinedHost(host)];
   if (host.status !== 'CONNECTED') return [];
-  const title = `the agent of ${host.name} keeps running, and Skep will refuse it`;
-  const step = nextStep(`Uninstall the agent on ${host.name}, or erase the machine`);
-  const message = `${title}. ${step.text}`;
   return [
-    {
+    withMessage({
       code: 'AGENT_REMAINS',
-      message,
       target: host.id,
-      title,
+      title: `the agent of ${host.name} keeps running, and Skep will refuse it`,
       subjects: [hostSubject(host)],
-      nextSteps: [step],
-    },
+      nextSteps: [nextStep(`Uninstall the agent on ${host.name}, or erase the machine`)],
+    }),
   ];
 };
 
@@ -61,7 +50,7 @@ export const retireHost = async (
   const operationId = run.operation.id;
   const host = hosts.find(hostId);
   if (!host) return;
-  if (hasJoinedAnotherNode(host, nodeId)) return forget ? run.warn(warnAboutKeptHost(host)) : undefined;
+  if (hasJoinedAnotherNode(host, nodeId)) return forget ? run.warn(warnAboutRejoinedHost(host)) : undefined;
   if (!host.retiredAt) await hosts.change(hostId, { retiredAt: clock.now() }, operationId);
   if (!forget) return;
   await run.step('forget', hostId, async () => {

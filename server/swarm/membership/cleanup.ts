@@ -2,10 +2,12 @@
 // listed.
 
 import { type Host, isRetiredAndOffline } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import { findLeftNodeIds, getMembership } from '../clusters/observe/host-membership.ts';
 import type { Clusters } from '../clusters/registry.ts';
+import { findHostOfNode } from '../nodes/node-host.ts';
 
 /**
  * - NODE_SUPERSEDED: its host has joined again as a different node.
@@ -56,7 +58,7 @@ const adviseOnNode = (
   node: ObservedNode,
   isDownLong: boolean,
 ): Omit<CleanupAdvice, 'since' | 'nodeId'> | null => {
-  const host = hosts.findByMember(node.id) ?? (node.hostId === null ? null : hosts.find(node.hostId));
+  const host = findHostOfNode(hosts, node);
   const managerNote =
     node.role === 'MANAGER' || node.managerStatus
       ? ' It still counts as a manager; decommissioning demotes it first.'
@@ -121,7 +123,7 @@ export const getCleanupAdvice = (
         nodeId: null,
         hostId: host.id,
         since: null,
-        advice: `host ${host.name} thinks it is node ${host.membership?.nodeId}, which the cluster no longer lists. Run: skep swarm leave --force --host ${host.name}, then let it join again`,
+        advice: `host ${host.name} thinks it is node ${host.membership?.nodeId}, which the cluster no longer lists. Run: skep swarm leave --force --host ${toHostReference(host, deps.hosts.list())}, then let it join again`,
         mutation: 'leaveSwarm',
       }),
     );

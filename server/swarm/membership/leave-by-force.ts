@@ -3,6 +3,7 @@
 
 import { sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
+import { toHostReference } from '../../hosts/host-reference.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
@@ -29,7 +30,7 @@ const isStuck = ({ report }: Host): boolean =>
  * leader.
  * @throws Failure FORCE_NEEDLESS, NO_LEADER
  */
-const checkHost = ({ clusters }: Deps, host: Host): void => {
+const checkHost = ({ clusters, hosts }: Deps, host: Host): void => {
   if (getMembership(host, clusters) === 'ORPHANED') return;
   const id = getHostClusterId(host);
   const cluster = id === null ? null : clusters.find(id);
@@ -60,7 +61,7 @@ const checkHost = ({ clusters }: Deps, host: Host): void => {
       'run leaveSwarm without force; it demotes a manager first',
       nextStep(
         'Leave without force, which demotes a manager first',
-        sh`skep swarm leave --host ${host.name}`,
+        sh`skep swarm leave --host ${toHostReference(host, hosts.list())}`,
         { name: 'leaveSwarm', input: { hosts: [host.id] } },
       ),
     ),

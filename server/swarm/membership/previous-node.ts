@@ -9,21 +9,17 @@ import { hostSubject } from '../../platform/finding.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
-import { listMemberships } from './host-memberships.ts';
+import { listMemberships, wasCopyOfNode } from './host-memberships.ts';
 
 type Label = { key: string; value: string };
 export type PreviousNode = { nodeId: string; labels: readonly Label[]; availability: Availability };
 
-/** A copy of a machine was never the node of its original, also if that is Down by now. */
 const findPreviousMembership = (cluster: Cluster, host: Host): HostMembership | undefined =>
   listMemberships({ find: (id) => (id === cluster.id ? cluster : null) }, host).find(
-    ({ clusterId, nodeId }) => {
-      const node = cluster.nodes.get(nodeId);
-      // A host loses its membership when it leaves a node that another host still runs.
-      const isGivenUp = node?.status.state === 'READY' || host.membership?.nodeId !== nodeId;
-      const isOfOtherHost = isGivenUp && (node?.hostId ?? host.id) !== host.id;
-      return clusterId === cluster.id && nodeId !== host.report?.swarm?.nodeId && !isOfOtherHost;
-    },
+    ({ clusterId, nodeId }) =>
+      clusterId === cluster.id &&
+      nodeId !== host.report?.swarm?.nodeId &&
+      !wasCopyOfNode(host, cluster.nodes.get(nodeId)),
   );
 
 /**

@@ -26,10 +26,12 @@ import {
   predictNodeEffect,
   type WarnAboutRemoval,
 } from '../nodes/node-effect.ts';
+import { toNodeReference } from '../nodes/node-reference.ts';
 import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './deps.ts';
+import { assertNoFormerNamesake } from './former-namesakes.ts';
 import { awaitDown, leaveHost } from './leave.ts';
 
 const inputSchema = nodesInputSchema.extend({
@@ -128,7 +130,7 @@ export const removeNodesAction = (
       throw new Failure(
         'NODE_IS_MANAGER',
         `node ${node.hostname} is a manager`,
-        `run: skep node demote ${node.hostname}`,
+        `run: skep node demote ${toNodeReference(node, cluster?.nodes.values() ?? [])}`,
       );
     const host = hosts.findByMember(node.id);
     if (node.status.state !== 'DOWN' && !force && !findLeftNodeIds(hosts).has(node.id))
@@ -167,15 +169,18 @@ export const removeNodesAction = (
   return defineAction({
     ...removeNodesMutation,
     namedTargets: toNamedNodeTargets,
-    resolve: async ({ force, ...nodes }, requester) =>
-      resolveNodes(
+    resolve: async ({ force, ...nodes }, requester) => {
+      const resolved = resolveNodes(
         deps.find,
         nodes,
         requester,
         { force },
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
         { isRemoval: true },
-      ),
+      );
+      await assertNoFormerNamesake(deps, nodes.nodes, resolved.plan);
+      return resolved;
+    },
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds, force }) => {
       const state = await change.readForChange(clusterId);

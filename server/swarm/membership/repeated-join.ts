@@ -10,8 +10,8 @@ import type { Run } from '../../operations/action.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
-import { hostSubject } from '../../platform/finding.ts';
-import { formatNextStep, inOwnCluster, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import { hostSubject, withMessage } from '../../platform/finding.ts';
+import { inOwnCluster, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
 import { findAddressDifferences, formatDifference } from '../clusters/actions/member-addresses.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
@@ -103,13 +103,13 @@ export const checkMemberIsUp = ({ host, node }: Pick<RepeatedJoin, 'host' | 'nod
   );
 };
 
-type KeptSetting = { detail: string; step: NextStep };
+type UnappliedSetting = { detail: string; step: NextStep };
 
-const findKeptRole = (
+const findUnappliedRole = (
   { clusters }: MembershipDeps,
   plan: JoinPlan,
   { node }: RepeatedJoin,
-): KeptSetting[] => {
+): UnappliedSetting[] => {
   if (node.role !== 'MANAGER' || plan.role !== 'WORKER' || plan.isAnyRole) return [];
   const nodes = [...(clusters.find(plan.cluster)?.nodes.values() ?? [])];
   const step = nodes.some(({ id, role }) => id !== node.id && role === 'MANAGER')
@@ -122,11 +122,11 @@ const findKeptRole = (
   return [{ detail: 'stays a manager', step }];
 };
 
-const findKeptAvailability = (
+const findUnappliedAvailability = (
   { workload }: NodeEffectDeps,
   plan: JoinPlan,
   { node, requested }: RepeatedJoin,
-): KeptSetting[] => {
+): UnappliedSetting[] => {
   const availability = plan.availability ?? requested.kept ?? node.availability;
   if (availability === node.availability) return [];
   const hold = availability === 'ACTIVE' ? workload.checkHold(plan.cluster, node) : null;
@@ -152,9 +152,9 @@ export const warnAboutMember = async (
 ): Promise<Warning[]> => {
   const { host, requested } = member;
   const addresses = await findAddressDifferences(deps.db, host, requested);
-  const kept: KeptSetting[] = [
-    ...findKeptRole(deps, plan, member),
-    ...findKeptAvailability(deps, plan, member),
+  const unapplied: UnappliedSetting[] = [
+    ...findUnappliedRole(deps, plan, member),
+    ...findUnappliedAvailability(deps, plan, member),
     ...addresses.map((difference) => ({
       detail: `keeps ${formatDifference(difference)}`,
       step: nextStep(`Docker sets the ${difference.setting} only when a host joins as a new node`),
@@ -165,18 +165,19 @@ export const warnAboutMember = async (
     message: `host ${host.name} is already a member`,
     target: host.id,
   };
-  if (kept.length === 0) return [membership];
-  const nextSteps = kept.map(({ step }) => step);
+  if (unapplied.length === 0) return [membership];
   return [
     membership,
-    {
-      code: 'MEMBER_DIFFERS',
-      message: `host ${host.name} ${kept.map(({ detail }) => detail).join(', and ')}. ${nextSteps.map(formatNextStep).join('. ')}`,
-      target: host.id,
-      title: 'a join only adds labels to a member and promotes it',
-      subjects: kept.map(({ detail }) => hostSubject(host, detail)),
-      nextSteps,
-    },
+    withMessage(
+      {
+        code: 'MEMBER_DIFFERS',
+        target: host.id,
+        title: 'a join only adds labels to a member and promotes it',
+        subjects: unapplied.map(({ detail }) => hostSubject(host, detail)),
+        nextSteps: unapplied.map(({ step }) => step),
+      },
+      `host ${host.name} ${unapplied.map(({ detail }) => detail).join(', and ')}`,
+    ),
   ];
 };
 
@@ -196,8 +197,11 @@ export const updateMember = async (
   const [node] = requireNodes(await deps.change.readForChange(plan.cluster), [nodeId]);
   const member = node && compareMember(plan, requested, host, node);
   if (!member) return false;
-  // A restart can lose the warnings of the validation.
-  for (const warning of await warnAboutMember(deps, plan, member)) run.warn(warning);
+  const wasMemberAtValidation = run.operation.warnings.some(
+    ({ code, target }) => code === 'ALREADY_MEMBER' && target === host.id,
+  );
+  if (!wasMemberAtValidation)
+    for (const warning of await warnAboutMember(deps, plan, member)) run.warn(warning);
   if (!needsChange(member)) return false;
   authorizeMemberChanges(deps, run.operation.actor, plan, member);
   await run.acquireLocks([`node:${nodeId}`], lockTimeoutMs);

@@ -3,6 +3,7 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { ExcludedNode, Placement } from './explain-placement.ts';
+import { toNodeReference } from './node-reference.ts';
 import type { Refusal } from './placement.ts';
 import { suggestNewHostname } from './renamed-node.ts';
 
@@ -82,6 +83,7 @@ export const suggestPlacementStep = (
       service,
     });
   if (renamed) return suggestNewHostname(renamed, { cluster, service });
+  const allNodes = excluded.map(({ node }) => node);
   const nearMisses = findNearMisses(excluded);
   const unlabelled = nearMisses.filter(({ label }) => label);
   const first = unlabelled.find(({ node }) => node.id === lastNodeId) ?? unlabelled[0];
@@ -90,7 +92,7 @@ export const suggestPlacementStep = (
     const nodes = previouslyLabelled.length > 0 ? previouslyLabelled : [first];
     const { key, value } = first.label;
     const label = value === '' ? key : `${key}=${value}`;
-    const names = nodes.map(({ node }) => node.hostname);
+    const names = nodes.map(({ node }) => toNodeReference(node, allNodes));
     return nextStep(
       previouslyLabelled.length > 0 ? 'Add the label again' : 'Add the label to a node that should run it',
       `${sh`skep node update --label-add ${label}`} ${names.map((name) => sh`${name}`).join(' ')}`,
@@ -103,10 +105,14 @@ export const suggestPlacementStep = (
   const inactive = nearMisses.find(({ nodeState }) => nodeState === 'DRAIN' || nodeState === 'PAUSE');
   if (inactive) {
     const { id, hostname } = inactive.node;
-    return nextStep(`Make ${hostname} active again`, sh`skep node update --availability active ${hostname}`, {
-      name: 'setNodeAvailability',
-      input: { cluster, nodes: [id], availability: 'ACTIVE' },
-    });
+    return nextStep(
+      `Make ${hostname} active again`,
+      sh`skep node update --availability active ${toNodeReference(inactive.node, allNodes)}`,
+      {
+        name: 'setNodeAvailability',
+        input: { cluster, nodes: [id], availability: 'ACTIVE' },
+      },
+    );
   }
   const demotion = suggestDemotion(excluded, cluster);
   if (demotion) return demotion;

@@ -1,15 +1,15 @@
 // Resolves a NodeRef, the way a caller names a node. It follows Docker's order (full id, exact hostname,
 // unique id prefix), and also accepts Skep's host name and other forms of the machine's name.
+
 import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import type { Requester } from '../../audit/actor.ts';
-import type { Host } from '../../hosts/host.ts';
-import type { Hosts } from '../../hosts/registry.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { findCluster, listClustersInScope } from '../clusters/find.ts';
+import { findHostOfNode, type HostLookup } from './node-host.ts';
 
 export type NodeMatch = { cluster: Cluster; node: ObservedNode };
 
@@ -23,12 +23,6 @@ type FindOptions = {
 /** Docker's ids have 25 characters. */
 const idLength = 25;
 
-type HostLookup = Pick<Hosts, 'find' | 'findByMember' | 'listByPastNode'>;
-
-/** Returns the host that is this node, or else one that was. */
-const findHost = (hosts: HostLookup, { id, hostId }: ObservedNode): Host | null =>
-  hosts.findByMember(id) ?? hosts.find(hostId ?? '') ?? hosts.listByPastNode(id)[0] ?? null;
-
 /**
  * Drops the earlier nodes of a host if a later one matches too, and then the nodes of retired hosts if others remain.
  * Nodes of different hosts stay, because a hostname does not say which is meant.
@@ -37,14 +31,14 @@ const dropEarlierNodes = (hosts: HostLookup, matches: readonly NodeMatch[]): rea
   if (matches.length < 2) return matches;
   const ids = new Set(matches.map(({ node }) => node.id));
   const latest = matches.filter(({ node }) => {
-    const host = findHost(hosts, node);
+    const host = findHostOfNode(hosts, node);
     const nodeIds = [
       host?.report?.swarm?.nodeId ?? '',
       ...(host?.memberships.map(({ nodeId }) => nodeId) ?? []),
     ];
     return (nodeIds.find((id) => ids.has(id)) ?? node.id) === node.id;
   });
-  const active = latest.filter(({ node }) => !findHost(hosts, node)?.retiredAt);
+  const active = latest.filter(({ node }) => !findHostOfNode(hosts, node)?.retiredAt);
   return active.length > 0 ? active : latest;
 };
 
@@ -73,7 +67,7 @@ export const createFindNodes = ({
   hosts: HostLookup;
 }) => {
   /** Returns the name of the node's host in Skep, even if the host is no longer that node. */
-  const getHostName = (node: ObservedNode): string | null => findHost(hosts, node)?.name ?? null;
+  const getHostName = (node: ObservedNode): string | null => findHostOfNode(hosts, node)?.name ?? null;
   const getNames = (node: ObservedNode): string[] => {
     const name = getHostName(node);
     return name === null || name === node.hostname ? [node.hostname] : [node.hostname, name];
@@ -91,7 +85,7 @@ export const createFindNodes = ({
     ref: string,
     candidates: readonly NodeMatch[],
   ): NodeMatch | undefined => {
-    const host = findHost(hosts, node);
+    const host = findHostOfNode(hosts, node);
     const currentId = host?.name === ref ? host.membership?.nodeId : undefined;
     return node.status.state === 'DOWN' ? candidates.find((match) => match.node.id === currentId) : undefined;
   };

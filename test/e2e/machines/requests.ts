@@ -181,9 +181,11 @@ export const toDecommissionRequest = (
 ): Request => {
   const isAmbiguous = hasNamesake(model, node);
   const machine = findNodeMachine(model, node.id);
+  // A hostname that is not the name of its host is refused if an earlier machine had it.
+  const isHostName = machine?.name === node.hostname && !machine.isForgotten;
   return {
     mutation: 'decommissionNodes',
-    input: { nodes: [isAmbiguous && !usesHostname ? node.id : node.hostname], forget },
+    input: { nodes: [(isAmbiguous ? usesHostname : isHostName) ? node.hostname : node.id], forget },
     overrides: when(strandsService(model.state, node), 'WORKLOAD_INCOMPLETE'),
     permissions: [
       'node:remove',

@@ -45,7 +45,12 @@ export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared }
       {skipped.length > 0 && (
         <div className="warning">
           <b>{plural(skipped.length, 'difference')} that Skep skips</b>
-          <p>These machines do not answer. Start them, or remove them if they are gone.</p>
+          <p>
+            {skipped.some(({ actual }) => actual !== 'COPIED') &&
+              'Some machines do not answer. Start them, or remove them if they are gone. '}
+            {skipped.some(({ actual }) => actual === 'COPIED') &&
+              'Several machines run the same node. Its problem says how to take the copy out.'}
+          </p>
           <FleetDifferences differences={skipped} label="Differences that Skep skips" />
         </div>
       )}

@@ -30,7 +30,7 @@ export const FleetDifferenceRef = builder.objectRef<Difference>('FleetDifference
     }),
     isSkipped: t.boolean({
       description:
-        'True if applyFleet leaves it and warns: a host that a pattern matches does not answer, or the node of a named host is Down (`status`).',
+        'True if applyFleet leaves it and warns: a host that a pattern matches does not answer, the node of a named host is Down, or several hosts report a node (both `status`).',
       resolve: ({ isSkipped = false }) => isSkipped,
     }),
   }),

@@ -10,7 +10,7 @@ import {
 } from '../../../operations/schema/events.ts';
 import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';
-import { seesWholeCluster, toStackEvent } from './visible-problems.ts';
+import { toStackEvent, toVisibleEvent } from './visible-problems.ts';
 
 const ProblemEvent = builder.objectRef<ChangeEvent & { of: Problem }>('ProblemEvent').implement({
   interfaces: [ChangeEventRef],
@@ -28,7 +28,7 @@ addChangeSubscription('problemChanged', {
   isVisibleWithStacks: (event, context) => toStackEvent(context, event) !== null,
   resolve: (item, context) => {
     const event = unwrapEvent(item);
-    const visible = seesWholeCluster(context, event.clusterId) ? event : toStackEvent(context, event);
+    const visible = toVisibleEvent(context, event);
     // The grants can change between the selection of an event and its delivery.
     return toChangeEvent(visible ?? createAccessEndFailure(context), context);
   },

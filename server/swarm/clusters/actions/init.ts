@@ -7,6 +7,7 @@ import { findOnlyAddress, stripPort } from '../../../hosts/addresses.ts';
 import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../../hosts/agents/commands.ts';
 import type { Host } from '../../../hosts/host.ts';
+import { toHostReference } from '../../../hosts/host-reference.ts';
 import { checkAddressPool } from '../../../hosts/preflight/address-pool.ts';
 import { checkFirewallBackends } from '../../../hosts/preflight/check-hosts.ts';
 import { formatSettingRemedy, getSwarmIncompatibility } from '../../../hosts/preflight/engine-faults.ts';
@@ -81,9 +82,10 @@ export const requireFreeHost = (
 ): Host => {
   const host = getReachableHost(deps, id);
   const swarm = host.report?.swarm;
-  const leave = `run: skep swarm leave --host ${host.name}`;
+  const formatLeaveHint = (): string =>
+    `run: skep swarm leave --host ${toHostReference(host, deps.hosts.list())}`;
   if (swarm?.localState === 'PENDING')
-    throw new Failure('JOIN_PENDING', `host ${host.name} is still trying an earlier join`, leave);
+    throw new Failure('JOIN_PENDING', `host ${host.name} is still trying an earlier join`, formatLeaveHint());
   if (swarm?.localState === 'LOCKED')
     throw new Failure(
       'SWARM_LOCKED',
@@ -95,10 +97,10 @@ export const requireFreeHost = (
     throw new Failure(
       'ALREADY_IN_SWARM',
       `host ${host.name} is in a swarm, but its engine reports an error: ${swarm.error ?? 'no reason given'}`,
-      leave,
+      formatLeaveHint(),
     );
   if (swarm?.localState !== 'INACTIVE')
-    throw new Failure('ALREADY_IN_SWARM', `host ${host.name} is already in a swarm`, leave);
+    throw new Failure('ALREADY_IN_SWARM', `host ${host.name} is already in a swarm`, formatLeaveHint());
   const setting = getSwarmIncompatibility(host);
   if (setting)
     throw new Failure(

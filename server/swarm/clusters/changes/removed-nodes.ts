@@ -24,7 +24,7 @@ const findValueBeforeDecommission = async <Value extends string>(
 /** The drain and the demotion of a decommission are not settings that anyone chose for the node. */
 export const describeRemovedNode = async (
   sql: PreparedRead,
-  { id, hostname, role, availability, labels, joinedAt }: ObservedNode,
+  { id, hostId, hostname, role, availability, labels, joinedAt }: ObservedNode,
   leftAt: Date | null,
 ): Promise<RemovedNode> => {
   const settings: NodeSettings = {
@@ -36,7 +36,7 @@ export const describeRemovedNode = async (
         ? await findValueBeforeDecommission(sql, id, 'AVAILABILITY', availability)
         : availability,
   };
-  return { nodeId: id, joinedAt: parseJoinedAt(joinedAt), leftAt, settings };
+  return { nodeId: id, hostId, joinedAt: parseJoinedAt(joinedAt), leftAt, settings };
 };
 
 export const parseJoinedAt = (joinedAt: string): Date | null =>

@@ -1,6 +1,8 @@
 // Advises an operator on a cluster's managers: which are up, how many must come back, and the next step for
 // each.
+
 import { listCandidateAddresses, stripPort } from '../../../hosts/addresses.ts';
+import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { formatRejoinCommand } from '../../../hosts/rejoin-command.ts';
 import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../cluster.ts';
@@ -193,25 +195,26 @@ const describeUnreachable = (managers: readonly ObservedManager[]): string => {
 };
 
 /** Returns the next step for a node that was a manager before a recovery. */
-const adviseOnFormerManager = ({ name, host, state, node }: ObservedManager): Advice => {
+const adviseOnFormerManager = ({ name, host, state, node }: ObservedManager, hosts: Hosts): Advice => {
   if (host === null)
     return { cause: `${name} has no agent: keep its engine stopped, then run: skep node rm ${node.id}` };
   if (state === 'GONE')
     return {
       cause: `${name} has left the swarm; run: skep node rm ${node.id}, then: ${formatRejoinCommand(name, node, 'MANAGER')}`,
     };
+  const leave = `skep swarm leave --force --host ${toHostReference(host, hosts.list())}`;
   if (state === 'AGENT_AWAY' || state === 'ENGINE_DOWN')
     return {
       cause: `${name} is offline: start such engines one at a time, because two together can form a second swarm`,
-      remedy: `When it is back, run: skep swarm leave --force --host ${name}. If it does not come back, run: skep node rm ${node.id}`,
+      remedy: `When it is back, run: ${leave}. If it does not come back, run: skep node rm ${node.id}`,
     };
-  return { cause: `${name} is back; run: skep swarm leave --force --host ${name}` };
+  return { cause: `${name} is back; run: ${leave}` };
 };
 
-const adviseOnFormerManagers = (former: readonly ObservedManager[]): Advice =>
+const adviseOnFormerManagers = (former: readonly ObservedManager[], hosts: Hosts): Advice =>
   joinAdvice(
     'old managers from before the recovery, which no longer work',
-    former.map(adviseOnFormerManager),
+    former.map((manager) => adviseOnFormerManager(manager, hosts)),
   );
 
 /**
@@ -253,7 +256,7 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
       return { cause: describeUnreachable(managers), ...(areAllLost(managers) && { remedy: allLostRemedy }) };
     default: {
       const former = listFormerManagers(cluster, hosts);
-      if (former.length > 0) return adviseOnFormerManagers(former);
+      if (former.length > 0) return adviseOnFormerManagers(former, hosts);
       // A leader continues for up to half a minute without a majority, but can change nothing.
       if (hasNoMajority(managers)) return lostQuorum();
       const cause = getQuorumAdvice(getClusterQuorum(cluster));

@@ -65,9 +65,9 @@ builder.objectField(NodeRef, 'isSuperseded', (t) =>
     ...dependsOn('clusters'),
     description:
       'It is Down, and its host has joined the cluster again as another node. It can only be removed.',
-    resolve: ({ id }, _, { clusters }) => {
+    resolve: ({ id }, _, { clusters, hosts }) => {
       const cluster = clusters.findByNode(id);
-      return cluster ? findSuccessor(cluster, id) !== undefined : false;
+      return cluster ? findSuccessor(hosts, cluster, id) !== undefined : false;
     },
   }),
 );

@@ -1,6 +1,8 @@
 // Warns before services start without their data on a machine that joins, or on a replacement that is activated.
+
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Host } from '../../../hosts/host.ts';
+import { formatReplaceCommand } from '../../../hosts/host-reference.ts';
 import { listLikelyReplacements } from '../../../hosts/likely-replacements.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { Warning } from '../../../operations/operation.ts';
@@ -28,12 +30,17 @@ const toAdvice = (first: NextStep, ...others: NextStep[]): DataAdvice => ({
   steps: [first, ...others],
 });
 
-const adviseOnStart = ({ name, isAcceptable }: EmptyStart, host: Host, old: Host | undefined): DataAdvice => {
+const adviseOnStart = (
+  hosts: Hosts,
+  { name, isAcceptable }: EmptyStart,
+  host: Host,
+  old: Host | undefined,
+): DataAdvice => {
   if (old)
     return toAdvice(
       nextStep(
         `Replace ${old.name} instead, which starts no service without its data`,
-        sh`skep host replace ${old.name} ${host.name}`,
+        formatReplaceCommand(old, host, hosts.list()),
       ),
     );
   if (host.replaces.length === 0) return waitingTaskAdvice;
@@ -72,7 +79,7 @@ export const warnAboutEmptyStarts = async (
     }
     for (const start of findEmptyStarts?.({ hostId: host.id, node, predecessors }) ?? [])
       if (old || !starts.has(start.serviceId))
-        starts.set(start.serviceId, { ...start, advice: adviseOnStart(start, host, old) });
+        starts.set(start.serviceId, { ...start, advice: adviseOnStart(deps.hosts, start, host, old) });
   });
   return [
     ...unchecked,

@@ -48,7 +48,7 @@ const toServiceWithData = (service: CachedService, tasks: readonly Task[]): Serv
   return { spec, tasks, mounts: mounts.filter(({ holdsData }) => holdsData) };
 };
 
-const isOfMount = ({ source }: DataRecord, mount: StorageMount): boolean =>
+export const isOfMount = ({ source }: DataRecord, mount: Pick<StorageMount, 'source'>): boolean =>
   mount.source.includes('{{')
     ? source.startsWith(mount.source.split('{{')[0] ?? '')
     : source === mount.source;

@@ -4,15 +4,9 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Guard, Warning } from '../../../operations/operation.ts';
 import { listSubjects } from '../../../operations/task-effect.ts';
-import { formatSubject, type Subject, serviceSubject } from '../../../platform/finding.ts';
+import { formatSubject, type Subject, serviceSubject, withMessage } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
-import {
-  formatNextStep,
-  inOwnCluster,
-  type NextStep,
-  nextStep,
-  stepView,
-} from '../../../platform/next-step.ts';
+import { inOwnCluster, type NextStep, nextStep, stepView } from '../../../platform/next-step.ts';
 import type { Availability, NodeObservation } from '../../clusters/observe/observation.ts';
 import { formatMount } from '../../nodes/impact/local-data.ts';
 import { type EmptyStartWarningDeps, suggestRestoringData } from './empty-start-warnings.ts';
@@ -80,18 +74,13 @@ export const warnAboutHold = (hostId: string, hold: Hold, starts: readonly Empty
   if (starts.length === 0) {
     const title = `${formatState(hold)}, because Skep cannot rule out that a service starts there without its data`;
     const activate = nextStep('Check the services that wait, then activate it', formatActivation(hold));
-    const message = `${title}. ${formatNextStep(activate)}`;
-    return { code: 'LOCAL_DATA', message, target: hostId, title, nextSteps: [activate] };
+    return withMessage({ code: 'LOCAL_DATA', target: hostId, title, nextSteps: [activate] });
   }
   const { title, subjects, restore, accept } = describeHold(hold, starts);
-  return {
-    code: 'LOCAL_DATA',
-    message: `${formatState(hold)}: ${formatNames(subjects.map(formatSubject))}. ${restore.text}. ${formatNextStep(accept)}`,
-    target: hostId,
-    title,
-    subjects,
-    nextSteps: [restore, accept],
-  };
+  return withMessage(
+    { code: 'LOCAL_DATA', target: hostId, title, subjects, nextSteps: [restore, accept] },
+    `${formatState(hold)}: ${formatNames(subjects.map(formatSubject))}`,
+  );
 };
 
 /**
@@ -119,6 +108,5 @@ export const checkHold = (
   const { title, subjects, restore, accept } = describeHold(hold, starts);
   const join = nextStep('Join it with --availability drain. skep problems then says how to accept its data');
   const step = cluster.nodes.has(node.id) ? accept : join;
-  const message = `${title}. ${restore.text}. ${formatNextStep(step)}`;
-  return { guard: 'LOCAL_DATA', message, title, subjects, nextSteps: [restore, step] };
+  return withMessage({ guard: 'LOCAL_DATA', title, subjects, nextSteps: [restore, step] });
 };

@@ -1,5 +1,7 @@
 // What counts as a problem, and its severity, on data as engines and agents report it.
+
 import { expect, it } from 'vitest';
+import { createAgentlessCopyDetector } from '../../../../server/features/problems/detect-agentless-copies.ts';
 import { detectClusterProblems } from '../../../../server/features/problems/detect-clusters.ts';
 import { detectContainerProblems } from '../../../../server/features/problems/detect-containers.ts';
 import { createDiskDetector } from '../../../../server/features/problems/detect-disks.ts';
@@ -189,7 +191,8 @@ const node = (id: string, state: string, hostId: string | null = null) =>
   }) as ObservedNode;
 const cluster = (...nodes: ObservedNode[]) =>
   ({ id: 'c', nodes: new Map(nodes.map((one) => [one.id, one])) }) as unknown as Cluster;
-const noHosts = { findByMember: () => null };
+const onlyHost = (host: Host) => ({ find: () => host, findByMember: () => host });
+const noHosts = { find: () => null, findByMember: () => null };
 
 // https://github.com/moby/moby/issues/33862
 it('containers: one that docker restart started again next to its successor', () => {
@@ -215,7 +218,7 @@ it('containers: one that docker restart started again next to its successor', ()
 it('nodes that are down though their engine runs: the network, or the engine left the swarm', () => {
   const next = (localState: string) => {
     const host = { name: 'w', status: 'CONNECTED', report: { swarm: { localState } } } as unknown as Host;
-    const [fact] = detectNodeProblems(cluster(), node('a', 'DOWN'), { findByMember: () => host }, 30_000);
+    const [fact] = detectNodeProblems(cluster(), node('a', 'DOWN'), onlyHost(host), 30_000);
     return [fact?.cause, fact?.next.command];
   };
   expect(next('ACTIVE')).toEqual([
@@ -226,16 +229,11 @@ it('nodes that are down though their engine runs: the network, or the engine lef
   const addresses = [{ address: '10.0.0.33', interface: 'eth0' }];
   const host = { name: 'w', status: 'CONNECTED', report: { addresses, swarm: { localState: 'ACTIVE' } } };
   const manager = { ...node('a', 'DOWN'), managerStatus: { address: '10.0.0.3:2377' } } as ObservedNode;
-  const [moved] = detectNodeProblems(
-    cluster(),
-    manager,
-    { findByMember: () => host as unknown as Host },
-    30_000,
-  );
+  const [moved] = detectNodeProblems(cluster(), manager, onlyHost(host as unknown as Host), 30_000);
   expect(moved?.cause).toBe('the other managers expect it at 10.0.0.3, but its address is now 10.0.0.33');
   expect(moved?.next.command).toBe('skep decommission a && skep swarm join --host w --role manager');
   const labelled = { ...manager, labels: { zone: 'a' } };
-  const hosts = { findByMember: () => host as unknown as Host };
+  const hosts = onlyHost(host as unknown as Host);
   expect(detectNodeProblems(cluster(), labelled, hosts, 30_000)[0]?.next.command).toBe(
     'skep decommission a && skep swarm join --host w --role manager --restore',
   );
@@ -243,12 +241,15 @@ it('nodes that are down though their engine runs: the network, or the engine lef
 
 it('the old node of a manager needs a decommission, because node rm refuses a manager', () => {
   const host = {
+    id: 'h',
     name: 'a',
     status: 'CONNECTED',
     report: { swarm: { localState: 'INACTIVE' } },
   } as unknown as Host;
+  const rejoined = { ...host, report: { swarm: { nodeId: 'b' } } } as unknown as Host;
   const getCommand = (old: ObservedNode, ...others: ObservedNode[]) =>
-    detectNodeProblems(cluster(old, ...others), old, { findByMember: () => host }, 30_000)[0]?.next.command;
+    detectNodeProblems(cluster(old, ...others), old, onlyHost(others.length > 0 ? rejoined : host), 30_000)[0]
+      ?.next.command;
   const manager = {
     ...node('a', 'DOWN', 'h'),
     role: 'MANAGER',
@@ -270,27 +271,27 @@ it('nodes: down, unknown, and left behind by a host that joined again', () => {
   ]);
   // Its host says why, and what to do.
   const silent = { id: 'h', name: 'a', status: 'CONNECTED', report: { swarm: null } } as unknown as Host;
-  expect(detectNodeProblems(cluster(), node('a', 'UNKNOWN'), { findByMember: () => silent }, 30_000)).toEqual(
-    [],
-  );
+  expect(detectNodeProblems(cluster(), node('a', 'UNKNOWN'), onlyHost(silent), 30_000)).toEqual([]);
   const expired = { ...silent, report: { swarm: { localState: 'ERROR' } } } as unknown as Host;
-  const [down] = detectNodeProblems(cluster(), node('a', 'DOWN'), { findByMember: () => expired }, 30_000);
+  const [down] = detectNodeProblems(cluster(), node('a', 'DOWN'), onlyHost(expired), 30_000);
   expect(down?.coveredBy).toBe('host:h');
-  expect(facts(node('a', 'DOWN', 'h'), node('b', 'READY', 'h'))).toEqual([
-    ['NODE_STALE', 'WARNING', 'an old node of a is still listed'],
-  ]);
+  const rejoined = { ...silent, report: { swarm: { nodeId: 'b' } } } as unknown as Host;
+  const old = node('a', 'DOWN', 'h');
+  expect(
+    shown(detectNodeProblems(cluster(old, node('b', 'READY', 'h')), old, onlyHost(rejoined), 30_000)),
+  ).toEqual([['NODE_STALE', 'WARNING', 'an old node of a is still listed']]);
 });
 
 it('clusters: most managers are lost long before they report that they have no leader', () => {
-  const manager = (id: string, reachability: string): ObservedNode =>
+  const manager = (id: string, reachability: string, state = 'READY'): ObservedNode =>
     ({
-      ...node(id, 'READY'),
+      ...node(id, state),
       role: 'MANAGER',
       managerStatus: { reachability, leader: id === 'a' },
     }) as ObservedNode;
-  const facts = (others: string, readError: object | null) => {
+  const facts = (others: string, readError: object | null, state = 'READY') => {
     const lost = {
-      ...cluster(manager('a', 'REACHABLE'), manager('b', others), manager('c', 'UNREACHABLE')),
+      ...cluster(manager('a', 'REACHABLE'), manager('b', others), manager('c', 'UNREACHABLE', state)),
       name: 'test',
       lockedManagers: [],
       formerManagers: [],
@@ -308,6 +309,7 @@ it('clusters: most managers are lost long before they report that they have no l
   expect(facts('UNREACHABLE', null)).toEqual(missing);
   expect(facts('UNREACHABLE', silent)).toEqual(missing);
   expect(facts('REACHABLE', null)).toEqual([['test loses quorum if one more manager fails', 30_000]]);
+  expect(facts('REACHABLE', null, 'DOWN')).toEqual([['test loses quorum if one more manager fails', 10_000]]);
 });
 
 it('hosts: agents, engines, certificates, clocks, disks', () => {
@@ -434,4 +436,23 @@ it('suggests a restart after a reboot only if Docker has given up', async () => 
     (await detectServiceProblems([service({ replicas: 1 })], () => own, context))[0]?.next.command;
   expect(await getCommand([lost])).toBe('skep service update --force web');
   expect(await getCommand([task(1, 'READY', 1), lost])).toBe('skep service ps web');
+});
+
+it('a worker whose address keeps alternating was copied, unless both addresses are its own', () => {
+  const observe = (addresses: string, { own = 'a', intervalSeconds = 5 } = {}) => {
+    const report = { hostname: 'w', addresses: [...own].map((address) => ({ address })) };
+    const host = { name: 'w', status: 'CONNECTED', report } as unknown as Host;
+    const detect = createAgentlessCopyDetector({ findByNode: () => host, listByNode: () => [host] });
+    const results = [...addresses].map((address, index) => {
+      const worker = { ...node('n', 'READY'), role: 'WORKER', status: { state: 'READY', address } };
+      return detect([cluster(worker as ObservedNode)], new Date(ago(-index * intervalSeconds)));
+    });
+    return shown(results.at(-1) ?? []);
+  };
+  expect(observe('ababab')).toEqual([['NODE_COPIED', 'ERROR', 'a (w) and b seem to run the same node']]);
+  expect(observe('ababa')).toEqual([]);
+  expect(observe('abcdefg')).toEqual([]);
+  expect(observe('ababab', { own: 'ab' })).toEqual([]);
+  expect(observe('ababab', { intervalSeconds: 90 })).toEqual([]);
+  expect(observe(`ababab${'b'.repeat(12)}`)).toEqual([]);
 });

@@ -1,6 +1,8 @@
 // A replacement must not take a former copy, or a namesake outside the cluster, for the machine that is gone.
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { type ReplacementFixture, startReplacementFixture } from './fixture.ts';
@@ -74,5 +76,105 @@ describe('replaceHost among copies and namesakes, on simulated engines', () => {
       failure: { code: 'NODE_NOT_READY' },
     });
     expect(await listHostNames()).toEqual(expect.arrayContaining(['m2', 'm2-2']));
+  });
+});
+
+describe('the successors of copies and namesakes, on simulated engines', () => {
+  let fixture: ReplacementFixture;
+
+  const succeed = async (mutation: string, input: Record<string, unknown>) => {
+    const operation = await fixture.perform(mutation, { waitSeconds: 120, ...input });
+    expect(operation.state, JSON.stringify(operation.failure)).toBe('SUCCEEDED');
+    return operation;
+  };
+  const addCopy = async (hostname: string): Promise<Member> => {
+    const { system, findMember } = fixture;
+    await succeed('updateNodeLabels', { nodes: [hostname], set: [{ key: 'tier', value: 'db' }] });
+    const copy = await system.enrol(await system.machines.addHost());
+    await copy.host.cloneFrom(findMember(hostname).host);
+    await until(async () => (await readHost(copy)).memberships.length === 1, 'the copy reports the node');
+    return copy;
+  };
+  const readHost = async ({ hostId }: Member) =>
+    (await fixture.system.graphql(`{ host(id: "${hostId}") { status memberships { nodeId } } }`)).host;
+  const readLabels = async ({ host }: Member) => {
+    const { NodeID } = (await createEngineApi(host).get('/info')).Swarm;
+    return (await fixture.engine.get(`/nodes/${NodeID}`)).Spec.Labels;
+  };
+
+  beforeAll(async () => {
+    fixture = await startReplacementFixture(1, {
+      hosts: 3,
+      engines: { kind: 'simulated', version: '28.5', speed: 3 },
+    });
+  });
+  afterAll(() => fixture?.system.stop());
+
+  it('replaces a copy that died, without the node or the labels of its original', async () => {
+    const { system, findMember, engine } = fixture;
+    const nodeId = at(await fixture.listNodes('m2'), 0).ID;
+    const copy = await addCopy('m2');
+    const fresh = await system.enrol(await system.replaceMachine(copy));
+    await until(async () => (await readHost(copy)).status === 'DISCONNECTED', 'the copy is gone');
+    await succeed('replaceHost', { hostId: copy.hostId, replacementId: fresh.hostId });
+    expect(await readLabels(fresh)).toEqual({});
+    expect(await readLabels(findMember('m2'))).toEqual({ tier: 'db' });
+    expect((await engine.get(`/nodes/${nodeId}`)).Status.State).toBe('ready');
+  });
+
+  it('restores nothing to a former copy after the node of its original was removed', async () => {
+    const { cluster, findMember } = fixture;
+    const nodeId = at(await fixture.listNodes('m3'), 0).ID;
+    const copy = await addCopy('m3');
+    await succeed('leaveSwarm', { hosts: [copy.hostId] });
+    await succeed('decommissionNodes', { nodes: [nodeId] });
+    for (const { hostId } of [copy, findMember('m3')])
+      await succeed('joinHosts', { cluster, hosts: [{ host: hostId }], restore: true });
+    expect([await readLabels(copy), await readLabels(findMember('m3'))]).toEqual([{}, { tier: 'db' }]);
+  });
+
+  it('removes no live machine by the hostname of one that was removed', async () => {
+    const { cluster, skep, perform, swapMachine, listNodes } = fixture;
+    const { old, oldNodeId, fresh } = await swapMachine('m2');
+    await succeed('joinHosts', { cluster, hosts: [{ host: fresh.hostId }] });
+    await succeed('decommissionNodes', { nodes: [oldNodeId] });
+    const refusal = { state: 'REFUSED', failure: { code: 'AMBIGUOUS_REFERENCE' } };
+    expect((await skep('decommission m2 --yes')).err).toContain('the earlier m2 is already removed');
+    await succeed('forgetHost', { id: old.hostId });
+    expect(await perform('decommissionNodes', { nodes: ['m2'] })).toMatchObject(refusal);
+    expect(await perform('removeNodes', { nodes: ['m2'], force: true })).toMatchObject(refusal);
+    const { ID, Spec } = at(await listNodes('m2'), 0);
+    expect(Spec.Availability).toBe('active');
+    for (const name of ['m2-2', ID]) await succeed('decommissionNodes', { nodes: [name], dryRun: true });
+  });
+
+  it('reports a global service that has started on a blank machine, until that is accepted', async () => {
+    const { system, cluster, problems, createDatabase, swapMachine } = fixture;
+    await createDatabase('shards', 'm3', 'node.hostname==m3', { Global: {} });
+    const query = `{ service(cluster: "${cluster}", id: "shards") { data { hostname } } }`;
+    await until(async () => (await system.graphql(query)).service.data.length > 0, 'Skep knows the data');
+    const { fresh } = await swapMachine('m3');
+    await succeed('joinHosts', { cluster, hosts: [{ host: fresh.hostId }] });
+    for (const command of ['skep host replace m3 m3-2', 'skep service accept-move shards']) {
+      const { severity, alternativeStep } = await until(async () => {
+        const problem = await problems.find('DATA_LEFT_BEHIND', 'shards');
+        return problem?.alternativeStep?.command === command && problem;
+      }, `the step is ${command}`);
+      expect(severity).toBe('ERROR');
+      expect(await problems.runStep(alternativeStep ?? expect.fail('no step'))).toMatchObject({ code: 0 });
+    }
+    await until(async () => !(await problems.find('DATA_LEFT_BEHIND')), 'the problem ends');
+  });
+
+  it('names a host by its id in a hint if its name fits another host too', async () => {
+    const { system, skep, perform, findMember } = fixture;
+    const member = findMember('m1');
+    const namesake = await system.machines.addHost();
+    await namesake.rename('m1');
+    await system.enrol(namesake);
+    const { failure } = await perform('leaveSwarm', { hosts: [member.hostId], force: true });
+    expect(failure.code).toBe('FORCE_NEEDLESS');
+    const { err } = await skep(`swarm leave --force --host ${member.hostId} --yes`);
+    expect(err).toContain(`skep swarm leave --host ${member.hostId}`);
   });
 });

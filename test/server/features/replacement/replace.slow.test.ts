@@ -1,5 +1,7 @@
 // A blank machine takes the place of a database's worker, and of a manager.
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createRequester } from '../../../../lab/client.ts';
 import { at } from '../../../support/at.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { until } from '../../../support/until.ts';
@@ -51,6 +53,22 @@ describe('replaceHost, on simulated engines', () => {
     });
     await until(async () => (await problems.listSymptoms('HOST_REPLACED')).includes('db'), 'db is a symptom');
     expect((await problems.list()).filter(({ subject }) => subject.name === 'm4')).toHaveLength(1);
+  });
+
+  it('does not name the new host to a key that is limited to the cluster', async () => {
+    const { system, cluster, perform, problems } = fixture;
+    await problems.waitFor('HOST_REPLACED');
+    const { payload } = await perform('createApiKey', {
+      name: 'limited',
+      role: 'VIEWER',
+      clusters: [cluster],
+    });
+    const fields = 'kind what cause nextStep { text command } alternativeStep { text command }';
+    const listed = await createRequester(() => system.server.url, payload.key)(`{ problems { ${fields} } }`);
+    expect(listed.problems).toContainEqual(
+      expect.objectContaining({ what: 'm4 is gone, and a new host seems to be its replacement' }),
+    );
+    expect(JSON.stringify(listed)).not.toContain('m4-2');
   });
 
   it('is suggested by a plain join, which would start the database empty', async () => {

@@ -12,7 +12,7 @@ describe('replaceHost in other situations, on simulated engines', () => {
 
   const succeed = async (mutation: string, input: Record<string, unknown>) => {
     const operation = await fixture.perform(mutation, input);
-    expect(operation.state, JSON.stringify(operation.failure)).toBe('SUCCEEDED');
+    expect(operation.state, JSON.stringify(operation.failure ?? operation.steps)).toBe('SUCCEEDED');
     return operation;
   };
   const findWarning = ({ warnings }: Record<string, any>, code: string): string | undefined =>

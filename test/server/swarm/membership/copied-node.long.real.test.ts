@@ -76,6 +76,22 @@ describe.skipIf(engines.kind !== 'real')(`copied machines (${enginesLabel})`, ()
     await takeOutCopy(clonedAtMs);
   }, 300_000);
 
+  it('reports a cloned worker without an agent, until it has left', async () => {
+    await copy.agent.stop();
+    await copy.host.cloneFrom(original.host);
+    const { what, nextStep } = await problems.waitFor('NODE_COPIED', 120_000);
+    expect(what).toContain(`${original.host.address} (${original.host.hostname})`);
+    expect(what).toContain(copy.host.address);
+    expect(nextStep.command).toBe('docker swarm leave');
+    await callDocker(copy.host, 'POST', '/swarm/leave');
+    await copy.agent.start();
+    await problems.waitForNone(120_000);
+    expect((await read(manager, `/nodes/${nodeId}`)).Status).toMatchObject({
+      State: 'ready',
+      Addr: original.host.address,
+    });
+  }, 400_000);
+
   it('reports a cloned manager, and keeps three managers', async () => {
     const nodes = [nodeId, at(system.members, 1).host.hostname];
     expect(await perform('promoteNodes', { nodes, waitSeconds: 120 })).toMatchObject({ state: 'SUCCEEDED' });

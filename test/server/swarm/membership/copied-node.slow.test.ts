@@ -127,6 +127,17 @@ describe('a node that two hosts report', () => {
     expect(volumes.gaps).toEqual([{ failure: { code: 'NODE_COPIED' } }]);
   });
 
+  it('never says that a fleet document matches', async () => {
+    const input =
+      'skepFleet: 1\ncluster: test\nnodes:\n  - { host: web-1, role: manager }\n  - { host: web-3, role: worker }';
+    expect((await skep('fleet plan -', { input })).out).toMatch(
+      /web-3 +status +READY +COPIED +none: see skep problems/i,
+    );
+    expect((await skep('fleet apply - --dry-run', { input })).err).toContain(
+      'web-3 shares its node with another host',
+    );
+  });
+
   it('still knows who had the node first, and its data, after that host has reconnected', async () => {
     await stopAgent(original);
     await until(async () => !(await problems.find('NODE_COPIED')), 'an old report is no copy');
