@@ -16,7 +16,7 @@ export type InstallationSize = { hosts: number; records: number };
 
 export const cacheFolder = fileURLToPath(new URL('./.data', import.meta.url));
 const migrationsFolder = fileURLToPath(new URL('../prisma/migrations', import.meta.url));
-const clusterId = 'c'.repeat(25);
+export const clusterId = 'c'.repeat(25);
 
 const listNodeIds = (count: number): string[] =>
   Array.from({ length: count }, (_, index) => `node${String(index).padStart(21, '0')}`);
@@ -40,7 +40,10 @@ const getCachedAuditLog = async (
   const server = await startServer({ dir });
   try {
     const startedAt = performance.now();
-    const isIndexed = () => readFileSync(server.logPath, 'utf8').includes('the audit log is indexed');
+    const isIndexed = () =>
+      ['the audit log', 'the history of joins and removals'].every((subject) =>
+        readFileSync(server.logPath, 'utf8').includes(`${subject} is indexed`),
+      );
     await until(isIndexed, 'the audit log is indexed', 1_800_000);
     log(`the server indexed them in ${((performance.now() - startedAt) / 1_000).toFixed(1)} s`);
   } finally {

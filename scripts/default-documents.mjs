@@ -32,6 +32,7 @@ const excludedFields = new Set([
   'Node.tasks',
   'Node.tlsInfo',
   'Node.usageHistory',
+  'NodeEvent.actor',
   'NodeEvent.currentNode',
   'Operation.stackReport',
   'Service.data',

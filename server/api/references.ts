@@ -52,7 +52,7 @@ const explicitInputs: ReadonlySet<string> = new Set([
   'RecoverClusterInput',
 ]);
 /** These filters look up the remaining names in the audit log, which also has forgotten clusters. */
-const auditFilters: ReadonlySet<string> = new Set(['AuditFilter', 'OperationFilter']);
+const auditFilters: ReadonlySet<string> = new Set(['AuditFilter', 'OperationFilter', 'NodeHistoryFilter']);
 
 const listVisibleClusters = ({ clusters, principals, requester }: Context) =>
   listClustersInScope(clusters, principals.getClusterScope(requester.actor, 'cluster:read'));

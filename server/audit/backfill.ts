@@ -3,10 +3,11 @@
 import type { AuditRecord } from '../../prisma/generated/client.ts';
 import type { Clock } from '../../shared/clock.ts';
 import type { Database } from '../platform/database/database.ts';
-import type { PreparedWrite } from '../platform/database/prepared-sql.ts';
+import type { PreparedRead, PreparedWrite } from '../platform/database/prepared-sql.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
+import type { RecordFilter } from './filter.ts';
 import { readRecords } from './read-records.ts';
 
 export type IndexedRecord = AuditRecord;
@@ -24,40 +25,49 @@ export type AuditBackfill = {
   stop(): Promise<void>;
 };
 
-/** The setting holds the lowest sequence number that is indexed, or 0 if all are. */
-const positionKey = 'auditBackfillPosition';
 /** A batch takes about twenty milliseconds. Requests and agents are served between batches. */
 const batchSize = 250;
 const retryMs = 5_000;
 const maxWaitMs = 10_000;
 
-const savePosition = (sql: PreparedWrite, position: number): void =>
+const savePosition = (sql: PreparedWrite, positionKey: string, position: number): void =>
   sql.run(
     'INSERT INTO "Setting" ("key", "value") VALUES (?, ?) ON CONFLICT ("key") DO UPDATE SET "value" = excluded."value"',
     [positionKey, String(position)],
   );
 
-/** @param createIndexers is called again after a failed write, so that an indexer can cache what it wrote. */
+/**
+ * @param positionKey the setting that holds the lowest sequence number that is indexed, or 0 if all are.
+ * @param subject what is indexed, for the server's log.
+ * @param filter selects the records to index. Default: all.
+ * @param createIndexers is called again after a failed write, so that an indexer can cache what it wrote.
+ */
 export const startAuditBackfill = async ({
   db,
+  positionKey,
+  subject,
+  filter = null,
   createIndexers,
   clock,
   log,
 }: {
   db: Database;
+  positionKey: string;
+  subject: string;
+  filter?: RecordFilter | null;
   createIndexers: () => AuditIndexer[];
   clock: Clock;
   log: Log;
 }): Promise<AuditBackfill> => {
   let indexers = createIndexers();
+  const readNewest = (sql: PreparedRead, below: number | null, take: number): Promise<IndexedRecord[]> =>
+    readRecords(sql, { filter, scope: null, above: null, below, order: 'desc', take });
   const initialize = (): Promise<number> =>
     db.write(async ({ $sql }) => {
-      const [head] = await $sql.all<{ seq: number }>(
-        'SELECT "seq" FROM "AuditRecord" ORDER BY "seq" DESC LIMIT 1',
-      );
+      const [head] = await readNewest($sql, null, 1);
       for (const indexer of indexers) await indexer.initialize?.($sql);
       const start = head ? head.seq + 1 : 0;
-      savePosition($sql, start);
+      savePosition($sql, positionKey, start);
       return start;
     });
   const stored = await db.read.setting.findUnique({ where: { key: positionKey } });
@@ -65,30 +75,29 @@ export const startAuditBackfill = async ({
   const stopping = new AbortController();
 
   const indexBatch = async (): Promise<number> => {
-    const range = { above: null, below: position, order: 'desc', take: batchSize } as const;
-    const records = await readRecords(db.sql, { filter: null, scope: null, ...range });
+    const records = await readNewest(db.sql, position, batchSize);
     const next = records.length < batchSize ? 0 : (records.at(-1)?.seq ?? 0);
     await db.write(async ({ $sql }) => {
       for (const record of records) for (const indexer of indexers) await indexer.index($sql, record);
-      savePosition($sql, next);
+      savePosition($sql, positionKey, next);
     });
     return next;
   };
 
   const run = async (): Promise<void> => {
     if (position === 0) return;
-    log.info({ records: position - 1 }, 'indexing the audit log');
+    log.info({ records: position - 1 }, `indexing ${subject}`);
     while (position > 0 && !stopping.signal.aborted) {
       try {
         position = await indexBatch();
         await yieldToEventLoop();
       } catch (error) {
-        log.error({ err: error }, 'the audit log could not be indexed; trying again');
+        log.error({ err: error }, `${subject} could not be indexed; trying again`);
         indexers = createIndexers();
         await clock.delay(retryMs, stopping.signal);
       }
     }
-    if (position === 0) log.info('the audit log is indexed');
+    if (position === 0) log.info(`${subject} is indexed`);
   };
   const running = run();
 

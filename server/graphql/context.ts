@@ -53,6 +53,7 @@ export type Deps = Access &
     | 'findNodes'
     | 'sortedNodes'
     | 'nodeChanges'
+    | 'nodeHistory'
     | 'workload'
     | 'registries'
     | 'approvals'

@@ -7,6 +7,7 @@ import { sh } from '../../shared/shell-quote.ts';
 import { createBatcher } from '../platform/batcher.ts';
 import { diffValues } from '../platform/changes.ts';
 import type { Transaction } from '../platform/database/database.ts';
+import type { PreparedWrite } from '../platform/database/prepared-sql.ts';
 import type { Emit } from '../platform/events/event.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
@@ -98,7 +99,16 @@ type HostChange = Partial<Omit<Host, 'id' | keyof HostHistory>>;
 type HostUpdate = { id: string; change: HostChange; operationId: string | null };
 type HostUpdateResult = { before: Host; next: Host };
 
-export const createHosts = async ({ db, events, clock, log }: Platform) => {
+/** Writes rows about a change of a host, in the transaction of that change. */
+export type HostUpdateRecorder = (sql: PreparedWrite, before: Host, after: Host) => Promise<void>;
+
+export const createHosts = async ({
+  db,
+  events,
+  recordUpdate,
+  clock,
+  log,
+}: Platform & { recordUpdate?: HostUpdateRecorder }) => {
   const rows = await db.read.host.findMany();
   const getHistory = await loadHostHistories(
     db.read,
@@ -177,6 +187,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
       toColumns(before?.report === next.report ? { ...host, report: null } : host);
     tx.$sql.update('Host', next.id, columns(next), columns(before as Host));
     storeMemberships(tx.$sql, before as Host, next);
+    await recordUpdate?.(tx.$sql, before as Host, next);
     await emitHost(emit, 'UPDATED', next, before, update.operationId);
     return { before: before as Host, next };
   };

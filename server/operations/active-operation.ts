@@ -1,6 +1,6 @@
 // An unfinished operation that this process is running.
 import { Failure } from '../platform/failure.ts';
-import type { Operation } from './operation.ts';
+import type { Cancellation, Operation } from './operation.ts';
 
 export type ActiveOperation = {
   operation: Operation;
@@ -29,7 +29,9 @@ export type ActiveOperation = {
 export const cancelActiveOperation = async (
   { operation, cancel, queueAbort, save }: ActiveOperation,
   reason: string,
+  cancellation?: Cancellation,
 ): Promise<void> => {
+  if (cancellation && operation.state !== 'CANCELLING') operation.cancellation = cancellation;
   if (operation.state === 'QUEUED') queueAbort.abort(new Failure('CANCELLED', `${reason} before it began`));
   else {
     operation.state = 'CANCELLING';

@@ -30,13 +30,29 @@ export const cancelOperationAction = (getOperations: () => Operations, principal
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, requester) => {
       const deps = { operations: getOperations, principals };
-      const { clusterId, stacks, action } = await requireOperation(deps, requester, permission, id);
-      return { clusterId, stacks, plan: { id }, targets: [{ kind: 'OPERATION', id, name: action }] };
+      const { clusterId, stacks, action, targets } = await requireOperation(deps, requester, permission, id);
+      // The audit log of a machine then shows who cancelled its drain or maintenance.
+      const machines = targets
+        .filter((target) => target.id !== null && (target.kind === 'NODE' || target.kind === 'HOST'))
+        .map(({ kind, id: targetId, name }) => ({ kind, id: targetId, name }));
+      return {
+        clusterId,
+        stacks,
+        plan: { id },
+        targets: [{ kind: 'OPERATION', id, name: action }, ...machines],
+      };
     },
     validate: async ({ id }) => {
       const operation = await getOperations().find(id);
       if (operation && isFinal(operation.state))
         throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended: ${operation.state}`);
     },
-    execute: (run, { id }) => run.forEachTarget(async () => void (await getOperations().cancel(id))),
+    execute: (run, { id }) => {
+      const { id: operationId, action, actor, reason } = run.operation;
+      let cancelling: Promise<unknown> | undefined;
+      return run.forEachTarget(async () => {
+        cancelling ??= getOperations().cancel(id, { operationId, action, actor, reason });
+        await cancelling;
+      });
+    },
   });

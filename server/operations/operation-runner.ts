@@ -13,7 +13,7 @@ import { type ActiveOperation, cancelActiveOperation } from './active-operation.
 import { interruptBlockers } from './interrupt.ts';
 import { createLocks } from './locks.ts';
 import type { createMergeObservedChanges } from './observed-changes.ts';
-import type { Operation } from './operation.ts';
+import type { Cancellation, Operation } from './operation.ts';
 import { canAccessOperation, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { computeOutcome, type OperationOutcome } from './outcome.ts';
 import { createRun, OperationStoppedError, toReportedFailure } from './run.ts';
@@ -313,11 +313,11 @@ export const createOperationRunner = ({
         transient: {},
       });
     },
-    cancel: async (id: string): Promise<Operation> => {
+    cancel: async (id: string, cancellation?: Cancellation): Promise<Operation> => {
       const active = activeOperations.get(id);
       if (!active || active.isFinishing)
         throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended`, 'check its state');
-      await cancelActiveOperation(active, 'cancelled');
+      await cancelActiveOperation(active, 'cancelled', cancellation);
       return active.lastSaved;
     },
     /**

@@ -85,6 +85,9 @@ export type Impact = {
 
 export type Progress = { done: number; total: number; unit: string };
 
+/** The request that cancelled an operation or its parent. What the operation then reverts is credited to it. */
+export type Cancellation = { operationId: string; action: string; actor: Actor; reason: string | null };
+
 export type Operation = {
   id: string;
   action: string;
@@ -126,6 +129,7 @@ export type Operation = {
   startedAt: Date;
   endedAt: Date | null;
   observedAt: Date | null;
+  cancellation?: Cancellation | undefined;
 };
 
 /** Whether each part of a save takes tens of milliseconds, which other callers would have to wait for. */
@@ -163,6 +167,7 @@ export const toOperationRow = (operation: Operation): Row => ({
   startedAt: operation.startedAt,
   endedAt: operation.endedAt,
   observedAt: operation.observedAt,
+  cancellationJson: stringifyNullable(operation.cancellation ?? null),
 });
 
 /** Converts a row to an operation. The row is not validated, because the server wrote it. */
@@ -198,6 +203,7 @@ export const fromOperationRow = (row: Row): Operation => ({
   startedAt: row.startedAt,
   endedAt: row.endedAt,
   observedAt: row.observedAt,
+  ...(row.cancellationJson !== null && { cancellation: JSON.parse(row.cancellationJson) }),
 });
 
 /** Returns the fields of an operation that events and filters can see. */

@@ -18,7 +18,7 @@ import { type CommonInput, extractSecrets, hashInput, parseInput } from './input
 import { markUnresolved } from './mark-unresolved.ts';
 import { needsPermission, notFoundForStackGrants, refuseAt } from './needs-permission.ts';
 import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
-import type { Operation } from './operation.ts';
+import type { Cancellation, Operation } from './operation.ts';
 import { findClusterRefusal, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { createOperationRunner, type OperationRunner, type RunOptions } from './operation-runner.ts';
 import { type FindTargetName, toDeniedTargets, toRefusedTargets } from './refused-targets.ts';
@@ -330,7 +330,7 @@ export const createOperations = ({
      * Ends an open operation early.
      * @throws Failure NOT_CANCELLABLE
      */
-    cancel: (id: string): Promise<Operation> => runner.cancel(id),
+    cancel: (id: string, cancellation?: Cancellation): Promise<Operation> => runner.cancel(id, cancellation),
     /**
      * Changes the plan of an open operation, whose action reads it while running. Resolves once the plan is
      * stored.

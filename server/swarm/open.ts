@@ -8,6 +8,7 @@ import { createIsOwnHost } from '../hosts/own-host.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { Seal } from '../platform/seal.ts';
 import { createApprovalStore } from './approvals/store.ts';
+import { startMembershipBackfill } from './clusters/changes/past-joins.ts';
 import { createClusterPublisher } from './clusters/changes/publish.ts';
 import type { ClusterDeps } from './clusters/deps.ts';
 import { createLeaderlessGuard } from './clusters/health/leaderless.ts';
@@ -27,6 +28,7 @@ import { loadTimedTasks } from './last-known/rows.ts';
 import { createNodeUpdater } from './nodes/change.ts';
 import { createNodeChangeHistory } from './nodes/change-history.ts';
 import { createDrainGuards } from './nodes/drain-guards.ts';
+import { createNodeHistory } from './nodes/history.ts';
 import { createReadJoinAddresses } from './nodes/join-addresses.ts';
 import { createFindLabelLoss } from './nodes/label-history.ts';
 import { createSortedNodes } from './nodes/list.ts';
@@ -87,6 +89,8 @@ export const openSwarm = async ({
     backfill: AuditBackfill;
   }) => {
   const clusters = await createClusters({ db, events, audit, hosts, clock });
+  // This comes before the watcher and the operations, so that it covers only the records of earlier versions.
+  const membershipBackfill = await startMembershipBackfill({ db, clock, log });
   const reconnects = createReconnects({ hosts, agentConnections, isTakeover, clock });
   const managers = createManagers({ hosts, agentConnections, reconnects });
   const listCluster = createListCluster({ commands, agentConnections });
@@ -190,6 +194,7 @@ export const openSwarm = async ({
     findNodes: createFindNodes({ clusters, hosts, scopeOf }),
     sortedNodes: createSortedNodes(),
     nodeChanges: createNodeChangeHistory({ db, backfill }),
+    nodeHistory: createNodeHistory({ db, hosts, clusters, backfills: [backfill, membershipBackfill] }),
     change: createNodeUpdater({ clusters, managers, commands, read, readConfirmed, unlessLeaderless, clock }),
     settle: createRoleSettler({ db, clock, hosts, agentConnections }),
     joinAddresses: createReadJoinAddresses({ db }),
@@ -235,7 +240,13 @@ export const openSwarm = async ({
     stop: async (): Promise<void> => {
       reconnects.stop();
       stopVersionPruning();
-      await Promise.all([watch.stop(), watchObjects.stop(), watchSplit.stop(), outages.stop()]);
+      await Promise.all([
+        watch.stop(),
+        watchObjects.stop(),
+        watchSplit.stop(),
+        outages.stop(),
+        membershipBackfill.stop(),
+      ]);
     },
   };
 };

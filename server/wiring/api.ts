@@ -118,6 +118,7 @@ export const wireApi = ({
     findNodes: swarm.findNodes,
     sortedNodes: swarm.sortedNodes,
     nodeChanges: swarm.nodeChanges,
+    nodeHistory: swarm.nodeHistory,
     workload: swarm.workload,
     registries: swarm.registries,
     approvals: swarm.approvals,

@@ -14,7 +14,7 @@ import { createVerifyAudit } from '../audit/verify.ts';
 import type { Config } from '../config/config.ts';
 import type { Witnesses } from '../hosts/agents/audit-witnesses.ts';
 import type { Log } from '../platform/log.ts';
-import { nodeChangeIndexer } from '../swarm/clusters/changes/node-changes.ts';
+import { nodeChangeIndexer } from '../swarm/clusters/changes/past-changes.ts';
 import type { Storage } from './storage.ts';
 import type { Telemetry } from './telemetry.ts';
 
@@ -34,6 +34,8 @@ export const wireAuditLog = async ({
   // This comes first, so that everything that this version writes is newer than what the backfill covers.
   const backfill = await startAuditBackfill({
     db,
+    positionKey: 'auditBackfillPosition',
+    subject: 'the audit log',
     createIndexers: () => [createNameIndexer(), nodeChangeIndexer],
     clock,
     log,

@@ -5,6 +5,7 @@ import { createWitnesses } from '../hosts/agents/audit-witnesses.ts';
 import { openDataPathFaults } from '../hosts/preflight/data-path-faults.ts';
 import { createHosts } from '../hosts/registry.ts';
 import type { Log } from '../platform/log.ts';
+import { createLeaveRecorder } from '../swarm/clusters/changes/host-leaves.ts';
 import { backfillMemberships } from '../swarm/membership/backfill-memberships.ts';
 import type { AuditLog } from './audit.ts';
 import type { Storage } from './storage.ts';
@@ -23,7 +24,7 @@ export const wireInventory = async ({
   log: Log;
 }) => {
   await backfillMemberships(db, clock.now());
-  const hosts = await createHosts({ db, events, clock, log });
+  const hosts = await createHosts({ db, events, recordUpdate: createLeaveRecorder(clock), clock, log });
   if (identity.isNew && hosts.list().length > 0)
     log.error(
       `${keyFile} was missing, so the server made a new key, and enrolled agents refuse it. Stop the server, put the old file back from a backup, and start it again. Without a backup, enrol all agents again`,

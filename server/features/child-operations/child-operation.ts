@@ -128,7 +128,7 @@ export const waitForChild = async (
       report(getWaitReason(child));
       if (run.cancel.aborted && !cancelRequested) {
         cancelRequested = true;
-        await operations.cancel(id).catch((error: unknown) => {
+        await operations.cancel(id, run.operation.cancellation).catch((error: unknown) => {
           // The child is already finishing; the next poll returns its outcome.
           if (!(error instanceof Failure)) throw error;
         });

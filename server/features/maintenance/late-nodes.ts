@@ -33,7 +33,9 @@ const createLateNodeGuard = (
   const write = async (id: string, availability: 'ACTIVE' | 'PAUSE'): Promise<void> => {
     work.lateNodeWrites = (work.lateNodeWrites ?? 0) + 1;
     await run.persist();
-    await setAvailability(deps, run, clusterId, id, availability, `${managerId}-${work.lateNodeWrites}`);
+    await setAvailability(deps, run, clusterId, id, availability, {
+      stepKey: `${managerId}-${work.lateNodeWrites}`,
+    });
   };
 
   const isLate = ({ id, status: { state } }: NodeObservation): boolean => {

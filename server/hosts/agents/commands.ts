@@ -38,7 +38,13 @@ type EffectRequest<Name extends CommandName> = {
  * A change that the watcher will observe when the command takes effect, and must not record as EXTERNAL
  * (swarm/clusters/changes/attribution.ts).
  */
-export type Expectation = { clusterId: string; subjectId: string; path: string; value: unknown };
+export type Expectation = {
+  clusterId: string;
+  subjectId: string;
+  path: string;
+  value: unknown;
+  details?: object | undefined;
+};
 
 /** A command in flight. */
 type SentCommand = { hostId: string; id: string; kind: CommandName };
@@ -304,11 +310,13 @@ export const createCommands = ({
           sentAt: now,
         });
         tx.$sql.run(markRunningSql, [operationId]);
-        for (const { value, ...rest } of expectations)
+        for (const { value, details, ...rest } of expectations)
           tx.$sql.insert('Expectation', {
             ...rest,
             operationId,
+            commandId: id,
             valueJson: JSON.stringify(value),
+            detailsJson: details ? JSON.stringify(details) : null,
             createdAt: now,
           });
         await failpoint('command.rowWritten');

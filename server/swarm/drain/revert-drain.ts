@@ -21,7 +21,8 @@ const findLaterChange = async (
   const changes = await nodeChanges.list({ ...node, clusterId }, query);
   const [last] = changes;
   const wasEnded = changes.some(({ old, at }) => old === 'DRAIN' && at >= operation.startedAt);
-  return last && wasEnded && last.operationId !== operation.id ? last : null;
+  const ownIds = [operation.id, operation.cancellation?.operationId];
+  return last && wasEnded && !ownIds.includes(last.operationId ?? '') ? last : null;
 };
 
 /** @returns a description of the node's resulting state. */

@@ -11,6 +11,8 @@ import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, ignoreFailure, remedy } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
+import { toCause } from '../clusters/changes/history-entry.ts';
+import { recordNodeChanges } from '../clusters/changes/node-changes.ts';
 import { toNodeScalars } from '../clusters/changes/publish.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
@@ -35,15 +37,18 @@ const isMember = (host: Host, cluster: Cluster): boolean =>
 
 /** Also removes the cluster's nodes. They remain in the audit log. */
 export const markDissolved = (
-  { clusters, clock }: Pick<MembershipDeps, 'clusters' | 'clock'>,
+  { clusters, hosts, clock }: Pick<MembershipDeps, 'clusters' | 'hosts' | 'clock'>,
   run: Run,
   clusterId: string,
 ): Promise<void> =>
   clusters.change(
     clusterId,
-    async (before, _, emit) => {
+    async (before, tx, emit) => {
       if (before.dissolvedAt) return null;
-      for (const node of before.nodes.values())
+      for (const node of before.nodes.values()) {
+        recordNodeChanges(tx.$sql, hosts, { clusterId, node, at: clock.now() }, [
+          { change: 'REMOVED', cause: toCause(run.operation) },
+        ]);
         await emit({
           topic: 'NODE',
           kind: 'REMOVED',
@@ -54,6 +59,7 @@ export const markDissolved = (
           changes: [],
           operationId: run.operation.id,
         });
+      }
       return { dissolvedAt: clock.now(), nodes: new Map(), formerManagers: [] };
     },
     run.operation.id,

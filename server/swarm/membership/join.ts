@@ -8,11 +8,15 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
 import { markUnchanged } from '../../operations/unchanged.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
+import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { defaultListenAddr } from '../clusters/actions/init.ts';
 import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
 import { readJoinToken } from '../clusters/actions/join-tokens.ts';
-import { anyValue, joinedPath } from '../clusters/changes/attribution.ts';
+import { anyValue, type ExpectationDetails, joinedPath } from '../clusters/changes/attribution.ts';
+import { correctJoinSettings, type JoinSettings } from '../clusters/changes/history-entry.ts';
+import { pickUserFields } from '../clusters/changes/node-changes.ts';
+import type { Availability } from '../clusters/observe/observation.ts';
 import { setAvailability, toEngineAvailability } from '../nodes/availability.ts';
 import { updateLabels } from '../nodes/labels.ts';
 import { orderPromotions, sortTargets } from '../nodes/roles.ts';
@@ -30,6 +34,13 @@ const joinTimeoutMs = 75_000;
 
 const toJoinStep = (hostId: string): string => `join:${hostId}`;
 
+/** Gives the operation's record the role and availability of a new node, in place of the end of its temporary drain. */
+const recordJoined = (run: Run, nodeId: string, settings: JoinSettings): void => {
+  const paths = [`${nodeId}.role`, `${nodeId}.availability`];
+  run.operation.changes = run.operation.changes.filter(({ path }) => !paths.includes(path));
+  run.changed(nodeId, diffValues(null, settings));
+};
+
 export const joinHostsMutation = defineMutation('joinHosts', 'host:join', joinInputSchema);
 
 export const joinHostsAction = (deps: JoinDeps) => {
@@ -43,9 +54,13 @@ export const joinHostsAction = (deps: JoinDeps) => {
     run: Run,
     plan: JoinPlan,
     requested: PlannedHost,
-    availability: string,
+    availability: Availability,
   ): Promise<string> => {
-    const hostId = requested.host;
+    const { host: hostId, labels } = requested;
+    const details: ExpectationDetails = {
+      availability,
+      labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])),
+    };
     const { token } = await readJoinToken(deps, plan.cluster, plan.role);
     const { nodes } = await read.fresh(plan.cluster);
     const reachable = nodes.filter(({ managerStatus }) => managerStatus?.reachability === 'REACHABLE');
@@ -63,10 +78,12 @@ export const joinHostsAction = (deps: JoinDeps) => {
         advertiseAddr: requested.advertiseAddr,
         listenAddr: requested.listenAddr ?? defaultListenAddr,
         dataPathAddr: requested.dataPathAddr,
-        availability,
+        availability: toEngineAvailability(labels.length > 0 ? 'DRAIN' : availability),
         cluster: plan.cluster,
       },
-      expectations: [{ clusterId: plan.cluster, subjectId: hostId, path: joinedPath, value: anyValue }],
+      expectations: [
+        { clusterId: plan.cluster, subjectId: hostId, path: joinedPath, value: anyValue, details },
+      ],
       workTimeoutMs: joinTimeoutMs,
     });
     if (outcome === 'DONE') return result.nodeId;
@@ -103,6 +120,8 @@ export const joinHostsAction = (deps: JoinDeps) => {
         const node = (await read.fresh(plan.cluster)).nodes.find(({ id }) => id === nodeId);
         return (
           isReported(hostId, nodeId, plan.role) &&
+          // A read publishes the node only after that report.
+          clusters.findByNode(nodeId) !== null &&
           node?.status.state === 'READY' &&
           (plan.role === 'WORKER' || node.managerStatus?.reachability === 'REACHABLE')
         );
@@ -116,6 +135,13 @@ export const joinHostsAction = (deps: JoinDeps) => {
       { timeoutMs: observeTimeoutMs, intervalMs: 50 },
     );
 
+  const recordUnfinishedJoin = (clusterId: string, nodeId: string): Promise<void> =>
+    clusters.change(clusterId, ({ nodes }, { $sql }) => {
+      const node = nodes.get(nodeId);
+      if (node) correctJoinSettings($sql, nodeId, pickUserFields(node));
+      return null;
+    });
+
   const joinNewNode = async (
     run: Run,
     plan: JoinPlan,
@@ -124,20 +150,26 @@ export const joinHostsAction = (deps: JoinDeps) => {
   ): Promise<void> => {
     const { host: hostId, labels } = requested;
     const availability = plan.availability ?? requested.kept ?? 'ACTIVE';
-    const initialAvailability = toEngineAvailability(labels.length > 0 ? 'DRAIN' : availability);
     const nodeId =
       memberId ??
       (await run.step(
         'join',
         hostId,
-        () => join(run, plan, requested, initialAvailability),
+        () => join(run, plan, requested, availability),
         (id) => `node ${id}`,
       ));
-    await run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, nodeId));
-    await hosts.change(hostId, { membership: { nodeId, clusterId: plan.cluster } }, run.operation.id);
-    if (labels.length === 0) return;
-    await updateLabels(deps, run, plan.cluster, nodeId, { set: labels, remove: [] });
-    await setAvailability(deps, run, plan.cluster, nodeId, availability);
+    try {
+      await run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, nodeId));
+      await hosts.change(hostId, { membership: { nodeId, clusterId: plan.cluster } }, run.operation.id);
+      if (labels.length > 0) {
+        await updateLabels(deps, run, plan.cluster, nodeId, { set: labels, remove: [] });
+        await setAvailability(deps, run, plan.cluster, nodeId, availability);
+      }
+      recordJoined(run, nodeId, { role: plan.role, availability });
+    } catch (error) {
+      if (labels.length > 0 && error instanceof Failure) await recordUnfinishedJoin(plan.cluster, nodeId);
+      throw error;
+    }
   };
 
   const joinTarget = async (run: Run, plan: JoinPlan, target: Target): Promise<void> => {

@@ -21,6 +21,7 @@ import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { type ExpectationDetails, leftPath } from '../clusters/changes/attribution.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkWritable } from '../clusters/find.ts';
 import { isLeavingRaft, isRaftMember } from '../clusters/health/quorum.ts';
@@ -91,11 +92,16 @@ export const leaveHost = async (
   force = false,
 ): Promise<void> => {
   await run.step('leave', hostId, async () => {
+    const clusterId = deps.hosts.find(hostId)?.memberships[0]?.clusterId;
+    const details: ExpectationDetails = { isForced: force };
     await changeHost(deps.commands, {
       run,
       hostId,
       step: `leave:${hostId}`,
       body: { kind: 'LeaveSwarm', nodeId, force },
+      expectations: clusterId
+        ? [{ clusterId, subjectId: hostId, path: leftPath, value: nodeId, details }]
+        : [],
     });
     await waitUntilObserved(
       run,

@@ -13,6 +13,8 @@ import { Failure } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { checkAddressIsLocal, defaultListenAddr, joinAddressFields } from '../clusters/actions/init.ts';
 import { getRotationCount } from '../clusters/changes/ca-rotation.ts';
+import { readCauses, toCause } from '../clusters/changes/history-entry.ts';
+import { describeJoin, recordNodeChanges } from '../clusters/changes/node-changes.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
 import { isRecoverable, listManagers } from '../clusters/health/manager-states.ts';
@@ -195,6 +197,18 @@ export const recoverClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
       operationId,
     );
 
+  /** The manager keeps its node id in the new raft group, so the watcher sees no join. */
+  const recordRecovery = ({ operation }: Run, { cluster: clusterId, nodeId }: Plan): Promise<void> =>
+    clusters.change(clusterId, async ({ nodes }, { $sql }) => {
+      const node = nodes.get(nodeId);
+      const joins = await readCauses($sql, nodeId, 'JOINED');
+      if (node && !joins.some(({ operationId }) => operationId === operation.id))
+        recordNodeChanges($sql, hosts, { clusterId, node, at: deps.clock.now() }, [
+          describeJoin(node, { cause: toCause(operation) }),
+        ]);
+      return null;
+    });
+
   const observe = (run: Run, plan: Plan, isOutcomeUnknown: boolean) =>
     waitUntilObserved(
       run,
@@ -272,6 +286,7 @@ export const recoverClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
         });
         await resetVersions(plan, run.operation.id);
         await run.step('observe', plan.host, () => observe(run, plan, isOutcomeUnknown));
+        await recordRecovery(run, plan);
         run.changed(plan.cluster, [{ path: 'managers', old: managers, new: [nodeId] }]);
       }),
   });

@@ -14,6 +14,7 @@ import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
+import type { ExpectationDetails } from '../clusters/changes/attribution.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
@@ -90,6 +91,7 @@ export const removeNode = async (
   nodeId: string,
   force: boolean,
 ): Promise<void> => {
+  const details: ExpectationDetails = { isForced: force };
   await run.step('remove', nodeId, (setDetail) =>
     changeThroughManager(
       deps,
@@ -98,7 +100,7 @@ export const removeNode = async (
       {
         step: `remove:${nodeId}`,
         body: { kind: 'RemoveNode', node: nodeId, force },
-        expectations: [{ clusterId, subjectId: nodeId, path: 'removed', value: true }],
+        expectations: [{ clusterId, subjectId: nodeId, path: 'removed', value: true, details }],
       },
       setDetail,
     ),

@@ -6,7 +6,7 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
-import type { NodeUpdater } from './change.ts';
+import type { NodeChange, NodeUpdater } from './change.ts';
 import { checkLastActiveNode, type DrainGuards } from './drain-guards.ts';
 import { type NodeEffectDeps, predictNodeEffect } from './node-effect.ts';
 import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
@@ -20,7 +20,6 @@ export const toEngineAvailability = (availability: Availability): 'active' | 'pa
 
 /**
  * Requests the availability and waits until a manager shows it.
- * @param stepKey distinguishes this write from an equal one of the same operation.
  * @returns false if the node already had it.
  */
 export const setAvailability = (
@@ -29,13 +28,13 @@ export const setAvailability = (
   clusterId: string,
   nodeId: string,
   desired: Availability,
-  stepKey?: string,
+  options: Pick<NodeChange, 'stepKey' | 'details'> = {},
 ): Promise<boolean> =>
   change.apply(
     run,
     clusterId,
     nodeId,
-    { availability: toEngineAvailability(desired), ...(stepKey && { stepKey }) },
+    { availability: toEngineAvailability(desired), ...options },
     ({ availability }) => availability === desired,
   );
 

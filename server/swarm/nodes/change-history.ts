@@ -6,7 +6,7 @@ import type { AuditBackfill } from '../../audit/backfill.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { ColumnValue } from '../../platform/database/prepared-sql.ts';
 import type { Change } from '../../platform/events/event.ts';
-import type { NodeSetting } from '../clusters/changes/node-changes.ts';
+import { membershipFields, type NodeSetting } from '../clusters/changes/history-entry.ts';
 import type { NodeView } from './node.ts';
 
 export type NodeChangeEntry = Change & {
@@ -55,6 +55,7 @@ export const createNodeChangeHistory = ({ db, backfill }: { db: Database; backfi
       values.push(...added);
     };
     if (fields) addCondition(`"field" IN (${fields.map(() => '?').join()})`, ...fields);
+    else addCondition('"field" NOT IN (?, ?, ?)', ...membershipFields);
     if (query.above != null) addCondition('"seq" > ?', query.above);
     if (query.below != null) addCondition('"seq" < ?', query.below);
     if (query.maxVersion !== undefined) addCondition('"version" <= ?', query.maxVersion);

@@ -6,6 +6,8 @@ import { waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
+import type { ExpectationDetails } from '../clusters/changes/attribution.ts';
+import { pickUserFields } from '../clusters/changes/node-changes.ts';
 import { getWritableCluster, requireCluster } from '../clusters/find.ts';
 import type { LeaderlessGuard } from '../clusters/health/leaderless.ts';
 import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
@@ -22,6 +24,7 @@ export type NodeChange = {
   removeLabels?: readonly string[];
   /** Distinguishes this write from an equal one of the same operation, which would not be sent again. */
   stepKey?: string;
+  details?: ExpectationDetails | undefined;
 };
 
 /** Hooks that interpret the reads while a change is awaited. */
@@ -47,11 +50,9 @@ const recentMs = 2_500;
 
 export type NodeUpdater = ReturnType<typeof createNodeUpdater>;
 
-const pickUserFields = ({ role, availability, labels }: NodeObservation) => ({ role, availability, labels });
-
 /** Returns the changes that the watcher will observe, so that they are not recorded as external. */
 const toExpectations = (clusterId: string, nodeId: string, change: NodeChange) => {
-  const subject = { clusterId, subjectId: nodeId };
+  const subject = { clusterId, subjectId: nodeId, details: change.details };
   return [
     ...(change.role ? [{ ...subject, path: 'role', value: change.role.toUpperCase() }] : []),
     ...(change.availability
@@ -65,7 +66,7 @@ const toExpectations = (clusterId: string, nodeId: string, change: NodeChange) =
 const toUpdateCommand = (
   clusterId: string,
   nodeId: string,
-  { stepKey = '1', ...change }: NodeChange,
+  { stepKey = '1', details, ...change }: NodeChange,
 ): ManagerChange<'UpdateNode'> => {
   // The step name includes the availability, because a drain and its reversal are two steps of one operation.
   const changeKey = Object.keys(change)
@@ -82,7 +83,7 @@ const toUpdateCommand = (
       setLabels: change.setLabels ?? [],
       removeLabels: change.removeLabels ?? [],
     },
-    expectations: toExpectations(clusterId, nodeId, change),
+    expectations: toExpectations(clusterId, nodeId, { ...change, details }),
   };
 };
 

@@ -22,7 +22,7 @@ const pollIntervalMs = 500;
 const maxNamedTasks = 10;
 const jobsLeftDetail = 'only jobs are left, which Swarm lets run to their end';
 
-/** Restores the availability that the node had before the operation. */
+/** Restores the availability that the node had before the operation. After a cancellation, this is credited to who cancelled. */
 export const restoreAvailability = (
   deps: EmptyDeps,
   run: Run,
@@ -31,7 +31,9 @@ export const restoreAvailability = (
   earlier: Availability,
 ): Promise<void> =>
   run.step('restore availability', nodeId, async () => {
-    await setAvailability(deps, run, clusterId, nodeId, earlier);
+    const { cancellation, action } = run.operation;
+    const details = cancellation && { cause: cancellation, cancelledAction: action };
+    await setAvailability(deps, run, clusterId, nodeId, earlier, { details });
   });
 
 /** Formats tasks with their services' names, if those can be read. */

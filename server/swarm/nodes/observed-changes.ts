@@ -13,12 +13,14 @@ const isUserChange = ({ path }: Change): boolean => /^(?:role|availability|label
 /** Returns the changes in order. Each path starts with the id of its node. */
 export const createFindNodeChanges =
   (sql: PreparedRead): FindObservedChanges =>
-  async ({ id, targets }) => {
+  async ({ id, targets, cancellation }) => {
     const observed: Change[] = [];
     for (const { kind, id: subjectId } of targets) {
       if (kind !== 'NODE' || subjectId === null) continue;
       const events = await readPastEvents(sql, { topic: 'NODE', subjectId, first: maxEvents });
-      const operationEvents = events.filter(({ operationId }) => operationId === id).toReversed();
+      const operationEvents = events
+        .filter(({ operationId }) => operationId === id || operationId === cancellation?.operationId)
+        .toReversed();
       for (const change of operationEvents.flatMap(({ changes }) => changes.filter(isUserChange)))
         observed.push({ ...change, path: `${subjectId}.${change.path}` });
     }

@@ -8,5 +8,6 @@ import './schema/queries.ts';
 import './schema/backlinks.ts';
 import './schema/events.ts';
 import './schema/changes.ts';
+import './schema/history.ts';
 import './schema/inputs.ts';
 import './schema/mutations.ts';

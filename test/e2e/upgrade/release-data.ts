@@ -167,6 +167,33 @@ export const testReleaseData = (
     );
   });
 
+  it('lists the joins, the leave and the changes of its nodes in one history', async () => {
+    const readHistory = async (filter: object): Promise<Record<string, any>[]> => {
+      const { nodeHistory } = await graphql(
+        `query($filter: NodeHistoryFilter) { nodeHistory(first: 100, filter: $filter) { edges { node {
+          kind nodeId hostId machineName labelKey new reason action actor { id }
+        } } } }`,
+        { filter },
+      );
+      return nodeHistory.edges.map(({ node }: any) => node);
+    };
+    const { nodes } = await graphql('{ nodes { edges { node { id hostname } } } }');
+    for (const { node } of nodes.edges)
+      expect((await readHistory({ machine: node.hostname })).at(-1)).toMatchObject({
+        kind: 'JOINED',
+        nodeId: node.id,
+        hostId: expect.any(String),
+        machineName: node.hostname,
+      });
+    expect(await readHistory({ kinds: ['JOINED'], newValues: ['manager'] })).toHaveLength(3);
+    expect(await readHistory({ kinds: ['LEFT'] })).toMatchObject([{ action: 'leaveSwarm', reason: 'sold' }]);
+    const drains = await readHistory({ kinds: ['AVAILABILITY'], newValues: ['Drain'] });
+    expect(drains.map(({ action }) => action)).toContain('rollMaintenance');
+    expect(await readHistory({ actor: drains[0]?.actor.id })).toContainEqual(drains[0]);
+    for (const entry of await readHistory({ kinds: ['LABEL'] }))
+      expect(await readHistory({ labelKey: entry.labelKey })).toContainEqual(entry);
+  });
+
   it('derives the memberships of its hosts', async () => {
     const { hosts, nodes } = await graphql(`{
       hosts { edges { node { id swarm { localState } memberships { nodeId clusterId joinedAt leftAt hostname } } } }

@@ -48,6 +48,7 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'repository:write',
       selection: 'scanHostKeys(cluster: "nosuchnosuchnosuchnosuch0", url: "x") { key }',
     },
+    nodeHistory: { permission: 'operation:read', selection: 'nodeHistory(first: 1) { edges { cursor } }' },
     operations: { permission: 'operation:read', selection: 'operations { edges { node { id } } }' },
     operation: { permission: 'operation:read', selection: 'operation(id: "nosuch") { id }' },
     operationByKey: {

@@ -180,7 +180,14 @@ describe(`the operation lifecycle (${enginesLabel})`, () => {
     });
     await until(async () => (await operationOf(open.id)).targets[0].state === 'RUNNING', 'it has begun');
     const cancel = await perform('cancelOperation', { id: open.id, reason: 'not now' });
-    expect(cancel).toMatchObject({ state: 'SUCCEEDED', targets: [{ kind: 'OPERATION', id: open.id }] });
+    expect(cancel).toMatchObject({
+      state: 'SUCCEEDED',
+      targets: [
+        { kind: 'OPERATION', id: open.id },
+        { kind: 'NODE', name: name(third) },
+        { kind: 'NODE', name: name(fourth) },
+      ],
+    });
     expect(await operationOf(open.id)).toMatchObject({ state: 'CANCELLING' });
     await third.host.resume();
     const done = await ended(open.id);

@@ -15,12 +15,13 @@ import type { Hosts } from '../../../hosts/registry.ts';
 import { defineAction, type ResolvedAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
-import type { Guard } from '../../../operations/operation.ts';
+import type { Guard, Operation } from '../../../operations/operation.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
 import { hostSubject } from '../../../platform/finding.ts';
+import { anyValue, joinedPath } from '../changes/attribution.ts';
 import type { Cluster } from '../cluster.ts';
 import { type ClusterDiscovery, defaultClusterName } from '../observe/discover.ts';
 import type { Clusters } from '../registry.ts';
@@ -127,6 +128,24 @@ type Plan = Omit<InitSettings, 'advertiseAddr' | 'listenAddr' | 'autolock'> & {
 const findOwnCluster = (clusters: Clusters, { report }: Host): Cluster | null =>
   report?.swarm?.nodeId ? clusters.findByNode(report.swarm.nodeId) : null;
 
+/** The command cannot carry this expectation, because the cluster has no id before it has run. */
+const expectFirstNode = (
+  db: Database,
+  operation: Operation,
+  clusterId: string,
+  hostId: string,
+): Promise<void> =>
+  db.write(async ({ $sql }) =>
+    $sql.insert('Expectation', {
+      operationId: operation.id,
+      clusterId,
+      subjectId: hostId,
+      path: joinedPath,
+      valueJson: JSON.stringify(anyValue),
+      createdAt: operation.startedAt,
+    }),
+  );
+
 export const initClusterAction = (
   deps: SpecDeps & {
     db: Database;
@@ -232,13 +251,15 @@ export const initClusterAction = (
           run.operation.clusterId = created.clusterId;
           const { clusterId, nodeId } = created;
           await run.step('observe', hostId, async () => {
-            if (!clusters.find(clusterId))
+            if (!clusters.find(clusterId)) {
+              await expectFirstNode(deps.db, run.operation, clusterId, hostId);
               await clusters.create({
                 id: clusterId,
                 name: name ?? defaultClusterName(clusterId),
                 adopted: true,
                 caDigest: created.caDigest,
               });
+            }
             await hosts.change(hostId, { membership: { nodeId, clusterId } }, run.operation.id);
             await waitUntilObserved(
               run,

@@ -1,8 +1,11 @@
 // Attributes observed changes to the operations that expected them. Any other change was made outside Skep
 // (EXTERNAL).
 
+import type { Host, HostMembership } from '../../../hosts/host.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
+import type { PreparedWrite } from '../../../platform/database/prepared-sql.ts';
 import type { Change } from '../../../platform/events/event.ts';
+import { type Cause, type EntryDetails, externalCause } from './history-entry.ts';
 
 /** A change of a node (the subject is its id) or of the swarm itself (the subject is the cluster's id). */
 export type ObservedChange = Change & { subjectId: string };
@@ -18,6 +21,12 @@ const settleMs = 2_000;
 export const anyValue = '*';
 /** The path of an expected join. Its subject is the host, because the node's id is not known in advance. */
 export const joinedPath = 'joined';
+/** The path of an expected leave. Its subject is the host, and its value the node's id. */
+export const leftPath = 'left';
+
+/** What an expectation adds to the node's history. `cause` replaces the operation that expects the change. */
+export type ExpectationDetails = EntryDetails & { cause?: Cause };
+export type Explanation = { cause: Cause; details?: EntryDetails | undefined };
 
 export type Attribution = Awaited<ReturnType<typeof loadAttribution>>;
 
@@ -32,17 +41,52 @@ type ExpectationRow = {
   path: string;
   valueJson: string;
   createdAt: string;
-  /** When the commands that carry this expectation completed, or null if one of them has no result yet. */
+  detailsJson: string | null;
+  /** When the command that carries this expectation completed, or null if it has no result yet. */
   answeredAt: string | null;
+  commandState: string | null;
+  /** 1 if the agent found the node already as requested, and wrote nothing. */
+  unchanged: number;
+  actorJson: string;
+  action: string;
+  reason: string | null;
   state: string | null;
   endedAt: string | null;
 };
-// A command and its expectations are written at the same moment. Commands are grouped once, because a subquery for each
-// expectation is quadratic in the size of an operation.
-const commandCompletionsSql =
-  'SELECT "operationId", "createdAt", CASE WHEN COUNT(*) = COUNT("endedAt") THEN MAX("endedAt") END AS "answeredAt" FROM "Command" WHERE "operationId" IN (SELECT "operationId" FROM "Expectation" WHERE "clusterId" = ? AND "seenAt" IS NULL) GROUP BY "operationId", "createdAt"';
-const pendingExpectationsSql = `SELECT e."id", e."operationId", e."subjectId", e."path", e."valueJson", e."createdAt", c."answeredAt", o."state", o."endedAt" FROM "Expectation" e LEFT JOIN "Operation" o ON o."id" = e."operationId" LEFT JOIN (${commandCompletionsSql}) c ON c."operationId" = e."operationId" AND c."createdAt" = e."createdAt" WHERE e."clusterId" = ? AND e."seenAt" IS NULL AND (e."path" LIKE 'object.%') = ? ORDER BY e."id"`;
+const unchangedSql = `CASE WHEN c."kind" = 'UpdateNode' AND c."resultJson" LIKE '%"changed":false%' THEN 1 ELSE 0 END`;
+const pendingSql = `SELECT e."id", e."operationId", e."subjectId", e."path", e."valueJson", e."createdAt", e."detailsJson", c."endedAt" AS "answeredAt", c."state" AS "commandState", ${unchangedSql} AS "unchanged", o."state", o."endedAt", o."actorJson", o."action", o."reason" FROM "Expectation" e LEFT JOIN "Operation" o ON o."id" = e."operationId" LEFT JOIN "Command" c ON c."id" = e."commandId" WHERE e."clusterId" = ? AND e."seenAt" IS NULL`;
+const pendingExpectationsSql = `${pendingSql} AND e."path" <> '${leftPath}' AND (e."path" LIKE 'object.%') = ? ORDER BY e."id"`;
+const pendingLeavesSql = `${pendingSql} AND e."path" = '${leftPath}' AND e."subjectId" = ? ORDER BY e."id"`;
 const markSeenSql = 'UPDATE "Expectation" SET "seenAt" = ? WHERE "id" = ?';
+
+const explain = ({ operationId, actorJson, action, reason, detailsJson }: ExpectationRow): Explanation => {
+  const ownCause: Cause = { actor: JSON.parse(actorJson), action, reason, operationId };
+  if (detailsJson === null) return { cause: ownCause };
+  const { cause = ownCause, ...details }: ExpectationDetails = JSON.parse(detailsJson);
+  return { cause, details };
+};
+
+/**
+ * Finds who made a host leave. Its agent may report that much later, so only this settles such expectations.
+ * @param host the host as it was before that report.
+ */
+export const attributeLeave = async (
+  sql: PreparedWrite,
+  { clusterId, nodeId }: HostMembership,
+  { id, lastSeenAt }: Host,
+  now: Date,
+): Promise<Explanation> => {
+  const rows = await sql.all<ExpectationRow>(pendingLeavesSql, [clusterId, id]);
+  for (const row of rows) sql.run(markSeenSql, [now, row.id]);
+  const mayHaveRun = ({ commandState, endedAt }: ExpectationRow): boolean =>
+    !['FAILED', 'REFUSED', 'EXPIRED'].includes(commandState ?? '') &&
+    (endedAt === null || Date.parse(endedAt) > (lastSeenAt?.getTime() ?? 0) - lateEffectMs);
+  const ofNode = rows.filter(
+    ({ state, valueJson }) => state !== null && valueJson === JSON.stringify(nodeId),
+  );
+  const found = ofNode.find(({ commandState }) => commandState === 'DONE') ?? ofNode.findLast(mayHaveRun);
+  return found ? explain(found) : { cause: externalCause };
+};
 
 /**
  * Loads the pending expectations of a cluster, to match them against the changes of one read. Expectations
@@ -59,15 +103,11 @@ export const loadAttribution = async (
   watcher: 'NODES' | 'OBJECTS' = 'NODES',
   subjectReadTimes: ReadonlyMap<string, Date> = new Map(),
 ) => {
-  const all = await tx.$sql.all<ExpectationRow>(pendingExpectationsSql, [
-    clusterId,
-    clusterId,
-    watcher === 'OBJECTS',
-  ]);
+  const all = await tx.$sql.all<ExpectationRow>(pendingExpectationsSql, [clusterId, watcher === 'OBJECTS']);
   const rows = all.filter(({ createdAt }) => Date.parse(createdAt) < ended.getTime());
-  const isActive = ({ state, endedAt, subjectId }: ExpectationRow): boolean => {
+  const isActive = ({ state, endedAt, subjectId, unchanged }: ExpectationRow): boolean => {
     const readAt = subjectReadTimes.get(subjectId) ?? since;
-    if (state === null) return false;
+    if (state === null || unchanged === 1) return false;
     if (endedAt === null || readAt === null) return true;
     const grace = state === 'SUCCEEDED' ? settleMs : lateEffectMs;
     return Date.parse(endedAt) > readAt.getTime() - grace;
@@ -81,7 +121,7 @@ export const loadAttribution = async (
     bySubject.set(row.subjectId, subjectRows);
   }
 
-  const match = (subjectId: string, path: string, value: unknown): string | null => {
+  const match = (subjectId: string, path: string, value: unknown): ExpectationRow | null => {
     const serialized = JSON.stringify(value);
     const candidates = (bySubject.get(subjectId) ?? []).filter((row) => row.path === path);
     const matching = candidates.filter(
@@ -95,18 +135,26 @@ export const loadAttribution = async (
     if (!found) return null;
     // Earlier expectations for the same path were superseded between two reads.
     for (const row of candidates) if (row.id <= found.id) settledIds.add(row.id);
-    return found.operationId;
+    return found;
   };
 
   return {
     /** Returns the id of the operation that expected the change, or null. */
     findOperation: ({ subjectId, path, new: value }: ObservedChange): string | null =>
-      match(subjectId, path, value),
-    /** Returns the id of the operation that is joining this host, or null. */
-    findJoinOperation: (hostId: string | null): string | null =>
-      hostId === null ? null : match(hostId, joinedPath, anyValue),
-    /** Whether any host is expected to join, in which case a new node may belong to that host. */
-    hasOpenJoins: active.some(({ path }) => path === joinedPath),
+      match(subjectId, path, value)?.operationId ?? null,
+    /** Returns who made a change of a node. */
+    explainChange: ({ subjectId, path, new: value }: ObservedChange): Explanation => {
+      const row = match(subjectId, path, value);
+      return row ? explain(row) : { cause: externalCause };
+    },
+    /** Returns who is joining this host, or null. */
+    explainJoin: (hostId: string | null): Explanation | null => {
+      const row = hostId === null ? null : match(hostId, joinedPath, anyValue);
+      // An operation that has ended no longer gives the node the requested settings.
+      return row && explain(row.endedAt === null ? row : { ...row, detailsJson: null });
+    },
+    /** The hosts that are expected to join. A new node may belong to one of them. */
+    joiningHostIds: active.flatMap(({ path, subjectId }) => (path === joinedPath ? subjectId : [])),
     /** Marks the matched and the expired expectations as seen. */
     settle: (): void => {
       for (const id of settledIds) tx.$sql.run(markSeenSql, [ended, id]);

@@ -4,6 +4,7 @@
 import { LRUCache } from 'lru-cache';
 import { externalActor, systemActor } from '../../../audit/actor.ts';
 import { getHostNodeId } from '../../../hosts/host.ts';
+import { diffValues } from '../../../platform/changes.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
 import {
@@ -26,7 +27,13 @@ import {
   isUserChange,
   type NodeDifference,
 } from './compare.ts';
-import { type AttributedChange, recordNodeChanges } from './node-changes.ts';
+import { externalCause } from './history-entry.ts';
+import {
+  type AttributedChange,
+  describeJoin,
+  recordDiscoveredNode,
+  recordNodeChanges,
+} from './node-changes.ts';
 import { updateSecretTimes } from './secret-times.ts';
 
 /**
@@ -61,12 +68,17 @@ type NodeAttribution = {
   operationId: string | null;
   undecided: boolean;
   external: readonly Change[];
-  userChanges?: readonly AttributedChange[];
+  /** What the node's history gains. */
+  entries: readonly AttributedChange[];
+  /** The node joined before Skep first read its cluster. */
+  isDiscovered?: true;
 };
 
 const epoch = new Date(0);
 /** How long a node without a hostname is hidden. */
 const hostnameGraceMs = 5_000;
+/** How long a node is hidden while the agent of a joining host with its hostname has not reported its node id. */
+const joinReportGraceMs = 5_000;
 /** Bounds the caches of nodes that were observed without a hostname and may never appear again. */
 const maxUnnamedNodes = 1_000;
 
@@ -121,6 +133,19 @@ export const createClusterPublisher = ({
       if (cached.swarm === null) omittedFromFirstRead.set(id, true);
       return clock.monotonicMs() - since > hostnameGraceMs;
     });
+
+  const unreportedSince = new LRUCache<string, number>({ max: maxUnnamedNodes });
+  /**
+   * Managers list a node shortly before its agent reports it. The node is published after that report, so that its
+   * event names the operation. The hostname only decides whether to wait.
+   */
+  const awaitsJoinReport = ({ id, hostname }: ObservedNode, { joiningHostIds }: Attribution): boolean => {
+    if (findHostId(id) !== null) return false;
+    if (!joiningHostIds.some((hostId) => hosts.find(hostId)?.report?.hostname === hostname)) return false;
+    const since = unreportedSince.get(id) ?? clock.monotonicMs();
+    unreportedSince.set(id, since);
+    return clock.monotonicMs() - since < clock.workTimeoutMs(joinReportGraceMs);
+  };
 
   /**
    * A swarm that was restored from a copy has lower versions. So has a lagging manager, which is why only the
@@ -200,7 +225,7 @@ export const createClusterPublisher = ({
     emit: Emit,
     cluster: Cluster,
     difference: NodeDifference,
-    { operationId, external: externalChanges, userChanges = [] }: NodeAttribution,
+    { operationId, external: externalChanges, entries, isDiscovered }: NodeAttribution,
     seenAt: Date,
   ): Promise<void> {
     const { kind, before, after } = difference;
@@ -214,7 +239,9 @@ export const createClusterPublisher = ({
       changes: difference.changes,
       operationId,
     });
-    await recordNodeChanges(tx.$sql, { clusterId: cluster.id, node: after, at: clock.now() }, userChanges);
+    const subject = { clusterId: cluster.id, node: after, at: clock.now() };
+    if (isDiscovered) await recordDiscoveredNode(tx.$sql, hosts, subject);
+    recordNodeChanges(tx.$sql, hosts, subject, entries);
     if (externalChanges.length === 0 || cluster.swarm === null) return;
     await auditExternalChange(
       tx,
@@ -223,7 +250,7 @@ export const createClusterPublisher = ({
       `node${kind === 'UPDATED' ? 'Changed' : kind === 'ADDED' ? 'Added' : 'Removed'}`,
       {
         target: { kind: 'NODE', id: after.id, name: after.hostname },
-        changes: kind === 'UPDATED' ? externalChanges : [],
+        changes: kind === 'REMOVED' ? [] : externalChanges,
         input: {
           observedBetween: { from: cluster.observedAt, to: seenAt },
           versions: { from: before?.version ?? null, to: after.version },
@@ -248,23 +275,30 @@ export const createClusterPublisher = ({
     const interval = { observedBetween: { from: before.observedAt, to: ended } };
 
     for (const difference of differences) {
+      if (difference.kind === 'ADDED' && !isFirstRead && awaitsJoinReport(difference.after, attribution)) {
+        nodes.delete(difference.after.id);
+        continue;
+      }
       const nodeAttribution = attributeNode(difference, attribution, before);
       if (difference.kind === 'ADDED')
         nodes.set(difference.after.id, {
           ...difference.after,
-          unexplained: nodeAttribution.undecided && !isFirstRead,
+          unexplained: nodeAttribution.undecided,
         });
       await emitNodeDifference(tx, emit, before, difference, nodeAttribution, ended);
     }
     for (const node of nodes.values()) {
       if (!node.unexplained) continue;
-      const isOurs = attribution.findJoinOperation(findHostId(node.id)) !== null;
-      if (!isOurs && attribution.hasOpenJoins) continue;
+      const join = attribution.explainJoin(findHostId(node.id));
+      if (!join && mayBelongToJoin(node.id, attribution)) continue;
       nodes.set(node.id, { ...node, unexplained: false });
-      if (!isOurs)
+      recordNodeChanges(tx.$sql, hosts, { clusterId: before.id, node, at: clock.now() }, [
+        describeJoin(node, join ?? { cause: externalCause }),
+      ]);
+      if (!join)
         await auditExternalChange(tx, emit, before, 'nodeAdded', {
           target: { kind: 'NODE', id: node.id, name: node.hostname },
-          changes: [],
+          changes: listJoinChanges(node),
           input: interval,
         });
     }
@@ -308,34 +342,46 @@ export const createClusterPublisher = ({
     };
   }
 
+  function mayBelongToJoin(nodeId: string, { joiningHostIds }: Attribution): boolean {
+    return joiningHostIds.length > 0 && findHostId(nodeId) === null;
+  }
+
+  function attributeJoin(node: ObservedNode, attribution: Attribution, cluster: Cluster): NodeAttribution {
+    const unattributed = { operationId: null, undecided: false, external: [], entries: [] };
+    const join = attribution.explainJoin(findHostId(node.id));
+    if (join)
+      return { ...unattributed, operationId: join.cause.operationId, entries: [describeJoin(node, join)] };
+    if (omittedFromFirstRead.delete(node.id) || cluster.swarm === null)
+      return { ...unattributed, isDiscovered: true };
+    if (mayBelongToJoin(node.id, attribution)) return { ...unattributed, undecided: true };
+    const entries = [describeJoin(node, { cause: externalCause })];
+    return { ...unattributed, external: listJoinChanges(node), entries };
+  }
+
   function attributeNode(
-    difference: NodeDifference,
+    { kind, after: node, changes }: NodeDifference,
     attribution: Attribution,
     cluster: Cluster,
   ): NodeAttribution {
-    const subjectId = difference.after.id;
-    if (difference.kind === 'ADDED') {
-      const operationId =
-        attribution.findJoinOperation(findHostId(subjectId)) ??
-        attribution.findOperation({ subjectId, path: 'added', old: null, new: true });
-      if (operationId === null && omittedFromFirstRead.delete(subjectId))
-        return { operationId, undecided: false, external: [] };
-      const undecided = operationId === null && attribution.hasOpenJoins;
-      return { operationId, undecided, external: operationId === null && !undecided ? [added] : [] };
+    const subjectId = node.id;
+    if (kind === 'ADDED') return attributeJoin(node, attribution, cluster);
+    if (kind === 'REMOVED') {
+      const removal = attribution.explainChange({ subjectId, path: 'removed', old: null, new: true });
+      const { operationId } = removal.cause;
+      // No host reported this node while it was listed, so no join can explain it any more.
+      const joins = node.unexplained ? [describeJoin(node, { cause: externalCause })] : [];
+      const entries: AttributedChange[] = [...joins, { ...removal, change: 'REMOVED' }];
+      return { operationId, undecided: false, external: operationId === null ? [removed] : [], entries };
     }
-    if (difference.kind === 'REMOVED') {
-      const operationId = attribution.findOperation({ subjectId, path: 'removed', old: null, new: true });
-      return { operationId, undecided: false, external: operationId === null ? [removed] : [] };
-    }
-    const userChanges = difference.changes
+    const entries = changes
       .filter(isUserChange)
-      .map((change) => ({ change, operationId: attribution.findOperation({ ...change, subjectId }) }));
-    const external = userChanges.flatMap(({ change, operationId }) => (operationId === null ? [change] : []));
+      .map((change) => ({ change, ...attribution.explainChange({ ...change, subjectId }) }));
+    const external = entries.flatMap(({ change, cause }) => (cause.operationId === null ? [change] : []));
     return {
-      operationId: userChanges.findLast(({ operationId }) => operationId !== null)?.operationId ?? null,
+      operationId: entries.findLast(({ cause }) => cause.operationId !== null)?.cause.operationId ?? null,
       undecided: false,
       external: cluster.swarm ? external : [],
-      userChanges,
+      entries,
     };
   }
 
@@ -385,7 +431,8 @@ export const createClusterPublisher = ({
   }
 };
 
-const added: Change = { path: 'node', old: null, new: 'added' };
+const listJoinChanges = ({ role, availability }: ObservedNode): Change[] =>
+  diffValues(null, { role, availability });
 const removed: Change = { path: 'node', old: 'present', new: null };
 
 const differs = (a: ObservedNode, b: ObservedNode | undefined): boolean =>

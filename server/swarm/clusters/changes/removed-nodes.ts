@@ -4,7 +4,7 @@ import type { RemovedNode } from '../../../hosts/memberships.ts';
 import type { PreparedRead } from '../../../platform/database/prepared-sql.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import type { ObservedNode } from '../cluster.ts';
-import type { NodeSetting } from './node-changes.ts';
+import type { NodeSetting } from './history-entry.ts';
 
 /** Returns the value that a setting had before a decommission changed it, or else the current one. */
 const findValueBeforeDecommission = async <Value extends string>(

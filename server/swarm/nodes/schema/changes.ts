@@ -4,8 +4,9 @@ import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
 import { paginateByKeyset } from '../../../graphql/pagination.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
-import type { NodeSetting } from '../../clusters/changes/node-changes.ts';
+import type { NodeSetting } from '../../clusters/changes/history-entry.ts';
 import type { NodeChangeEntry } from '../change-history.ts';
+import { toText } from '../history.ts';
 import { NodeRef } from './node.ts';
 
 const NodeSettingEnum = builder.enumType('NodeSetting', {
@@ -16,9 +17,6 @@ const NodeSettingEnum = builder.enumType('NodeSetting', {
     LABELS: 'A label was set or removed.',
   }),
 });
-
-const toText = (value: unknown): string | null =>
-  value == null ? null : typeof value === 'string' ? value : JSON.stringify(value);
 
 const NodeChangeRef = builder.objectRef<NodeChangeEntry>('NodeChange').implement({
   description: 'One change of a node’s availability, role or label, made with Skep or with docker.',
@@ -42,7 +40,8 @@ const NodeChangeRef = builder.objectRef<NodeChangeEntry>('NodeChange').implement
     }),
     action: t.exposeString('action', {
       nullable: true,
-      description: 'The mutation, such as `drainNodes` or `rollMaintenance`. Null for a change with docker.',
+      description:
+        'The mutation, such as `drainNodes` or `rollMaintenance`. `cancelOperation` if a cancellation reverted a drain. Null for a change with docker.',
     }),
     reason: t.exposeString('reason', {
       nullable: true,

@@ -1,6 +1,9 @@
 // The nodeChanged subscription and the Node.events field.
 
+import { type Actor, externalActor } from '../../../audit/actor.ts';
+import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, toEnumValues, withPermission } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
 import { validatePageSize } from '../../../graphql/pagination.ts';
 import {
   addChangeSubscription,
@@ -8,13 +11,30 @@ import {
   ChangeEventRef,
   toChangeEvent,
 } from '../../../operations/schema/events.ts';
+import { findVisibleOperation } from '../../../operations/schema/visible-operations.ts';
 import type { StoredEvent } from '../../../platform/events/event.ts';
 import { readPastEvents } from '../../../platform/events/past-events.ts';
+import { isUserChange } from '../../clusters/changes/compare.ts';
+import { readCauses } from '../../clusters/changes/history-entry.ts';
 import type { ObservedNode } from '../../clusters/cluster.ts';
 import { type FilterableNode, matchesNodeFilter } from '../list.ts';
 import { type NodeView, toNodeView } from '../node.ts';
 import { NodeFilterInput } from './filter.ts';
 import { NodeRef } from './node.ts';
+
+const findActor = async (
+  { kind, changes, operationId, of: node }: ChangeEvent & { of: ObservedNode },
+  _: unknown,
+  context: Context,
+): Promise<Actor | null> => {
+  if (operationId !== null) return (await findVisibleOperation(context, operationId))?.actor ?? null;
+  // The operation of a join may be found only after its event.
+  if (kind === 'ADDED') {
+    const joins = await readCauses(context.db.sql, node.id, 'JOINED');
+    return joins.findLast(({ action }) => action !== 'recoverCluster')?.actor ?? null;
+  }
+  return kind === 'REMOVED' || changes.some(isUserChange) ? externalActor : null;
+};
 
 const NodeEvent = builder
   .objectRef<ChangeEvent & { clusterId: string | null; of: ObservedNode & FilterableNode }>('NodeEvent')
@@ -26,6 +46,15 @@ const NodeEvent = builder
         type: NodeRef,
         description: 'The node at that time. Its cluster, host, tasks and history are as of now.',
         resolve: ({ of, clusterId }): NodeView => ({ ...of, tlsInfo: null, clusterId: clusterId ?? '' }),
+      }),
+      actor: t.field({
+        type: ActorRef,
+        nullable: true,
+        ...withPermission(
+          'operation:read',
+          'Who made the change. Its kind is EXTERNAL for a change with docker. Null if nobody did, as for a new status, or if Skep does not know.',
+        ),
+        resolve: findActor,
       }),
       currentNode: t.field({
         type: NodeRef,

@@ -66,6 +66,7 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     rejectedAgents: unscoped,
     outages: unscoped,
     observationGaps: unscoped,
+    nodeHistory: unscoped,
     outageEvents: unscoped,
     registryCredentials: unscoped,
     repositories: unscoped,

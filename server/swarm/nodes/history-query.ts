@@ -1,0 +1,146 @@
+// Reads rows of the nodes' history in the order of time, using the index that has the fewest rows for the filter.
+import type { NodeChange } from '../../../prisma/generated/client.ts';
+import type { SqlCondition } from '../../audit/filter.ts';
+import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
+import {
+  type HistoryField,
+  membershipFields,
+  toIndexedText,
+  toIndexedValue,
+  toJoinValue,
+} from '../clusters/changes/history-entry.ts';
+
+export type HistoryRow = Omit<NodeChange, 'at' | 'isInternal'> & { at: string };
+/** The position of an entry. Entries of the same millisecond are ordered by their ids. */
+export type HistoryPosition = { at: Date; id: number };
+
+/** All conditions that are set must match. */
+export type HistoryFilter = {
+  clusterIds?: readonly string[] | null | undefined;
+  /** The ids of all hosts and nodes of a machine. */
+  machineIds?: readonly string[] | null | undefined;
+  fields?: readonly HistoryField[] | null | undefined;
+  labelKey?: string | null | undefined;
+  newValues?: readonly string[] | null | undefined;
+  actorId?: string | null | undefined;
+  /** Inclusive. */
+  since?: Date | null | undefined;
+  /** Exclusive. */
+  until?: Date | null | undefined;
+};
+
+/** The bounds are exclusive. */
+export type HistoryRange = {
+  above: HistoryPosition | null;
+  below: HistoryPosition | null;
+  order: 'asc' | 'desc';
+  take: number;
+};
+
+/** A column with an index that continues with `at` and `id`, and the values that it may have. */
+type IndexedCondition = { column: string; values: readonly string[] };
+
+const allFields: readonly HistoryField[] = [...membershipFields, 'ROLE', 'AVAILABILITY', 'LABELS'];
+const joinValues = (['MANAGER', 'WORKER', undefined] as const).flatMap((role) =>
+  (['ACTIVE', 'PAUSE', 'DRAIN', undefined] as const).map((availability) =>
+    toJoinValue({ ...(role && { role }), ...(availability && { availability }) }),
+  ),
+);
+/** Counting this many entries of an index takes about a millisecond. */
+const maxCounted = 10_000;
+
+const expandValue = (value: string): string[] => {
+  const indexed = toIndexedValue(value);
+  const isPartOf = (joinValue: string): boolean =>
+    indexed !== '' && joinValue.split(':').indexOf(indexed) > 0;
+  return [indexed, ...joinValues.filter(isPartOf)];
+};
+
+/** The columns that usually select fewer rows come first. */
+const listIndexedConditions = (filter: HistoryFilter): IndexedCondition[] =>
+  Object.entries({
+    nodeId: filter.machineIds,
+    newValue: filter.newValues?.flatMap(expandValue),
+    labelKey: filter.labelKey == null ? null : [toIndexedText(filter.labelKey)],
+    actorId: filter.actorId == null ? null : [filter.actorId],
+    field: filter.fields,
+    clusterId: filter.clusterIds,
+  }).flatMap(([column, values]) => (values ? { column, values: [...new Set(values)] } : []));
+
+const oneOf = (expression: string, values: readonly string[]): SqlCondition => [
+  `${expression} IN (${values.map(() => '?').join()})`,
+  ...values,
+];
+
+const listTimeConditions = (
+  { since, until }: HistoryFilter,
+  { above, below }: HistoryRange,
+): SqlCondition[] => {
+  // SQLite uses only one bound on each side of an index.
+  const conditions: SqlCondition[] = [];
+  if (above && !(since && since > above.at))
+    conditions.push(['"at" >= ? AND ("at" > ? OR "id" > ?)', above.at, above.at, above.id]);
+  else if (since) conditions.push(['"at" >= ?', since]);
+  if (below && !(until && until <= below.at))
+    conditions.push(['"at" <= ? AND ("at" < ? OR "id" < ?)', below.at, below.at, below.id]);
+  else if (until) conditions.push(['"at" < ?', until]);
+  return conditions;
+};
+
+const toWhere = (conditions: readonly SqlCondition[]) => ({
+  text: conditions.map(([text]) => text).join(' AND '),
+  values: conditions.flatMap(([, ...values]) => values),
+});
+
+const chooseIndex = async (
+  sql: PreparedRead,
+  candidates: readonly IndexedCondition[],
+  times: readonly SqlCondition[],
+): Promise<IndexedCondition> => {
+  let best = { condition: candidates[0] ?? { column: 'field', values: allFields }, count: maxCounted };
+  if (candidates.length < 2) return best.condition;
+  for (const condition of candidates) {
+    const { text, values } = toWhere([oneOf(`"${condition.column}"`, condition.values), ...times]);
+    const [row] = await sql.all<{ count: number }>(
+      `SELECT COUNT(*) AS "count" FROM (SELECT 1 FROM "NodeChange" WHERE ${text} LIMIT ?) counted`,
+      [...values, best.count],
+    );
+    if (row && row.count < best.count) best = { condition, count: row.count };
+  }
+  return best.condition;
+};
+
+export const readHistoryRows = async (
+  sql: PreparedRead,
+  filter: HistoryFilter,
+  range: HistoryRange,
+): Promise<HistoryRow[]> => {
+  const indexed = listIndexedConditions(filter);
+  if (indexed.some(({ values }) => values.length === 0)) return [];
+  const times = listTimeConditions(filter, range);
+  const chosen = await chooseIndex(sql, indexed, times);
+  const conditions: SqlCondition[] = [
+    ['NOT "isInternal"'],
+    ...times,
+    // The concatenation keeps the database from using the index of the column.
+    ...indexed.flatMap((other) =>
+      other === chosen ? [] : [oneOf(`("${other.column}" || '')`, other.values)],
+    ),
+  ];
+  if (filter.machineIds) {
+    // The copy of a machine leaves the node of its original.
+    const [text, ...values] = oneOf('"hostId"', filter.machineIds);
+    conditions.push([`("field" <> 'LEFT' OR "hostId" IS NULL OR ${text})`, ...values]);
+  }
+  const { order, take } = range;
+  const { text, values } = toWhere(conditions);
+  const query = `SELECT * FROM "NodeChange" WHERE "${chosen.column}" = ? AND ${text} ORDER BY "at" ${order}, "id" ${order} LIMIT ?`;
+  // An index returns rows in order for one value only. With several, the database would sort all matches.
+  const rows: HistoryRow[] = [];
+  await mapInSlices(chosen.values, async (value) => {
+    rows.push(...(await sql.all<HistoryRow>(query, [value, ...values, take])));
+  });
+  const sign = order === 'asc' ? 1 : -1;
+  return rows.sort((a, b) => sign * (a.at < b.at ? -1 : a.at > b.at ? 1 : a.id - b.id)).slice(0, take);
+};

@@ -1,0 +1,147 @@
+// Reads the history of all nodes: who joined, removed or changed them.
+
+import { redact, redactText } from '../../../shared/redact.ts';
+import { parseParentId, withoutParentId } from '../../../shared/step-reason.ts';
+import type { AuditBackfill } from '../../audit/backfill.ts';
+import type { AuditTarget } from '../../audit/record.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import type { Database } from '../../platform/database/database.ts';
+import type { Change } from '../../platform/events/event.ts';
+import type { Cause, EntryDetails, HistoryField } from '../clusters/changes/history-entry.ts';
+import type { Clusters } from '../clusters/registry.ts';
+import { type HistoryFilter, type HistoryRange, type HistoryRow, readHistoryRows } from './history-query.ts';
+import { summarizeHistoryEntry } from './history-summary.ts';
+
+export type HistoryKind = Exclude<HistoryField, 'LABELS'> | 'LABEL';
+
+/** `reason` is the one that the user gave, also for a step of another operation. */
+export type HistoryEntry = Cause & {
+  id: number;
+  at: Date;
+  kind: HistoryKind;
+  clusterId: string;
+  nodeId: string;
+  hostId: string | null;
+  machineName: string;
+  labelKey: string | null;
+  old: string | null;
+  new: string | null;
+  details: EntryDetails;
+  parentOperationId: string | null;
+  summary: string;
+};
+
+type Machine = Pick<HistoryEntry, 'hostId' | 'machineName'>;
+
+export type NodeHistory = ReturnType<typeof createNodeHistory>;
+
+export const toText = (value: unknown): string | null =>
+  value == null ? null : typeof value === 'string' ? value : JSON.stringify(value);
+
+const toEntry = (row: HistoryRow, machine: Machine, parentAction: string | null): HistoryEntry => {
+  const { id, clusterId, nodeId, action, operationId } = row;
+  const field = row.field as HistoryField;
+  const change = redact(JSON.parse(row.changeJson) as Change);
+  const reason = withoutParentId(row.reason && redactText(row.reason));
+  const described = {
+    ...machine,
+    labelKey: field === 'LABELS' ? change.path.slice('labels.'.length) : null,
+    old: toText(change.old),
+    new: toText(change.new),
+    action,
+    details: redact(JSON.parse(row.detailsJson ?? '{}') as EntryDetails),
+  };
+  return {
+    ...described,
+    ...{ id, clusterId, nodeId, operationId, reason },
+    at: new Date(row.at),
+    kind: field === 'LABELS' ? 'LABEL' : field,
+    actor: JSON.parse(row.actorJson),
+    parentOperationId: parseParentId(row.reason) ?? null,
+    summary: summarizeHistoryEntry({ ...described, field }, parentAction),
+  };
+};
+
+export const createNodeHistory = ({
+  db: { sql },
+  hosts,
+  clusters,
+  backfills,
+}: {
+  db: Database;
+  hosts: Hosts;
+  clusters: Clusters;
+  backfills: readonly AuditBackfill[];
+}) => {
+  const readRecordedName = async (id: string): Promise<string | undefined> => {
+    const [record] = await sql.all<{ targetsJson: string }>(
+      'SELECT "targetsJson" FROM "AuditRecord" WHERE "seq" = (SELECT MAX("seq") FROM "AuditTarget" WHERE "targetId" = ?)',
+      [id],
+    );
+    return (JSON.parse(record?.targetsJson ?? '[]') as AuditTarget[]).find((target) => target.id === id)
+      ?.name;
+  };
+
+  /** An agent can report its node after the join, and entries of earlier versions have neither host nor name. */
+  const identifyNode = async (nodeId: string): Promise<Machine> => {
+    const node = clusters.findByNode(nodeId)?.nodes.get(nodeId);
+    if (node) {
+      const host = hosts.find(node.hostId ?? '') ?? hosts.findByMember(nodeId);
+      return { hostId: host?.id ?? node.hostId, machineName: host?.name ?? (node.hostname || nodeId) };
+    }
+    const [membership] = await sql.all<{ hostId: string; hostname: string | null }>(
+      'SELECT "hostId", "hostname" FROM "HostMembership" WHERE "nodeId" = ? ORDER BY "leftAt" DESC LIMIT 1',
+      [nodeId],
+    );
+    const hostId = membership?.hostId ?? null;
+    const name = membership?.hostname ?? (await readRecordedName(nodeId));
+    return { hostId, machineName: name || (hostId && (await readRecordedName(hostId))) || nodeId };
+  };
+
+  const readAction = async (operationId: string): Promise<string | null> => {
+    const [record] = await sql.all<{ action: string }>(
+      'SELECT "action" FROM "AuditRecord" WHERE "operationId" = ? LIMIT 1',
+      [operationId],
+    );
+    return record?.action ?? null;
+  };
+
+  const toEntries = async (rows: readonly HistoryRow[]): Promise<HistoryEntry[]> => {
+    const machines = new Map<string, Machine>();
+    for (const { nodeId, hostId, machineName } of rows)
+      if ((hostId === null || machineName === null) && !machines.has(nodeId))
+        machines.set(nodeId, await identifyNode(nodeId));
+    const parentActions = new Map<string | undefined, string | null>();
+    for (const id of new Set(rows.flatMap(({ reason }) => parseParentId(reason) ?? [])))
+      parentActions.set(id, await readAction(id));
+    return rows.map((row) => {
+      const machine = machines.get(row.nodeId);
+      const machineName = row.machineName ?? machine?.machineName ?? row.nodeId;
+      const hostId = row.hostId ?? machine?.hostId ?? null;
+      return toEntry(row, { hostId, machineName }, parentActions.get(parseParentId(row.reason)) ?? null);
+    });
+  };
+
+  return {
+    /** @throws Failure BUSY while the audit log of an earlier version is being indexed. */
+    list: async (filter: HistoryFilter, range: HistoryRange): Promise<HistoryEntry[]> => {
+      await Promise.all(backfills.map((backfill) => backfill.waitUntilComplete()));
+      return toEntries(await readHistoryRows(sql, filter, range));
+    },
+    /** Returns the id of the entry that was written last, or 0. */
+    readLastId: async (): Promise<number> => {
+      const [last] = await sql.all<{ id: number }>(
+        'SELECT "id" FROM "NodeChange" ORDER BY "id" DESC LIMIT 1',
+      );
+      return Math.max(last?.id ?? 0, 0);
+    },
+    /** Returns the entries that were written after this one, in that order. Ids are never used again. */
+    listAfter: async (id: number, take: number): Promise<HistoryEntry[]> =>
+      toEntries(
+        await sql.all<HistoryRow>(
+          'SELECT * FROM "NodeChange" WHERE "id" > ? AND NOT "isInternal" ORDER BY "id" LIMIT ?',
+          [id, take],
+        ),
+      ),
+  };
+};

@@ -1,0 +1,203 @@
+// The nodeHistory query.
+
+import { redactText } from '../../../../shared/redact.ts';
+import { externalActor } from '../../../audit/actor.ts';
+import { readRecords } from '../../../audit/read-records.ts';
+import { ActorRef } from '../../../audit/schema/record.ts';
+import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
+import { paginateByKeyset } from '../../../graphql/pagination.ts';
+import { OperationRef } from '../../../operations/schema/operation.ts';
+import { findVisibleOperation } from '../../../operations/schema/visible-operations.ts';
+import { Failure } from '../../../platform/failure.ts';
+import { remedies } from '../../../platform/remedies.ts';
+import type { HistoryEntry, HistoryKind } from '../history.ts';
+import type { HistoryFilter, HistoryPosition } from '../history-query.ts';
+import { AvailabilityEnum } from './enums.ts';
+import { LabelRef } from './node.ts';
+
+const maxNewValues = 20;
+
+const NodeHistoryKindEnum = builder.enumType('NodeHistoryKind', {
+  description: 'What happened to a node. More values may be added.',
+  values: toEnumValues<HistoryKind>({
+    JOINED: 'The node joined a swarm, created it, or is the manager from which it was recovered.',
+    LEFT: 'The engine left the swarm, which lists the node until it is removed. Only known for a host with an agent.',
+    REMOVED: 'The swarm no longer lists the node, or was dissolved.',
+    ROLE: 'The node was promoted or demoted.',
+    AVAILABILITY: 'The node was drained, paused or activated.',
+    LABEL: 'A label was added, changed or removed.',
+  }),
+});
+
+const NodeHistoryFilter = builder.inputType('NodeHistoryFilter', {
+  description:
+    'All conditions must match. Names ignore case. NOT_FOUND: an unknown name or machine. AMBIGUOUS_REFERENCE: a name fits several objects.',
+  fields: (t) => ({
+    cluster: t.id(),
+    machine: t.string({
+      description:
+        'Id or name of a host or of one of its nodes, also if it is gone. It means all nodes that the host has been, and those of the hosts that it replaced. A name also finds the machines that had it before.',
+    }),
+    kinds: t.field({ type: [NodeHistoryKindEnum], description: 'Any of these kinds.' }),
+    labelKey: t.string({ description: 'Only changes of this label.' }),
+    newValues: t.stringList({
+      description: `Any of these roles, availabilities or values of labels, in any letter case; at most ${maxNewValues}. \`["drain", "manager"]\` finds all drains and promotions, and the nodes that joined drained or as managers.`,
+    }),
+    actor: t.string({ description: 'Id or name of a key or user, or `external` for changes with docker.' }),
+    since: t.field({ type: 'DateTime', description: 'At or after this time.' }),
+    until: t.field({ type: 'DateTime', description: 'Before this time.' }),
+  }),
+});
+
+const NodeHistoryEntryRef = builder.objectRef<HistoryEntry>('NodeHistoryEntry').implement({
+  description: 'One change of a node, made with Skep or with docker.',
+  fields: (t) => ({
+    id: t.id({ resolve: ({ id }) => String(id) }),
+    at: t.expose('at', {
+      type: 'DateTime',
+      description:
+        'When Skep saw the change. For a node that joined before Skep knew its cluster, when it joined.',
+    }),
+    kind: t.expose('kind', { type: NodeHistoryKindEnum }),
+    clusterId: t.exposeID('clusterId'),
+    nodeId: t.exposeID('nodeId'),
+    hostId: t.exposeID('hostId', { nullable: true, description: 'Null for a node without an agent.' }),
+    machineName: t.exposeString('machineName', {
+      description: 'The name of the host at that time, or else the hostname of the node.',
+    }),
+    labelKey: t.exposeString('labelKey', { nullable: true, description: 'Set for LABEL.' }),
+    old: t.exposeString('old', {
+      nullable: true,
+      description: 'For example `ACTIVE`. Null if a label was added, and for JOINED, LEFT and REMOVED.',
+    }),
+    new: t.exposeString('new', {
+      nullable: true,
+      description:
+        'For example `DRAIN`. For JOINED, the role. Null if a label was removed, and for LEFT and REMOVED.',
+    }),
+    availability: t.field({
+      type: AvailabilityEnum,
+      nullable: true,
+      description: 'For JOINED, the availability with which the node joined.',
+      resolve: ({ details }) => details.availability,
+    }),
+    labels: t.field({
+      type: [LabelRef],
+      nullable: true,
+      description:
+        'For JOINED, the labels with which the node joined. Each one that Skep sets is also an entry.',
+      resolve: ({ details: { labels } }) =>
+        labels && Object.entries(labels).map(([key, value]) => ({ key, value })),
+    }),
+    forced: t.boolean({
+      nullable: true,
+      description: 'For LEFT and REMOVED, whether Skep used force. Null if that is unknown, as with docker.',
+      resolve: ({ details }) => details.isForced,
+    }),
+    actor: t.expose('actor', {
+      type: ActorRef,
+      description: 'Its kind is EXTERNAL for a change with docker.',
+    }),
+    reason: t.exposeString('reason', { nullable: true, description: 'The reason as the actor gave it.' }),
+    action: t.exposeString('action', {
+      nullable: true,
+      description: 'The mutation, such as `drainNodes` or `cancelOperation`. Null for a change with docker.',
+    }),
+    operationId: t.exposeID('operationId', { nullable: true, description: 'Null for a change with docker.' }),
+    operation: t.field({
+      type: OperationRef,
+      nullable: true,
+      description:
+        'The operation as it is now. Null for a change with docker, and once the operation is deleted.',
+      extensions: { cost: 20 },
+      resolve: ({ operationId }, _, context) => findVisibleOperation(context, operationId),
+    }),
+    parentOperationId: t.exposeID('parentOperationId', {
+      nullable: true,
+      description: 'The fleet document, undo, rebuild or replacement of which the operation is a step.',
+    }),
+    summary: t.exposeString('summary', {
+      description: 'What happened, without the actor, such as `drained web-1`. The wording may change.',
+    }),
+  }),
+});
+
+const NodeHistoryEntryConnection = builder.connectionObject({
+  type: NodeHistoryEntryRef,
+  name: 'NodeHistoryEntryConnection',
+});
+
+const toKey = ({ at, id }: HistoryEntry): string => `${at.getTime()}:${id}`;
+const isKey = (value: unknown): value is string =>
+  typeof value === 'string' && /^\d{1,14}:-?\d{1,15}$/.test(value);
+const parseKey = (key: string | null): HistoryPosition | null => {
+  if (key === null) return null;
+  const [time = 0, id = 0] = key.split(':').map(Number);
+  return { at: new Date(time), id };
+};
+
+type Scope = readonly string[] | null;
+
+/** The audit log accepts any id. An empty history would hide that it is wrong. */
+const assertKnownMachine = async (
+  { db, clusters, nodeHistory }: Context,
+  reference: string,
+  machineIds: readonly string[],
+  scope: Scope,
+): Promise<void> => {
+  const range = { above: null, below: null, order: 'desc', take: 1 } as const;
+  const visibleClusters = clusters.list().filter(({ id }) => scope?.includes(id) ?? true);
+  const isKnown =
+    visibleClusters.some(({ nodes }) => machineIds.some((id) => nodes.has(id))) ||
+    (await nodeHistory.list({ machineIds, clusterIds: scope }, range)).length > 0 ||
+    (await readRecords(db.sql, { filter: { target: machineIds }, scope, ...range })).length > 0;
+  if (!isKnown)
+    throw new Failure('NOT_FOUND', `no machine ${redactText(reference.slice(0, 255))}`, remedies.listHosts);
+};
+
+const resolveFilter = async (
+  context: Context,
+  { cluster, machine, actor, kinds, ...rest }: typeof NodeHistoryFilter.$inferInput,
+): Promise<HistoryFilter> => {
+  if ((rest.newValues?.length ?? 0) > maxNewValues)
+    throw new Failure(
+      'BAD_USER_INPUT',
+      `newValues has more than ${maxNewValues} values`,
+      'send several queries',
+    );
+  const scope = context.principals.getClusterScope(context.requester.actor, 'operation:read', false);
+  // A leave with docker has no audit record, so the audit log may not know this actor.
+  const isExternal = [externalActor.id, externalActor.name].some(
+    (name) => name.toLowerCase() === actor?.toLowerCase(),
+  );
+  const named = { cluster, machine, actor: isExternal ? null : actor };
+  const resolved = await context.resolveAuditFilter(named, scope);
+  const machineIds = machine == null ? null : [resolved.target ?? []].flat();
+  if (machine != null && machineIds) await assertKnownMachine(context, machine, machineIds, scope);
+  return {
+    ...rest,
+    clusterIds:
+      resolved.cluster == null ? scope : [resolved.cluster].filter((id) => scope?.includes(id) ?? true),
+    machineIds,
+    actorId: isExternal ? externalActor.id : resolved.actor,
+    fields: kinds?.map((kind) => (kind === 'LABEL' ? 'LABELS' : kind)),
+  };
+};
+
+builder.queryField('nodeHistory', (t) =>
+  t.field({
+    type: NodeHistoryEntryConnection,
+    ...withPermission(
+      'operation:read',
+      'The joins, leaves and removals of nodes and the changes of their roles, availability and labels, newest first, also of nodes and clusters that are gone. `first` or `last`: 1 to 100, default 50. There is no total count.',
+    ),
+    args: { filter: t.arg({ type: NodeHistoryFilter }), ...keysetArgs(t.arg) },
+    resolve: async (_, { filter: named, ...page }, context) => {
+      const filter = await resolveFilter(context, named ?? {});
+      return paginateByKeyset(page, 100, toKey, isKey, ({ above, below, ...range }) =>
+        context.nodeHistory.list(filter, { ...range, above: parseKey(above), below: parseKey(below) }),
+      );
+    },
+  }),
+);
