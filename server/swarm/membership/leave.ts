@@ -42,6 +42,7 @@ import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.t
 import type { MembershipDeps } from './deps.ts';
 import { awaitOriginal, type LeaveAsCopyDeps, type LeavingMember, validateCopies } from './leave-as-copy.ts';
 import { checkForcedLeave, type ForcedLeaveDeps } from './leave-by-force.ts';
+import { withLeavingManagerPaused } from './pause-leaving-manager.ts';
 
 const inputSchema = z.object({
   hosts: z.array(z.string().min(1)).min(1, 'must name at least one host').max(1_000),
@@ -282,15 +283,17 @@ export const leaveSwarmAction = (
         assertNotCopied(deps, nodeId);
         const nodes = knownClusterId === null ? [] : (await deps.change.readForRoles(knownClusterId)).nodes;
         const node = nodes.find(({ id }) => id === nodeId);
-        if (knownClusterId !== null && node && !findLeftNodeIds(hosts).has(nodeId)) {
-          // The previous hosts took time, so validate again against the current state, unless the node is
-          // already being demoted.
-          if (!isLeavingRaft(node))
-            checkGuards(await validateLeave(knownClusterId, nodes, new Set([nodeId])), run.operation);
-          if (isRaftMember(node)) await demoteToLeave(deps, run, knownClusterId, nodeId, hostId);
-        }
-        await leaveHost(deps, run, hostId, nodeId);
-        if (knownClusterId !== null && node) await awaitDown(deps, run, knownClusterId, nodeId);
+        if (knownClusterId === null || !node) return leaveHost(deps, run, hostId, nodeId);
+        const hasLeft = findLeftNodeIds(hosts).has(nodeId);
+        // The previous hosts took time, so validate again against the current state, unless the node is
+        // already being demoted.
+        if (!hasLeft && !isLeavingRaft(node))
+          checkGuards(await validateLeave(knownClusterId, nodes, new Set([nodeId])), run.operation);
+        await withLeavingManagerPaused(deps, run, { clusterId: knownClusterId, nodes, node }, async () => {
+          if (!hasLeft && isRaftMember(node)) await demoteToLeave(deps, run, knownClusterId, nodeId, hostId);
+          await leaveHost(deps, run, hostId, nodeId);
+          await awaitDown(deps, run, knownClusterId, nodeId);
+        });
       });
     },
   });

@@ -1,0 +1,66 @@
+// A manager that leaves is a worker for a moment. A service that waits for a worker must not start there without its data.
+import type { Run } from '../../operations/action.ts';
+import { nodeSubject } from '../../platform/finding.ts';
+import { formatNextStep, nextStep } from '../../platform/next-step.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { setAvailability } from '../nodes/availability.ts';
+import type { NodeUpdater } from '../nodes/change.ts';
+import { type NodeEffectDeps, predictNodeEffect, withRole } from '../nodes/node-effect.ts';
+
+type Deps = NodeEffectDeps & { change: NodeUpdater };
+type LeavingNode = { clusterId: string; nodes: readonly NodeObservation[]; node: NodeObservation };
+
+const pauseStep = 'pause';
+
+const wouldStartEmpty = async (deps: Deps, { clusterId, nodes, node }: LeavingNode): Promise<boolean> => {
+  if (node.role !== 'MANAGER' || node.availability !== 'ACTIVE') return false;
+  const { analysis, warnings } = await predictNodeEffect(deps, clusterId, nodes, [withRole(node, 'WORKER')]);
+  // The services of the analysis are those that must leave the node, which a pause does not prevent.
+  return warnings.some(
+    ({ code, target }) =>
+      code === 'LOCAL_DATA' && !analysis?.services.some(({ serviceId }) => serviceId === target),
+  );
+};
+
+const warnAboutPause = (run: Run, node: NodeObservation): void => {
+  const title = `${node.hostname} stays paused, so that no service starts there without its data`;
+  const step = nextStep('To keep the node, activate it', `skep node update --availability active ${node.id}`);
+  const message = `${title}. ${formatNextStep(step)}`;
+  run.warn({
+    code: 'LOCAL_DATA',
+    message,
+    target: node.id,
+    title,
+    subjects: [nodeSubject(node)],
+    nextSteps: [step],
+  });
+};
+
+/**
+ * Runs `leave`, during which the node is paused if necessary. The node is active again once it is Down, because a
+ * later join restores its settings. The recorded step makes this safe to run again after a restart.
+ */
+export const withLeavingManagerPaused = async (
+  deps: Deps,
+  run: Run,
+  leaving: LeavingNode,
+  leave: () => Promise<void>,
+): Promise<void> => {
+  const { clusterId, node } = leaving;
+  if (await wouldStartEmpty(deps, leaving))
+    await run.step(pauseStep, node.id, async () => {
+      await run.persist();
+      await setAvailability(deps, run, clusterId, node.id, 'PAUSE');
+    });
+  if (!run.operation.steps.some(({ name, target }) => name === pauseStep && target === node.id))
+    return leave();
+  try {
+    await leave();
+  } catch (error) {
+    warnAboutPause(run, node);
+    throw error;
+  }
+  await run.step('restore availability', node.id, () =>
+    setAvailability(deps, run, clusterId, node.id, 'ACTIVE'),
+  );
+};
