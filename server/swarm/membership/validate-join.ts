@@ -49,15 +49,15 @@ export type JoinDeps = MembershipDeps &
 
 const checkCanJoin = (deps: MembershipDeps, host: Host): void => {
   // The last report of a host that is offline may be outdated, and it could not leave a swarm.
-  if (host.status === 'DISCONNECTED' || host.report?.swarm?.localState !== 'ACTIVE')
-    return void requireFreeHost(deps, host.id);
-  // The host may have been a member of this same cluster, which no longer lists it.
+  if (host.status === 'DISCONNECTED') return void requireFreeHost(deps, host.id);
+  // An engine that starts after its node was removed stays pending, like one that has not joined yet.
   if (getMembership(host, deps.clusters) === 'ORPHANED')
     throw new Failure(
       'ALREADY_IN_SWARM',
       `host ${host.name} still runs as node ${host.membership?.nodeId}, which was removed from its cluster`,
       `run: skep swarm leave --force --host ${toHostReference(host, deps.hosts.list())}`,
     );
+  if (host.report?.swarm?.localState !== 'ACTIVE') return void requireFreeHost(deps, host.id);
   throw new Failure(
     'IN_OTHER_SWARM',
     `host ${host.name} is in another swarm`,
