@@ -96,6 +96,10 @@ export const hasLeftNode = (swarm: NonNullable<HostReport['swarm']>, nodeId: str
 export const hasJoinedAnotherNode = ({ membership, report }: Host, nodeId: string): boolean =>
   [membership?.nodeId, report?.swarm?.nodeId].some((id) => id != null && id !== nodeId);
 
+/** Whether this is an earlier node of the host. It can never return, even if the later node has gone too. */
+export const isEarlierNode = ({ memberships }: Host, nodeId: string): boolean =>
+  memberships.findIndex((membership) => membership.nodeId === nodeId) > 0;
+
 /** Whether the host is retired and its agent is gone, which is expected. Its last report may still name a swarm. */
 export const isRetiredAndOffline = ({ retiredAt, status }: Host): boolean =>
   status === 'DISCONNECTED' && retiredAt !== null;

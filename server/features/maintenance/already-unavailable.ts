@@ -9,6 +9,7 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 import type { BaselineDeps } from '../../swarm/drain/baseline.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { suggestEndingHold } from '../../swarm/nodes/hold-step.ts';
+import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import { isNodeUnavailable } from './rules.ts';
 
@@ -60,7 +61,7 @@ export const warnOfUnavailableNodes = (
       };
     const activateStep = nextStep(
       `Activate ${hostname}`,
-      sh`skep node update --availability active ${hostname}`,
+      sh`skep node update --availability active ${toNodeReference(node, nodes)}`,
       inOwnCluster('setNodeAvailability', { nodes: [id], availability: 'ACTIVE' }),
     );
     return {

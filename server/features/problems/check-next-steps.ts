@@ -21,6 +21,7 @@ import { analyzeChange } from '../../swarm/nodes/impact/impact.ts';
 import { warnAboutLocalData } from '../../swarm/nodes/impact/warnings.ts';
 import { listPromotableWorkers } from '../../swarm/nodes/join-addresses.ts';
 import { analyzeNodeEffect, applyNodeMutations, withRole } from '../../swarm/nodes/node-effect.ts';
+import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import { listStrandedServices } from '../../swarm/nodes/stranded-services.ts';
 import { getCachedImpactState } from '../../swarm/services/impact-state.ts';
 import { formatRecord } from '../../swarm/services/inventory/record.ts';
@@ -74,8 +75,6 @@ const choosePromotion = async (
   const hasLeft = (id: string): boolean =>
     leftIds.has(id) ||
     (!hosts.findByNode(id) && hosts.listByPastNode(id).some((host) => hasJoinedAnotherNode(host, id)));
-  const toReference = ({ id, hostname }: NodeObservation): string =>
-    model.state.nodes.some((other) => other.id !== id && other.hostname === hostname) ? id : hostname;
   const workers = (await listPromotableWorkers(db, model.state.nodes)).filter(({ id }) => !hasLeft(id));
   const chosen: NodeObservation[] = [];
   const harmed = new Set<string>();
@@ -88,7 +87,7 @@ const choosePromotion = async (
       return nextStep(
         step.text,
         `skep node promote ${chosen
-          .map((node) => quoteForShell(toReference(node)))
+          .map((node) => quoteForShell(toNodeReference(node, model.state.nodes)))
           .sort()
           .join(' ')}`,
         { name: 'promoteNodes', input: { cluster: cluster.id, nodes: chosen.map(({ id }) => id).sort() } },

@@ -4,7 +4,7 @@ import type { UnreadableDisk } from '../../../protocol/usage.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { formatAgentCopyReset } from '../../hosts/copies.ts';
 import { getEngineError, isEngineUnreachable } from '../../hosts/engine-error.ts';
-import { getHostClusterId, getHostNodeId, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, getHostNodeId, type Host, isEarlierNode } from '../../hosts/host.ts';
 import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { formatRejoinCommand } from '../../hosts/rejoin-command.ts';
@@ -123,7 +123,8 @@ export const detectNodeProblems = (
     ];
   }
   const successor = findSuccessor(hosts, cluster, id);
-  if (successor)
+  const formerHost = host ? null : hosts.find(node.hostId ?? '');
+  if (successor || (formerHost && isEarlierNode(formerHost, id)))
     return [
       withManagerRemoval(cluster, node, {
         ...base,

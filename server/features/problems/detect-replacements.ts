@@ -127,13 +127,32 @@ const mentionReplacement = (deps: Deps, pairs: readonly LikelyReplacement[], fin
   };
 };
 
+const listActivatedNodeIds = ({ mutation, view }: NextStep): unknown[] => [
+  ...(view?.kind === 'NODE_ACTIVATION' ? [view.ref] : []),
+  ...(mutation?.name === 'setNodeAvailability' && mutation.input.availability === 'ACTIVE'
+    ? [mutation.input.nodes].flat()
+    : []),
+];
+
+/** Skep refuses to activate a held node. The text names no service, because the finding may be shown to a team. */
+const withoutActivation = (holds: readonly Explanation[], finding: Finding): Finding => {
+  const held = holds.find((hold) => listActivatedNodeIds(finding.next).includes(hold.finding.subject.id));
+  if (!held) return finding;
+  const { id, name } = held.finding.subject;
+  const next = nextStep(
+    `${name} is held back since its replacement. Its own problem says how to end that`,
+    'skep problems',
+    stepView('NODE', id),
+  );
+  const { stackExplanation } = finding;
+  return { ...finding, next, ...(stackExplanation && { stackExplanation: { ...stackExplanation, next } }) };
+};
+
 /** Returns all findings with those about replacements, which take the place of the ones that they explain. */
 export const addReplacementFindings = (deps: Deps, findings: Finding[]): Finding[] => {
   const pairs = listLikelyReplacements(deps.hosts.list());
-  const explanations = [
-    ...pairs.flatMap((pair) => detectLikelyReplacement(deps, pair)),
-    ...detectHeldNodes(deps),
-  ];
+  const holds = detectHeldNodes(deps);
+  const explanations = [...pairs.flatMap((pair) => detectLikelyReplacement(deps, pair)), ...holds];
   const emptyStarts = detectGlobalEmptyStarts(deps, pairs, (pair) =>
     suggestReplacing(pair, wasManagerBefore(deps, pair.old), deps.hosts.list()),
   );
@@ -144,7 +163,8 @@ export const addReplacementFindings = (deps: Deps, findings: Finding[]): Finding
   return [
     ...explanations.map(({ finding }) => finding),
     ...emptyStarts,
-    ...findings.map((finding): Finding => {
+    ...findings.map((original): Finding => {
+      const finding = withoutActivation(holds, original);
       const problemId = problemIds.get(finding.subject.id);
       if (problemId === undefined) return mentionReplacement(deps, pairs, finding);
       if (coveredKinds.has(finding.kind)) return { ...finding, coveredBy: problemId };

@@ -15,6 +15,7 @@ import {
 import { analyzeChange } from '../../swarm/nodes/impact/impact.ts';
 import { hasLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import type { ImpactService, ImpactState } from '../../swarm/nodes/impact/state.ts';
+import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import { countFreeSlots } from '../../swarm/nodes/placement.ts';
 import { getCachedImpactState } from '../../swarm/services/impact-state.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
@@ -95,7 +96,7 @@ const detectLowCapacity = async (cluster: Cluster, state: ImpactState): Promise<
       cause: `without ${worst.hostname}, the reservations of ${formatNames(worst.waiting, 3)} do not fit on the other nodes${others.length > 0 ? `. Losing ${formatNames(others, 3)} would also leave tasks waiting` : ''}`,
       next: nextStep(
         'Add a node, or reserve less. See what would wait',
-        sh`skep cluster what-if --lose ${worst.hostname}`,
+        sh`skep cluster what-if --lose ${toNodeReference(worst, cluster.nodes.values())}`,
         stepView('NODE_WHAT_IF', worst.id),
       ),
       graceMs,

@@ -15,6 +15,7 @@ import { disposableLabel } from '../nodes/impact/local-data.ts';
 import { copyDataStep, suggestMaintenance } from '../nodes/impact/remedies.ts';
 import type { ImpactState } from '../nodes/impact/state.ts';
 import { describeMissedData, suggestKeepingData } from '../nodes/impact/warnings.ts';
+import { toNodeReference } from '../nodes/node-reference.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
 import { listTasksWithOlderCredentials } from '../services/moved-tasks.ts';
 import type { ServiceRead } from '../services/read.ts';
@@ -150,7 +151,9 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     isTemporary: purpose === 'MAINTENANCE',
     isRemoval: purpose === 'DECOMMISSION',
   };
-  const targets = batches.flat();
+  const targets = batches
+    .flat()
+    .map((node) => ({ id: node.id, reference: toNodeReference(node, request.nodes) }));
   const leaveToDrain = (impact: ServiceImpact, reason: string): void => {
     const { serviceId, name } = impact;
     if (moves.plain.includes(serviceId)) return;

@@ -1,7 +1,7 @@
 // Finds leftovers in a cluster by host identity: nodes without a host, and hosts whose node is no longer
 // listed.
 
-import { type Host, isRetiredAndOffline } from '../../hosts/host.ts';
+import { type Host, isEarlierNode, isRetiredAndOffline } from '../../hosts/host.ts';
 import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
@@ -50,7 +50,11 @@ export const hasLeft = (
 ): boolean => {
   const hostId = clusters.findByNode(nodeId)?.nodes.get(nodeId)?.hostId ?? null;
   const host = hostId === null ? null : hosts.find(hostId);
-  return findLeftNodeIds(hosts).has(nodeId) || (host !== null && hasRejoined(host, nodeId, clusters));
+  return (
+    findLeftNodeIds(hosts).has(nodeId) ||
+    (host !== null &&
+      (hasRejoined(host, nodeId, clusters) || (!hosts.findByMember(nodeId) && isEarlierNode(host, nodeId))))
+  );
 };
 
 const adviseOnNode = (

@@ -2,7 +2,7 @@
 // functions are pure.
 
 import { countFreeSlots, findRefusals, type NodeCapacity, type Refusal } from './placement.ts';
-import { formatRename, type RenamedNode } from './renamed-node.ts';
+import type { RenamedNode } from './renamed-node.ts';
 import type { Cause } from './task-cause.ts';
 import type { TaskRequirements } from './task-requirements.ts';
 
@@ -38,6 +38,19 @@ export const computePlacement = (
   };
 };
 
+/** Returns the renamed node with what would exclude it even under its old hostname. */
+export const findOtherObstacles = ({ excluded }: Placement, renamed: RenamedNode): ExcludedNode[] =>
+  excluded.flatMap((node) => {
+    const refusals = node.refusals.filter(({ constraint }) => constraint !== renamed.constraint);
+    return node.id === renamed.nodeId && refusals.length > 0 ? [{ ...node, refusals }] : [];
+  });
+
+const formatRename = (placement: Placement, renamed: RenamedNode): string =>
+  [
+    `${renamed.oldHostname} is now called ${renamed.hostname}`,
+    ...findOtherObstacles(placement, renamed).flatMap(({ refusals }) => refusals.map(({ detail }) => detail)),
+  ].join(' and ');
+
 const maxNamedNodes = 3;
 
 /** The excluded nodes by their first refusal, the largest group first. */
@@ -56,7 +69,7 @@ const groupByRefusal = ({ excluded }: Placement): { refusal: Refusal; names: str
 /** @param withNames whether to include some of the nodes' names. */
 export const formatExclusionReasons = (placement: Placement, withNames = false): string =>
   placement.renamed
-    ? formatRename(placement.renamed)
+    ? formatRename(placement, placement.renamed)
     : groupByRefusal(placement)
         .map(({ refusal, names }) => {
           const listed = names.slice(0, maxNamedNodes).join(', ');
@@ -74,7 +87,7 @@ export const explainUnschedulable = (placement: Placement): Pick<Cause, 'summary
   const [first] = excluded;
   if (!first || excluded.length < nodes) return null;
   const explain = (summary: string, reasons: string) => ({ summary, text: `${summary}: ${reasons}` });
-  if (placement.renamed) return explain('no node can run it', formatRename(placement.renamed));
+  if (placement.renamed) return explain('no node can run it', formatRename(placement, placement.renamed));
   const details = first.refusals.map(({ detail }) => detail).join(' and ');
   if (nodes === 1) return explain('no node can run it', `${first.hostname} ${details}`);
   const [largest] = groupByRefusal(placement);

@@ -2,7 +2,7 @@
 
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
-import type { ExcludedNode, Placement } from './explain-placement.ts';
+import { type ExcludedNode, findOtherObstacles, type Placement } from './explain-placement.ts';
 import { toNodeReference } from './node-reference.ts';
 import type { Refusal } from './placement.ts';
 import { suggestNewHostname } from './renamed-node.ts';
@@ -71,19 +71,22 @@ const suggestDemotion = (excluded: readonly ExcludedNode[], cluster: string): Ne
  * @param lastNodeId where the service ran last, and so where its data is.
  */
 export const suggestPlacementStep = (
-  { nodes: nodeCount, excluded, placed, renamed }: Placement,
+  placement: Placement,
   { cluster, service }: ServiceRef,
   lost: readonly string[] = [],
   lastNodeId: string | null = null,
 ): NextStep => {
+  const { nodes: nodeCount, placed, renamed } = placement;
   // Observed on 28.5: a task that waited for a port is not rescheduled when the port becomes free.
-  if (excluded.length < nodeCount)
+  if (placement.excluded.length < nodeCount)
     return forceUpdateStep('A node can run it. If it still waits, start its tasks again', {
       cluster,
       service,
     });
-  if (renamed) return suggestNewHostname(renamed, { cluster, service });
-  const allNodes = excluded.map(({ node }) => node);
+  // An update of the constraint ends only when the task runs, so whatever else excludes the node comes first.
+  const obstacles = renamed ? findOtherObstacles(placement, renamed) : [];
+  if (renamed && obstacles.length === 0) return suggestNewHostname(renamed, { cluster, service });
+  const excluded = placement.excluded.map((node) => obstacles.find(({ id }) => id === node.id) ?? node);
   const nearMisses = findNearMisses(excluded);
   const unlabelled = nearMisses.filter(({ label }) => label);
   const first = unlabelled.find(({ node }) => node.id === lastNodeId) ?? unlabelled[0];
@@ -92,7 +95,7 @@ export const suggestPlacementStep = (
     const nodes = previouslyLabelled.length > 0 ? previouslyLabelled : [first];
     const { key, value } = first.label;
     const label = value === '' ? key : `${key}=${value}`;
-    const names = nodes.map(({ node }) => toNodeReference(node, allNodes));
+    const names = nodes.map(({ node }) => toNodeReference(node, excluded));
     return nextStep(
       previouslyLabelled.length > 0 ? 'Add the label again' : 'Add the label to a node that should run it',
       `${sh`skep node update --label-add ${label}`} ${names.map((name) => sh`${name}`).join(' ')}`,
@@ -102,12 +105,13 @@ export const suggestPlacementStep = (
       },
     );
   }
-  const inactive = nearMisses.find(({ nodeState }) => nodeState === 'DRAIN' || nodeState === 'PAUSE');
+  const allInactive = nearMisses.filter(({ nodeState }) => nodeState === 'DRAIN' || nodeState === 'PAUSE');
+  const inactive = allInactive.find(({ node }) => node.id === lastNodeId) ?? allInactive[0];
   if (inactive) {
     const { id, hostname } = inactive.node;
     return nextStep(
       `Make ${hostname} active again`,
-      sh`skep node update --availability active ${toNodeReference(inactive.node, allNodes)}`,
+      sh`skep node update --availability active ${toNodeReference(inactive.node, excluded)}`,
       {
         name: 'setNodeAvailability',
         input: { cluster, nodes: [id], availability: 'ACTIVE' },

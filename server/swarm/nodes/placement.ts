@@ -43,6 +43,8 @@ export type Refusal = Predicate & {
   detail: string;
   /** Set for the rule AVAILABILITY. */
   nodeState?: UnavailableState;
+  /** Set for the rule CONSTRAINT. */
+  constraint?: string;
   /** The label that the node lacks. */
   label?: { key: string; value: string } | null;
   /** Whether the constraint fails only because the node is a manager. */
@@ -218,6 +220,7 @@ export const findRefusals = (
       .filter((constraint) => !matchesConstraint(constraint, node))
       .map((constraint) => ({
         ...toRefusal('CONSTRAINT', describeMismatch(constraint, hostnames)),
+        constraint,
         label: getRequiredLabel(constraint),
         ...(requiresWorker(constraint) && { needsWorker: true }),
       })),

@@ -13,6 +13,7 @@ import type { DrainOptions } from './impact/displace.ts';
 import { analyzeChange, type ImpactAnalysis } from './impact/impact.ts';
 import type { ImpactState } from './impact/state.ts';
 import { toDrainEffect } from './impact/warnings.ts';
+import { toNodeReference } from './node-reference.ts';
 import type { StandaloneContainers, WorkloadReader } from './workload.ts';
 
 type Batches = readonly (readonly NodeObservation[])[];
@@ -119,7 +120,11 @@ export const previewRoll = async (
     };
   }
   const analysis = await analyzeBatches(state, batches, options);
-  const { warnings } = toDrainEffect(analysis, options, targets);
+  const { warnings } = toDrainEffect(
+    analysis,
+    options,
+    targets.map((node) => ({ id: node.id, reference: toNodeReference(node, nodes) })),
+  );
   return {
     standaloneContainers,
     warnings: [...warnings, ...containerWarnings],

@@ -6,6 +6,7 @@ import type { ObservedNode } from '../clusters/cluster.ts';
 import { parseConstraint } from './constraints.ts';
 
 export type RenamedNode = {
+  nodeId: string;
   oldHostname: string;
   hostname: string;
   /** The constraint with the old hostname, as the service has it. */
@@ -40,13 +41,11 @@ export const findRenamedNode = (
           host.memberships.some(({ nodeId }) => nodeId === lastNodeId))
       );
     });
-    if (node && !other) return { oldHostname: value, hostname: node.hostname, constraint, constraints };
+    if (node && !other)
+      return { nodeId: node.id, oldHostname: value, hostname: node.hostname, constraint, constraints };
   }
   return null;
 };
-
-export const formatRename = ({ oldHostname, hostname }: RenamedNode): string =>
-  `${oldHostname} is now called ${hostname}`;
 
 export const suggestNewHostname = (
   { hostname, constraint, constraints }: RenamedNode,

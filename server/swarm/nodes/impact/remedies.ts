@@ -3,11 +3,11 @@ import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { inOwnCluster, type NextStep, nextStep, repeatStep } from '../../../platform/next-step.ts';
-import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { concurrentWritersLabel, disposableLabel } from './local-data.ts';
 
 type NamedService = Pick<ServiceImpact, 'name'>;
-export type NamedNode = Pick<NodeObservation, 'id' | 'hostname'>;
+/** `reference` names the node in a command. */
+export type NamedNode = { id: string; reference: string };
 
 /** Each warning repeats the command, so a larger selection gets a placeholder. */
 const maxNamedNodes = 20;
@@ -70,7 +70,7 @@ export const suggestMaintenance = (
   if (nodes.length > maxNamedNodes) return nextStep(text, 'skep maintenance roll NODES --graceful');
   return nextStep(
     text,
-    `skep maintenance roll ${nodes.map(({ hostname }) => quoteForShell(hostname)).join(' ')} --graceful`,
+    `skep maintenance roll ${nodes.map(({ reference }) => quoteForShell(reference)).join(' ')} --graceful`,
     inOwnCluster('rollMaintenance', { nodes: nodes.map(({ id }) => id), graceful: true }),
   );
 };

@@ -87,6 +87,14 @@ const findEmptyStart = (
   if (missed.length + unknown.length === 0) return null;
   const isAcceptable = ({ record }: { record: DataRecord }): boolean =>
     isPredecessor(record.hostId) && record.serviceId === spec.id;
+  // Accepting makes the place of a move the service's home, or leaves it with the volumes of earlier moves.
+  const hasOtherData = relevant.some(
+    (record) =>
+      holdsLocalData(record) &&
+      mounts.some((mount) => isOfMount(record, mount)) &&
+      (record.move !== null ||
+        (record.role === 'OTHER' && record.nodeId !== node.id && !isAcceptable({ record }))),
+  );
   const oldMachine = `the old ${predecessors[0]?.name}`;
   return {
     serviceId: spec.id,
@@ -100,7 +108,7 @@ const findEmptyStart = (
       ...unknown.map(({ kind, source }) => ({ kind, source, nodeId: '', hostname: oldMachine })),
     ],
     isAcceptable: missed.some(isAcceptable),
-    needsOverride: unknown.length > 0 || !missed.every(isAcceptable),
+    needsOverride: unknown.length > 0 || hasOtherData || !missed.every(isAcceptable),
   };
 };
 

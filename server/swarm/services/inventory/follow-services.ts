@@ -32,6 +32,8 @@ type Examination = {
   records: readonly DataRecord[];
   /** The tasks that have started since the last examination. They may already have stopped. */
   newTasks: readonly Task[];
+  /** Whether its data was given up, so that where its earlier tasks ran no longer counts. */
+  hasGivenUpData: boolean;
 };
 
 /** The interval for checking whether data that was left behind still exists. */
@@ -69,7 +71,11 @@ const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examinati
   );
 };
 
-const computeHomes = ({ service, context, records, newTasks }: Examination, now: Date): DataHome[] => {
+const computeHomes = (
+  { service, context, records, newTasks, hasGivenUpData }: Examination,
+  now: Date,
+): DataHome[] => {
+  if (records.length === 0 && hasGivenUpData) return updateHomes(context, [], now);
   if (records.length === 0)
     return updateHomes(context, findHomesInHistory(context, now), now).map(markAsPast);
   const hasNoData = (record: DataRecord): boolean =>
@@ -148,6 +154,9 @@ export const createServiceFollower = (deps: Deps) => {
         service,
         context: { service: spec, tasks, nodes: cluster.nodes, resources: new Map(), refilledSlots },
         newTasks: tasks.filter(({ id }) => started.get(service.id)?.taskIds.has(id) === false),
+        hasGivenUpData: inventory
+          .listOfService(cluster.id, service.id)
+          .some(({ role, isExempt }) => role === 'OTHER' && isExempt),
         records: stored.get(service.id) ?? orphans.filter(({ serviceName }) => serviceName === service.name),
       };
     });

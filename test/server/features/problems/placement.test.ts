@@ -221,3 +221,42 @@ it('summarizes in one sentence, attributing each node to the first rule that exc
     ),
   ).toBeNull();
 });
+
+const placeOn = (nodes: NodeObservation[], ...constraints: string[]) =>
+  computePlacement(
+    getTaskRequirements(constraint(...constraints) as never, []),
+    'web',
+    computeCapacities(nodes, [], []),
+  );
+const webRef = { cluster: 'c', service: 'web' };
+const drainedSpec = { spec: { Availability: 'drain' } };
+
+it('suggests activating the node that ran the task last, by its id if another node has its hostname', () => {
+  const old = node('db', { status: { State: 'down' } });
+  const namesake = node('new', { ...drainedSpec, description: { Hostname: 'db' } });
+  const placement = placeOn([node('other', drainedSpec), old, namesake]);
+  expect(suggestPlacementStep(placement, webRef, [], 'new').command).toBe(
+    'skep node update --availability active new',
+  );
+});
+
+it.each([
+  [{}, '', 'skep service update --constraint-rm node.hostname==old --constraint-add node.hostname==a web'],
+  [drainedSpec, ' and is drained', 'skep node update --availability active a'],
+  [{ status: { State: 'down' } }, ' and is down', 'skep problems'],
+])(
+  'suggests the new hostname only if the renamed node can then run the task: %j',
+  (state, obstacle, command) => {
+    const constraints = ['node.hostname==old'];
+    const renamed = {
+      nodeId: 'a',
+      oldHostname: 'old',
+      hostname: 'a',
+      constraint: 'node.hostname==old',
+      constraints,
+    };
+    const placement = { ...placeOn([node('a', state), node('b')], ...constraints), renamed };
+    expect(explainUnschedulable(placement)?.text).toBe(`no node can run it: old is now called a${obstacle}`);
+    expect(suggestPlacementStep(placement, webRef).command).toBe(command);
+  },
+);

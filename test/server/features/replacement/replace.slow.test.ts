@@ -146,6 +146,11 @@ describe('replaceHost, on simulated engines', () => {
       expect(out + err).toContain('db would start there without its data');
       expect(out + err).not.toContain('--availability active');
     }
+    await until(
+      async () =>
+        (await fixture.problems.find('TASKS_MISSING', 'db'))?.nextStep.text.startsWith('m4 is held back'),
+      'the problem of the service names the hold',
+    );
     expect(await listNodes('m4')).toMatchObject([{ Spec: { Availability: 'drain' } }]);
   });
 
@@ -181,5 +186,22 @@ describe('replaceHost, on simulated engines', () => {
     ]);
     await problems.waitForNone();
     expect((await skep('problems')).code).toBe(0);
+  });
+
+  it('starts no waiting database on a manager that is demoted in order to leave', async () => {
+    const { system, cluster, perform, createDatabase, countTasks, listNodes } = fixture;
+    const id = await createDatabase('archive', 'm4', 'node.role==worker');
+    expect((await perform('drainNodes', { nodes: ['m4'] })).state).toBe('SUCCEEDED');
+    await until(async () => {
+      const { service } = await system.graphql(
+        `{ service(cluster: "${cluster}", id: "${id}") { tasks { state } } }`,
+      );
+      return service.tasks.some(({ state }: any) => state === 'PENDING');
+    }, 'archive waits for a worker');
+    const leave = { hosts: ['m3'], override: ['NO_FAULT_TOLERANCE'], reason: 'sold' };
+    expect((await perform('leaveSwarm', leave)).state).toBe('SUCCEEDED');
+    const node = at(await listNodes('m3'), 0);
+    expect(await countTasks(id, node.ID)).toBe(0);
+    expect(node.Spec).toMatchObject({ Role: 'worker', Availability: 'active' });
   });
 });
