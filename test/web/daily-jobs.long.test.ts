@@ -238,14 +238,14 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
 
     await host.powerOff();
     await goto('/activity');
-    await findRows(`${hostname(2)} went down`).waitFor();
+    await findRows(`${hostname(2)} has been down for`).waitFor();
     await goto('/volumes');
     await page.getByText(`The volumes on ${hostname(2)} could not be read`).waitFor();
     await host.start();
     await goto('/');
     await page
       .locator('.lately')
-      .getByText(/came back .+ after it was marked down/)
+      .getByText(`${hostname(2)} was down for`)
       .waitFor();
   });
 
@@ -254,11 +254,11 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     const today = system.now().toLocaleDateString('sv-SE');
     await page.clock.setFixedTime(Date.now() + 7 * 86_400_000);
     await goto('/activity');
-    expect(await findRows('went down').locator('time').innerText()).toMatch(/^\d\d:\d\d$/);
+    expect(await findRows('was down for').locator('time').innerText()).toMatch(/^\d\d:\d\d$/);
     await page.getByLabel('Until').fill('2020-01-01');
     await page.getByText('Nothing matches').waitFor();
     await page.getByLabel('Until').fill(today);
-    await findRows('went down').waitFor();
+    await findRows('was down for').waitFor();
     await findRows('Rolled back').waitFor();
     await page.getByLabel('From').fill('2999-01-01');
     await page.getByText('Nothing matches').waitFor();

@@ -129,6 +129,9 @@ export const createGapTracker = async ({
         lastEnded.delete(id);
       }
     },
+    /** Whether the first read since the start of the server is still expected. */
+    isAwaitingFirstRead: (clusterId: string): boolean =>
+      ongoing.get(clusterId)?.at(-1)?.cause === 'SERVER_DOWN',
     /** Returns the latest gaps of the cluster that ended in this process. */
     findLastEnded: (clusterId: string): GapSeries | null => lastEnded.get(clusterId) ?? null,
     /** The listener is called when a cluster can be read again, or was dissolved during a gap. It must not throw. */

@@ -167,6 +167,7 @@ export const createOutageTracker = async ({
   };
 
   const updateCluster = async (cluster: Cluster, absentNodeIds: ReadonlySet<string>): Promise<void> => {
+    if (gaps.isAwaitingFirstRead(cluster.id)) return;
     const nodes: ObservedNode[] = [];
     for (const node of cluster.nodes.values())
       if (!isListedUp(node) || suspects.has(node.id) || ongoing.has(node.id) || absentNodeIds.has(node.id))

@@ -11,7 +11,7 @@ import { FailureText } from '../ui/failure-text.tsx';
 import { capitalize, formatDateTime, formatDuration } from '../ui/format.ts';
 import { State, type StateName } from '../ui/state.tsx';
 import { foldSteps } from './fold-steps.ts';
-import { describeOutage, getOutageKey, mergeByTime, type Outage } from './outages.tsx';
+import { mergeByTime, type Outage } from './outages.tsx';
 import { RecordChanges } from './record-changes.tsx';
 import { canUndo, UndoButton } from './undo.tsx';
 import type { AuditRecord } from './use-audit-log.ts';
@@ -132,18 +132,29 @@ export const ActiveOperationRow = ({ running }: { running: RunningOperationParts
   );
 };
 
-const OutageRow = ({ outage }: { outage: Outage }) => (
+const OutageRow = ({ outage: { id, at, endedAt, summary, node } }: { outage: Outage }) => (
   <ExpandableRow
-    id={getOutageKey(outage)}
-    at={outage.at}
-    summary={`${outage.hostname} ${describeOutage(outage)}`}
+    id={id}
+    at={at}
+    summary={summary}
     reason={null}
-    actorLabel="Swarm"
-    state={outage.isDown ? <State is="bad">Down</State> : <span className="quiet">Seen</span>}
+    actorLabel={node ? 'Swarm' : 'Skep'}
+    state={
+      endedAt ? (
+        <span className="quiet">Ended</span>
+      ) : (
+        <State is={node ? 'bad' : 'warn'}>{node ? 'Down' : 'Ongoing'}</State>
+      )
+    }
   >
-    <div className="acts">
-      <LinkButton href={`/nodes/${outage.nodeId}`}>Open {outage.hostname}</LinkButton>
-    </div>
+    <p className="quiet">
+      From {formatDateTime(at)} until {endedAt ? formatDateTime(endedAt) : 'now'}.
+    </p>
+    {node && (
+      <div className="acts">
+        <LinkButton href={`/nodes/${node.id}`}>Open {node.name}</LinkButton>
+      </div>
+    )}
   </ExpandableRow>
 );
 
@@ -166,7 +177,7 @@ export const HistoryRows = ({
     const day = formatDay(item.at);
     const previous = items[index - 1];
     return (
-      <Fragment key={'seq' in item ? item.seq : getOutageKey(item)}>
+      <Fragment key={'seq' in item ? item.seq : item.id}>
         {(!previous || formatDay(previous.at) !== day) && <h2>{day}</h2>}
         {'seq' in item ? <AuditRecordRow record={item} steps={item.steps} /> : <OutageRow outage={item} />}
       </Fragment>

@@ -17,7 +17,7 @@ import { ActiveOperationRow, formatDay, HistoryRows } from './activity-row.tsx';
 import { DateFilter } from './date-filter.tsx';
 import { formatFilterLabel } from './filter-label.ts';
 import { foldSteps, withoutStepsOf } from './fold-steps.ts';
-import { describeOutage, useOutages } from './outages.tsx';
+import { useOutages } from './outages.tsx';
 import { getSearchText } from './search-text.ts';
 import { type AuditRecord, useAuditLog } from './use-audit-log.ts';
 import { VerifyDialog } from './verify-dialog.tsx';
@@ -122,20 +122,21 @@ export default () => {
   const { outages, hasMore: hasMoreOutages } = useOutages(
     {
       cluster: search.get('cluster'),
-      nodeId: objectId,
-      from: search.get('from'),
-      to: search.get('to'),
+      machine: search.get('machine'),
+      since: search.get('from'),
+      until: search.get('to'),
+      withGaps: group === outageGroup,
       first: 100,
     },
     (hasRecords && group !== defaultGroup) ||
       search.has('phase') ||
-      activeFilters.some((name) => name !== 'target' && name !== 'machine'),
+      activeFilters.some((name) => name !== 'machine'),
   );
   // Outages from before the loaded records would suggest that nothing else happened around them.
   const loadedSinceMs = hasRecords && nextCursor !== null && oldest ? Date.parse(oldest.at) : 0;
   const loadedOutages = outages.filter(({ at }) => Date.parse(at) >= loadedSinceMs);
   const visibleOutages = loadedOutages.filter((outage) =>
-    matchesQuery(`${outage.hostname} ${describeOutage(outage)} outage`, text),
+    matchesQuery(`${outage.summary} ${outage.node ? 'outage' : 'gap'}`, text),
   );
   const getExportUrl = (format: string): string => {
     const params = new URLSearchParams(

@@ -6,7 +6,7 @@ import { RecentDocument, RunningDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
 import { foldSteps, withoutStepsOf } from './fold-steps.ts';
-import { getOutageKey, mergeByTime, OutageText, useOutages } from './outages.tsx';
+import { mergeByTime, useOutages } from './outages.tsx';
 import { ChangeRow, CompletedRow, RunningRow } from './rows.tsx';
 
 const maxRows = 8;
@@ -30,8 +30,12 @@ export const RecentChanges = ({ cluster }: { cluster: string | null }) => {
           'seq' in item ? (
             <CompletedRow key={item.seq} record={item} />
           ) : (
-            <ChangeRow key={getOutageKey(item)} at={item.at}>
-              <OutageText outage={item} />
+            <ChangeRow
+              key={item.id}
+              at={item.at}
+              end={item.node && <Link href={`/nodes/${item.node.id}`}>Details</Link>}
+            >
+              {item.summary}
             </ChangeRow>
           ),
         )}
