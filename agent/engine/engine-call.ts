@@ -25,6 +25,8 @@ export interface CallOptions {
    * that the requested version did not have.
    */
   readonly useEngineVersion?: boolean;
+  /** A read reuses an open connection unless this is set. */
+  readonly useNewConnection?: boolean;
 }
 
 /** The state of one call. `method`, `path` and `status` describe its latest HTTP request. */
@@ -79,7 +81,10 @@ export function createEngineCall({
     };
     active.status = null;
     try {
-      return await send(call, { ...options, reuseConnection: active.kind === 'read' });
+      return await send(call, {
+        ...options,
+        reuseConnection: active.kind === 'read' && !active.useNewConnection,
+      });
     } catch (error) {
       const canRetry = active.kind === 'read' && active.status === null && !active.signal.aborted;
       if (!canRetry || !isConnectionReset(error)) throw error;

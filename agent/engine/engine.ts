@@ -110,13 +110,29 @@ export function createEngine({
   const inspectContainer = <T>(id: string, schema: z.ZodMiniType<T>) =>
     json((docker) => docker.getContainer(encode(id)).inspect(), schema, localRead);
 
+  let wasMember = false;
+  /**
+   * An engine that shuts down closes its socket and then stops its node. Until it exits, 20.10 still responds on open
+   * connections, and says that it is in no swarm. Only a new connection tells that from a leave.
+   */
+  const readInfo = async (): Promise<schemas.EngineInfo> => {
+    let info = await json((docker) => docker.info(), schemas.infoSchema, clusterRead);
+    if (wasMember && info.Swarm.LocalNodeState === 'inactive')
+      info = await json((docker) => docker.info(), schemas.infoSchema, {
+        ...localRead,
+        useNewConnection: true,
+      });
+    wasMember = info.Swarm.LocalNodeState !== 'inactive';
+    return info;
+  };
+
   return {
     /**
      * Works in any swarm state, but a manager without a leader first waits 20 s for one (moby daemon/cluster/swarm.go,
      * Info). A ping in the meantime shows whether the engine is alive.
      */
     info: async () => {
-      const info = json((docker) => docker.info(), schemas.infoSchema, clusterRead);
+      const info = readInfo();
       const settled = new AbortController();
       const liveness = delay(readMs / 2, undefined, { signal: settled.signal }).then(
         () => ping(readMs / 2),
