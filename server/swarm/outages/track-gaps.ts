@@ -41,7 +41,6 @@ export const createGapTracker = async ({
   /** The last gap of each list is ongoing. */
   const ongoing = new Map<string, ObservationGap[]>();
   const lastEnded = new Map<string, GapSeries>();
-  const listeners: ((series: GapSeries) => void)[] = [];
 
   /** Returns the cluster's consecutive gaps. */
   const endCurrent = (clusterId: string, at: Date): ObservationGap[] => {
@@ -74,9 +73,7 @@ export const createGapTracker = async ({
     const to = clock.now();
     const gaps = endCurrent(clusterId, to);
     if (!gaps[0]) return;
-    const series = { clusterId, from: gaps[0].startedAt, to, gaps };
-    lastEnded.set(clusterId, series);
-    for (const listener of listeners) listener(series);
+    lastEnded.set(clusterId, { clusterId, from: gaps[0].startedAt, to, gaps });
   };
 
   /** Returns null while an election, or agents that reconnect, can explain the failed reads. */
@@ -134,8 +131,6 @@ export const createGapTracker = async ({
       ongoing.get(clusterId)?.at(-1)?.cause === 'SERVER_DOWN',
     /** Returns the latest gaps of the cluster that ended in this process. */
     findLastEnded: (clusterId: string): GapSeries | null => lastEnded.get(clusterId) ?? null,
-    /** The listener is called when a cluster can be read again, or was dissolved during a gap. It must not throw. */
-    onEnded: (listener: (series: GapSeries) => void): void => void listeners.push(listener),
     /**
      * Notes that the changes from `since` to the end of the gaps were read from an engine afterwards. Gaps that
      * began at that time or later count as recovered.
