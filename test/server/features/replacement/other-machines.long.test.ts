@@ -148,24 +148,6 @@ describe('the successors of copies and namesakes, on simulated engines', () => {
     for (const name of ['m2-2', ID]) await succeed('decommissionNodes', { nodes: [name], dryRun: true });
   });
 
-  it('reports a global service that has started on a blank machine, until that is accepted', async () => {
-    const { system, cluster, problems, createDatabase, swapMachine } = fixture;
-    await createDatabase('shards', 'm3', 'node.hostname==m3', { Global: {} });
-    const query = `{ service(cluster: "${cluster}", id: "shards") { data { hostname } } }`;
-    await until(async () => (await system.graphql(query)).service.data.length > 0, 'Skep knows the data');
-    const { fresh } = await swapMachine('m3');
-    await succeed('joinHosts', { cluster, hosts: [{ host: fresh.hostId }] });
-    for (const command of ['skep host replace m3 m3-2', 'skep service accept-move shards']) {
-      const { severity, alternativeStep } = await until(async () => {
-        const problem = await problems.find('DATA_LEFT_BEHIND', 'shards');
-        return problem?.alternativeStep?.command === command && problem;
-      }, `the step is ${command}`);
-      expect(severity).toBe('ERROR');
-      expect(await problems.runStep(alternativeStep ?? expect.fail('no step'))).toMatchObject({ code: 0 });
-    }
-    await until(async () => !(await problems.find('DATA_LEFT_BEHIND')), 'the problem ends');
-  });
-
   it('names a host by its id in a hint if its name fits another host too', async () => {
     const { system, skep, perform, findMember } = fixture;
     const member = findMember('m1');

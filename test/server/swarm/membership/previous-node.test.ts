@@ -5,7 +5,13 @@ import type { Cluster } from '../../../../server/swarm/clusters/cluster.ts';
 import { findPreviousNode } from '../../../../server/swarm/membership/previous-node.ts';
 
 const findPreviousId = (state: string, membership: Host['membership']): string | undefined => {
-  const shared = { hostId: 'other', status: { state }, labels: { tier: 'mail' }, availability: 'ACTIVE' };
+  const shared = {
+    id: 'shared',
+    hostId: 'other',
+    status: { state },
+    labels: { tier: 'mail' },
+    availability: 'ACTIVE',
+  };
   const cluster = { id: 'c', nodes: new Map([['shared', shared]]) } as unknown as Cluster;
   const memberships = [
     { clusterId: 'c', nodeId: 'shared', settings: null },
