@@ -11,12 +11,14 @@ const maxExtensionMs = 60_000;
  * Polls until the result is not null, undefined or false.
  * @param timeoutMs counts only the pauses between checks, so a busy machine gets as many checks as an idle
  * one.
+ * @param minPauseMs is for a check that is expensive.
  * @throws Error with `description`, and the last error as its cause, on timeout.
  */
 export const until = async <T>(
   check: () => Promise<T> | T,
   description: string,
   timeoutMs = 30_000,
+  minPauseMs = 0,
 ): Promise<NonNullable<T>> => {
   const hardDeadline = performance.now() + timeoutMs + maxExtensionMs;
   let pausedMs = 0;
@@ -30,7 +32,7 @@ export const until = async <T>(
     }
     if (pausedMs >= timeoutMs || performance.now() > hardDeadline)
       throw new Error(`not within ${timeoutMs} ms: ${description}`, cause ? { cause } : {});
-    const pauseMs = nextPauseMs(pausedMs);
+    const pauseMs = Math.max(minPauseMs, nextPauseMs(pausedMs));
     await delay(pauseMs);
     pausedMs += pauseMs;
   }

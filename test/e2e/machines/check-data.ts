@@ -1,4 +1,5 @@
 // Checks that no change by Skep starts a service without its data and without a warning.
+import { findCopiedNodeOfService } from './engine-state.ts';
 import { listServiceMachines, type Machine, type Model } from './model.ts';
 import type { Outcome } from './skep-state.ts';
 
@@ -13,6 +14,10 @@ export const listEmptyPlacements = (model: Model): Placements =>
     ]),
   );
 
+/** Returns the services that a copy may move during the next step, whatever that is. */
+export const listUnstableServices = ({ state }: Model): string[] =>
+  state.services.map(({ name }) => name).filter((name) => findCopiedNodeOfService(state, name));
+
 const warnsAboutData = ({ warnings }: Outcome, service: string): boolean =>
   warnings.some(
     ({ code, subjects }) => code === 'LOCAL_DATA' && subjects.some(({ name }) => name === service),
@@ -25,16 +30,19 @@ const warnsAboutData = ({ warnings }: Outcome, service: string): boolean =>
 export const checkEmptyStarts = (
   before: Placements,
   after: Placements,
+  unstableServices: readonly string[],
   outcomes: readonly Outcome[],
 ): string[] =>
-  [...after].flatMap(([service, machines]) =>
-    machines
-      .filter((machine) => !before.get(service)?.includes(machine))
-      .flatMap(({ name }) => {
-        const start = `${service} has started on ${name} without its data`;
-        if (outcomes.some(({ action }) => action === 'replaceHost')) return `${start}, after a replacement`;
-        return outcomes.some((outcome) => warnsAboutData(outcome, service))
-          ? []
-          : `${start}, and without a warning`;
-      }),
-  );
+  [...after]
+    .filter(([service]) => !unstableServices.includes(service))
+    .flatMap(([service, machines]) =>
+      machines
+        .filter((machine) => !before.get(service)?.includes(machine))
+        .flatMap(({ name }) => {
+          const start = `${service} has started on ${name} without its data`;
+          if (outcomes.some(({ action }) => action === 'replaceHost')) return `${start}, after a replacement`;
+          return outcomes.some((outcome) => warnsAboutData(outcome, service))
+            ? []
+            : `${start}, and without a warning`;
+        }),
+    );

@@ -1,5 +1,6 @@
 // Checks that Skep reports each fault that the engines show, and no other. So a healthy swarm has no problem.
 import {
+  countFailedTasks,
   countTolerated,
   findNode,
   listCopiedNodes,
@@ -10,7 +11,6 @@ import {
 import {
   findMachine,
   findNodeMachine,
-  findRunningNode,
   isOrphan,
   listKnownMachines,
   listMachinesWithoutData,
@@ -25,11 +25,9 @@ const environmentKinds = ['DISK_FULL', 'MEMORY_FULL', 'NO_BACKUP'];
 const hasCopy = ({ state }: Model): boolean => listCopiedNodes(state).length > 0;
 const isDown = ({ state }: Model, id: string): boolean => findNode(state, id)?.state === 'DOWN';
 
-/** Whether the machine of this node runs another one now. */
-const isSuperseded = (model: Model, id: string): boolean => {
-  const machine = findNodeMachine(model, id);
-  return machine !== undefined && (findRunningNode(model.state, machine)?.id ?? id) !== id;
-};
+/** Whether the machine of this node has been another one since. */
+const isSuperseded = (model: Model, id: string): boolean =>
+  (findNodeMachine(model, id)?.nodes[0]?.id ?? id) !== id;
 
 /** Returns the hosts that are gone and whose hostname a running host has, together with that host. */
 const listReplacements = (model: Model) =>
@@ -50,6 +48,8 @@ const justifications: Record<string, (model: Model, subject: { id: string; name:
   },
   QUORUM_AT_RISK: ({ state }) => listManagers(state).length > 2 && countTolerated(listManagers(state)) < 1,
   TASKS_MISSING: (model, { name }) => listServiceEngines(model.state, name).length === 0 || hasCopy(model),
+  // A copy reports the tasks whose containers it lacks as failed.
+  CRASH_LOOP: ({ state }, { name }) => countFailedTasks(state, name) > 1,
   // What a service has written elsewhere is still there while it waits for a node.
   DATA_LEFT_BEHIND: (model, { name }) =>
     model.lastMachines.get(name) !== model.homes.get(name) || hasCopy(model),

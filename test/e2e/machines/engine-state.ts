@@ -1,6 +1,8 @@
 // Reads the swarm from its engines, without Skep, and waits until it is at rest.
+import { X509Certificate } from 'node:crypto';
 import type { LabHost } from '../../../lab/host.ts';
 import { callDocker, listNodes } from '../../support/docker.ts';
+import { engines as engineKind } from '../../support/engines.ts';
 import { until } from '../../support/until.ts';
 
 type Json = Record<string, any>;
@@ -9,6 +11,7 @@ type Json = Record<string, any>;
 export type NodeSettings = { role: string; availability: string; labels: Record<string, string> };
 export type SwarmNode = NodeSettings & { id: string; hostname: string; state: string; isReachable: boolean };
 type SwarmService = { name: string; version: number; constraints: string[] };
+type SwarmTask = { service: string; nodeId: string; state: string; desiredState: string };
 type Engine = {
   host: LabHost;
   id: string;
@@ -25,7 +28,11 @@ export type EngineState = {
   engines: Engine[];
   nodes: SwarmNode[];
   services: SwarmService[];
+  tasks: SwarmTask[];
 };
+
+/** A real engine starts several programs for each `/info`, which would take the processors from the swarm. */
+export const pollPauseMs: number = engineKind.kind === 'real' ? 500 : 100;
 
 const readEngine = async (host: LabHost): Promise<Engine> => {
   const { ID, Name, Swarm } = await callDocker<Json>(host, 'GET', '/info');
@@ -60,12 +67,19 @@ export const readEngineState = async (
     state: Status.State.toUpperCase(),
     isReachable: ManagerStatus?.Reachability === 'reachable',
   }));
-  const services = (await callDocker<Json[]>(manager, 'GET', '/services')).map(({ Spec, Version }) => ({
+  const listedServices = await callDocker<Json[]>(manager, 'GET', '/services');
+  const services = listedServices.map(({ Spec, Version }) => ({
     name: Spec.Name,
     version: Version.Index,
     constraints: Spec.TaskTemplate.Placement?.Constraints ?? [],
   }));
-  return { manager, engines, nodes, services };
+  const tasks = (await callDocker<Json[]>(manager, 'GET', '/tasks')).map((task) => ({
+    service: listedServices.find(({ ID }) => ID === task.ServiceID)?.Spec.Name,
+    nodeId: task.NodeID ?? '',
+    state: task.Status.State,
+    desiredState: task.DesiredState,
+  }));
+  return { manager, engines, nodes, services, tasks };
 };
 
 export const findNode = ({ nodes }: EngineState, nodeId: string | null | undefined): SwarmNode | undefined =>
@@ -103,6 +117,27 @@ export const meetsConstraints = ({ constraints }: SwarmService, node: SwarmNode)
 export const listServiceEngines = ({ engines }: EngineState, name: string): Engine[] =>
   engines.filter(({ services }) => services.includes(name));
 
+const listDesiredTasks = ({ tasks }: EngineState, name: string): SwarmTask[] =>
+  tasks.filter(
+    ({ service, desiredState }) => service === name && ['ready', 'running'].includes(desiredState),
+  );
+
+export const countFailedTasks = ({ tasks }: EngineState, name: string): number =>
+  tasks.filter(({ service, state }) => service === name && ['failed', 'rejected'].includes(state)).length;
+
+/**
+ * Returns the copied node that has the service's task, or whose hostname the service needs. An original and its copy
+ * take turns as that node, so the task may start, fail or move at any time.
+ */
+export const findCopiedNodeOfService = (state: EngineState, name: string): SwarmNode | undefined => {
+  const { constraints = [] } = state.services.find((service) => service.name === name) ?? {};
+  return listCopiedNodes(state).find(
+    ({ id }) =>
+      listDesiredTasks(state, name).some(({ nodeId }) => nodeId === id) ||
+      listNodeEngines(state, id).some(({ hostname }) => constraints.includes(`node.hostname==${hostname}`)),
+  );
+};
+
 const findNodeInMotion = (state: EngineState): SwarmNode | undefined =>
   state.nodes.find((node) => {
     const engines = listNodeEngines(state, node.id);
@@ -117,15 +152,19 @@ const findNodeInMotion = (state: EngineState): SwarmNode | undefined =>
     );
   });
 
-/** Every service has one replica. An original and its copy take turns as the node, so their tasks never rest. */
+/** Every service has one replica. */
 const findServiceInMotion = (state: EngineState): SwarmService | undefined =>
   state.services.find((service) => {
-    if (listCopiedNodes(state).length > 0) return false;
+    if (findCopiedNodeOfService(state, service.name)) return false;
     const fitting = state.nodes.filter((node) => meetsConstraints(service, node));
     const [engine, second] = listServiceEngines(state, service.name);
     if (!engine) return fitting.some(takesTasks);
+    const [task] = listDesiredTasks(state, service.name);
     return (
-      second || !fitting.some(({ id, availability }) => id === engine.nodeId && availability !== 'DRAIN')
+      second ||
+      task?.state !== 'running' ||
+      task.nodeId !== engine.nodeId ||
+      !fitting.some(({ id, availability }) => id === engine.nodeId && availability !== 'DRAIN')
     );
   });
 
@@ -138,15 +177,35 @@ export const readEngineStateAtRest = (
     async () => {
       const state = await readEngineState(hosts, previous);
       const inMotion = findNodeInMotion(state) ?? findServiceInMotion(state);
-      if (inMotion) throw new Error(JSON.stringify(inMotion));
+      if (inMotion)
+        throw new Error([`in motion: ${JSON.stringify(inMotion)}`, ...formatEngineState(state)].join('\n'));
       return state;
     },
     'the engines are at rest',
-    90_000,
+    120_000,
+    pollPauseMs,
   );
 
-export const formatEngineState = ({ engines, nodes, services }: EngineState): string[] => [
+/**
+ * A demoted engine gives up control before it has a worker's certificate. If it or its copy starts with the old one, it
+ * enters the raft group again and then stops working as a manager, which can cost the quorum (seen on 20.10).
+ */
+export const waitForCertificate = async (host: LabHost, { role }: SwarmNode): Promise<void> => {
+  if (!host.exec) return;
+  await until(
+    async () => {
+      const pem = await host.exec?.(['cat', '/var/lib/docker/swarm/certificates/swarm-node.crt']);
+      return new X509Certificate(pem ?? '').subject.includes(`OU=swarm-${role.toLowerCase()}`);
+    },
+    `${host.hostname} has the certificate of its role`,
+    60_000,
+    pollPauseMs,
+  );
+};
+
+export const formatEngineState = ({ engines, nodes, services, tasks }: EngineState): string[] => [
   ...engines.map(({ host: _, ...engine }) => `engine ${JSON.stringify(engine)}`),
   ...nodes.map((node) => `node ${JSON.stringify(node)}`),
   ...services.map((service) => `service ${JSON.stringify(service)}`),
+  ...tasks.map((task) => `task ${JSON.stringify(task)}`),
 ];

@@ -3,6 +3,7 @@ import type { LabHost } from '../../../lab/host.ts';
 import type { Member } from '../../support/system.ts';
 import {
   type EngineState,
+  findCopiedNodeOfService,
   findEngine,
   findNode,
   listCopiedNodes,
@@ -25,6 +26,8 @@ export type Machine = Member & {
   copiedNodeIds: Set<string>;
   /** The node ids of the managers at the time when it joined. */
   joinManagerIds: string[];
+  /** Whether it joined with docker, so that Skep does not know through which manager. */
+  hasJoinedWithDocker: boolean;
   isRetired: boolean;
   isForgotten: boolean;
   /** The ids of the hosts that it replaced, newest first. */
@@ -51,6 +54,7 @@ export const toMachine = (member: Member, name: string): Machine => ({
   nodes: [],
   copiedNodeIds: new Set(),
   joinManagerIds: [],
+  hasJoinedWithDocker: false,
   isRetired: false,
   isForgotten: false,
   replacedIds: [],
@@ -76,6 +80,10 @@ export const findNodeMachine = ({ machines }: Model, nodeId: string): Machine | 
 export const findRunningNode = (state: EngineState, machine: Machine): SwarmNode | undefined =>
   machine.power === 'ON' ? findNode(state, findEngine(state, machine.host)?.nodeId) : undefined;
 
+/** Returns the machine's last own node. A node that it ran as a copy belongs to the original. */
+export const findLastNode = ({ nodes, copiedNodeIds }: Machine): SwarmNode | undefined =>
+  nodes.find(({ id }) => !copiedNodeIds.has(id));
+
 export const listCopies = ({ machines, state }: Model): Machine[] =>
   machines.filter((machine) => machine.copiedNodeIds.has(findRunningNode(state, machine)?.id ?? ''));
 
@@ -95,7 +103,8 @@ export const listMachinesWithoutData = (model: Model, service: string): Machine[
 export const wouldStartEmpty = ({ state, homes }: Model, machine: Machine, node: SwarmNode): boolean =>
   state.services.some(
     (service) =>
-      homes.get(service.name) !== machine &&
+      (homes.get(service.name) ?? machine) !== machine &&
+      !findCopiedNodeOfService(state, service.name) &&
       meetsConstraints(service, node) &&
       !state.engines.some(({ services }) => services.includes(service.name)),
   );
@@ -113,6 +122,10 @@ export const mayMissRaftGroup = (model: Model, { id, role }: SwarmNode): boolean
     (managerId) => !findNode(model.state, managerId)?.isReachable,
   );
 
+/** Skep cannot foresee such a promotion's failure, after which only a restart of the engine brings the node back. */
+export const mayMissRaftGroupUnnoticed = (model: Model, node: SwarmNode): boolean =>
+  mayMissRaftGroup(model, node) && findNodeMachine(model, node.id)?.hasJoinedWithDocker === true;
+
 /** Advances the model to a new state of the engines. */
 export const recordState = (model: Model, state: EngineState): void => {
   for (const { id, state: nodeState } of state.nodes)
@@ -129,7 +142,8 @@ export const recordState = (model: Model, state: EngineState): void => {
     machine.joinManagerIds = managerIds;
   }
   for (const { name } of state.services) {
-    const [machine] = listServiceMachines(model, name);
+    const copied = findCopiedNodeOfService(state, name);
+    const machine = copied ? findNodeMachine(model, copied.id) : listServiceMachines(model, name)[0];
     if (machine) model.lastMachines.set(name, machine);
     if (machine && !model.homes.has(name)) model.homes.set(name, machine);
   }
@@ -138,7 +152,7 @@ export const recordState = (model: Model, state: EngineState): void => {
 /** The decommission of a node that a machine has left behind says nothing about the machine. */
 export const recordDecommission = (model: Model, nodeId: string, forget: boolean): void => {
   const machine = findNodeMachine(model, nodeId);
-  if (machine?.nodes[0]?.id !== nodeId) return;
+  if (!machine || findLastNode(machine)?.id !== nodeId || listCopies(model).includes(machine)) return;
   machine.isRetired = true;
   machine.isForgotten ||= forget;
 };

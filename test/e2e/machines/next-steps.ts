@@ -1,6 +1,6 @@
 // Runs the next steps of warnings, refusals and problems as they are printed, with the real `skep`.
 import { splitArgs } from '../../support/skep.ts';
-import { findNode, listCopiedNodes, listNodeEngines } from './engine-state.ts';
+import { findCopiedNodeOfService, findNode, listCopiedNodes, listNodeEngines } from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
 import {
   findMachine,
@@ -8,14 +8,13 @@ import {
   findRunningNode,
   isOrphan,
   listCopies,
-  listServiceMachines,
   type Machine,
   type Model,
   mayMissRaftGroup,
   recordDecommission,
   recordReplacement,
 } from './model.ts';
-import { listDemotionRefusals, listRemovalRefusals, strandsService } from './requests.ts';
+import { listDemotionRefusals, listHoldRefusals, listRemovalRefusals, strandsService } from './requests.ts';
 import type { NextStep, Outcome, Problem, Subject } from './skep-state.ts';
 import { powerOn } from './steps.ts';
 import { leaveWithDocker } from './with-docker.ts';
@@ -26,7 +25,7 @@ export type Advice = {
   text: string;
   command: string;
   machine: Machine | undefined;
-  /** The key of the reader, unless the step says to ask somebody else. */
+  /** The API key that runs the command. Without one, the admin runs it, as when the step says whom to ask. */
   key?: string;
   /** The problem that the step must end. */
   problem?: Problem;
@@ -34,9 +33,13 @@ export type Advice = {
 
 const readOnlyPattern = /^(?:skep|docker) (?:problems|\S+ (?:ls|ps|df|inspect|show|advice|what-if))\b/;
 const startPattern = /^(?:ping|docker start skep-agent) /;
-/** These get only a dry run: they wait for a person, take away what there is to lose, or slow down the run. */
-const dryRunOnlyPattern =
-  /^skep (?:maintenance roll|host add|swarm update|service scale|service update --label-add)/;
+/** It creates an install line, and changes nothing that the model knows. */
+const harmlessPattern = /^skep host add\b/;
+/**
+ * These get only a dry run. A maintenance waits for a person, a longer heartbeat slows down every later step, and a
+ * stopped or disposable service has no data left to check.
+ */
+const dryRunOnlyPattern = /^skep (?:maintenance roll|swarm update|service scale|service update --label-add)/;
 
 const findSubjectMachine = (model: Model, subject: Subject | undefined): Machine | undefined =>
   findMachine(model, subject?.subjectId ?? '') ?? findNodeMachine(model, subject?.subjectId ?? '');
@@ -112,7 +115,15 @@ const isUnsafe = (model: Model, { code }: Advice, command: string): boolean => {
     )
   )
     return code !== 'NODE_COPIED';
-  const node = findNode(state, splitArgs(command).at(-1));
+  const words = splitArgs(command);
+  const machine = findMachine(model, words.at(-1));
+  // A rejoin with the earlier settings is held back like the join that printed it.
+  if (code === 'PREVIOUS_NODE' && machine?.nodes[0] && !findRunningNode(state, machine))
+    return (
+      listHoldRefusals(model, machine, { ...machine.nodes[0], hostname: machine.hostname, role: 'WORKER' })
+        .length > 0
+    );
+  const node = findNode(state, words.at(-1));
   if (node?.state !== 'READY') return false;
   if (command.startsWith('skep node demote')) return listDemotionRefusals(state, node).length > 0;
   return (
@@ -121,22 +132,29 @@ const isUnsafe = (model: Model, { code }: Advice, command: string): boolean => {
   );
 };
 
-/** Runs a step that only reads, and a dry run of any other. The later commands of a chain depend on the first. */
+const hasNoEffect = (command: string): boolean =>
+  readOnlyPattern.test(command) || harmlessPattern.test(command);
+
+/** Runs a step that has no effect on the swarm, and a dry run of any other. The later commands of a chain depend on the first. */
 export const tryAdvice = async (lab: MachineLab, advice: Advice): Promise<void> => {
   const [command] = listCommands(lab.model, advice);
   if (!command?.startsWith('skep ') || isForLater(advice) || isUnsafe(lab.model, advice, command)) return;
-  await runSkep(lab, advice, readOnlyPattern.test(command) ? command : `${command} --dry-run`);
+  await runSkep(lab, advice, hasNoEffect(command) ? command : `${command} --dry-run`);
 };
 
 /** Whether the step changes something, and a person could take it now. */
 export const canFollow = (model: Model, advice: Advice): boolean => {
   const [command] = listCommands(model, advice);
-  if (!command || readOnlyPattern.test(command) || dryRunOnlyPattern.test(command)) return false;
+  if (!command || hasNoEffect(command) || dryRunOnlyPattern.test(command)) return false;
   if (isUnsafe(model, advice, command)) return false;
+  // Nobody can tell where the data of such a service is until the copy has left.
+  if (splitArgs(advice.command).some((word) => findCopiedNodeOfService(model.state, word))) return false;
   if (isForLater(advice)) return isDue(model, advice);
   // Skep offers a step for each answer to the question which machine is the original, and the model knows it.
   if (advice.code === 'NODE_COPIED')
-    return listCopies(model).some(({ name }) => command.endsWith(` ${name}`));
+    return listCopies(model).some(({ name, hostId }) =>
+      [name, hostId].includes(splitArgs(command).at(-1) ?? ''),
+    );
   return !startPattern.test(command) || advice.machine?.power === 'OFF';
 };
 
@@ -153,8 +171,9 @@ const recordCommand = (model: Model, command: string): void => {
   if (second === 'forget' && machine) machine.isForgotten = true;
   if (second === 'replace' && machine && other) recordReplacement(machine, other);
   if (second === 'accept-move' && third) {
-    const [home] = listServiceMachines(model, third);
-    if (home) model.homes.set(third, home);
+    // Without a move, the command gives up the data of a machine that is gone, and the next start makes a new home.
+    const last = model.lastMachines.get(third);
+    if (last && last !== model.homes.get(third)) model.homes.set(third, last);
     else model.homes.delete(third);
   }
 };

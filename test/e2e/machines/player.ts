@@ -1,9 +1,10 @@
 // Takes one step, in one of the ways in which it can happen, and then runs all checks.
 import type { Random } from '../../support/random.ts';
 import { until } from '../../support/until.ts';
-import { checkEmptyStarts, listEmptyPlacements } from './check-data.ts';
+import { checkEmptyStarts, listEmptyPlacements, listUnstableServices } from './check-data.ts';
 import { checkHosts, checkNodes } from './check-hosts.ts';
 import { checkProblems, listAlarms } from './check-problems.ts';
+import { pollPauseMs } from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
 import {
   type Advice,
@@ -38,6 +39,11 @@ export type Player = {
   isHealthy(): boolean;
 };
 
+/** After a restart, the server presumes for 30 seconds that the problems of hosts persist. */
+const agreementTimeoutMs = 60_000;
+
+export const restartsServer = (way: Way): boolean => way.includes('server');
+
 export const isWithoutSkep = (way: Way): boolean =>
   way === 'without Skep' || way === 'while the server is down';
 
@@ -61,19 +67,39 @@ export const createPlayer = (lab: MachineLab, random: Random): Player => {
 
   /** Skep may need a moment to see what the engines show. */
   const waitForAgreement = (ended: Problem | undefined): Promise<Problem[]> =>
-    until(async () => {
-      await lab.settle();
-      const skepState = await readSkepState(system.graphql);
-      requireNone([
-        ...checkHosts(model, skepState),
-        ...checkNodes(model, skepState),
-        ...checkProblems(model, skepState),
-        ...skepState.problems
-          .filter(({ id, kind, cause }) => id === ended?.id && kind === ended.kind && cause === ended.cause)
-          .map((problem) => `the step has not ended its problem: ${formatProblem(problem)}`),
-      ]);
-      return skepState.problems;
-    }, 'Skep agrees with the engines');
+    until(
+      async () => {
+        await lab.settle();
+        const skepState = await readSkepState(system.graphql);
+        requireNone([
+          ...checkHosts(model, skepState),
+          ...checkNodes(model, skepState),
+          ...checkProblems(model, skepState),
+          ...listAlarms(skepState)
+            .filter(({ id, kind, cause }) => id === ended?.id && kind === ended.kind && cause === ended.cause)
+            .map((problem) => `the step has not ended its problem: ${formatProblem(problem)}`),
+        ]);
+        return skepState.problems;
+      },
+      'Skep agrees with the engines',
+      agreementTimeoutMs,
+      pollPauseMs,
+    );
+
+  /** A problem may still describe the middle of the last step. Its command must work unless Skep withdraws it. */
+  const tryProblemAdvice = async (advice: Advice): Promise<void> => {
+    try {
+      await tryAdvice(lab, advice);
+    } catch (error) {
+      const isWithdrawn = async (): Promise<boolean> => {
+        ({ problems } = await readSkepState(system.graphql));
+        return listAllProblemAdvice(problems).every(({ command }) => command !== advice.command);
+      };
+      await until(isWithdrawn, 'the step is withdrawn', 5_000, pollPauseMs).catch(() =>
+        Promise.reject(error),
+      );
+    }
+  };
 
   const runAndCheck = async (
     isBySkep: boolean,
@@ -81,6 +107,7 @@ export const createPlayer = (lab: MachineLab, random: Random): Player => {
     ended?: Problem,
   ): Promise<string> => {
     const placements = listEmptyPlacements(model);
+    const unstableServices = listUnstableServices(model);
     const triedCommands = listAllProblemAdvice(problems).map(({ command }) => command);
     lastAdvice = [];
     const result = await action();
@@ -90,12 +117,14 @@ export const createPlayer = (lab: MachineLab, random: Random): Player => {
       ({ id }) => !knownOperationIds.has(id),
     );
     for (const { id } of outcomes) knownOperationIds.add(id);
-    if (isBySkep) requireNone(checkEmptyStarts(placements, listEmptyPlacements(model), outcomes));
+    if (isBySkep)
+      requireNone(checkEmptyStarts(placements, listEmptyPlacements(model), unstableServices, outcomes));
+    await tryAll(lastAdvice);
     // A problem can last for many steps, so its commands are tried only when it prints them first.
-    await tryAll([
-      ...lastAdvice,
-      ...listAllProblemAdvice(problems).filter(({ command }) => !triedCommands.includes(command)),
-    ]);
+    for (const advice of listAllProblemAdvice(problems)) {
+      if (!triedCommands.includes(advice.command)) await tryProblemAdvice(advice);
+      triedCommands.push(advice.command);
+    }
     return result;
   };
 

@@ -14,6 +14,7 @@ import {
   takesTasks,
 } from './engine-state.ts';
 import {
+  findLastNode,
   findNodeMachine,
   findRunningNode,
   type Machine,
@@ -55,9 +56,25 @@ export type JoinOptions = { role: string; labels: Labels; restore: boolean };
 const when = <T>(condition: unknown, ...items: T[]): T[] => (condition ? items : []);
 const toLabelInputs = (labels: Labels) => Object.entries(labels).map(([key, value]) => ({ key, value }));
 
-/** Names a node as a person would: by its hostname, unless another node has it too. */
-const toNodeRef = ({ nodes }: EngineState, { id, hostname }: SwarmNode): string =>
-  nodes.filter((node) => node.hostname === hostname).length === 1 ? hostname : id;
+/** Whether another node has this node's hostname too, as its own or as the name of its host. */
+const hasNamesake = (model: Model, node: SwarmNode): boolean =>
+  model.state.nodes.some((other) => {
+    const machine = findNodeMachine(model, other.id);
+    return (
+      other !== node &&
+      (other.hostname === node.hostname || (machine?.name === node.hostname && !machine.isForgotten))
+    );
+  });
+
+/** A copied node alternates between the hostnames of its machines. */
+const hasAlternatingName = ({ state }: Model, { hostname }: SwarmNode): boolean =>
+  listCopiedNodes(state).some(({ id }) =>
+    listNodeEngines(state, id).some((engine) => engine.hostname === hostname),
+  );
+
+/** Names a node as a person would: by its hostname, unless that could mean another node. */
+const toNodeRef = (model: Model, node: SwarmNode): string =>
+  hasNamesake(model, node) || hasAlternatingName(model, node) ? node.id : node.hostname;
 
 export const listDemotionRefusals = (state: EngineState, node: SwarmNode): string[] => {
   if (node.role !== 'MANAGER') return [];
@@ -78,10 +95,6 @@ export const listRemovalRefusals = (state: EngineState, node: SwarmNode): string
     ? ['NODE_COPIED']
     : [...listDemotionRefusals(state, node), ...listDrainRefusals(state, node)];
 
-/** Returns the machine's last own node. A node that it ran as a copy belongs to the original. */
-const findLastNode = ({ nodes, copiedNodeIds }: Machine): SwarmNode | undefined =>
-  nodes.find(({ id }) => !copiedNodeIds.has(id));
-
 const toJoinInput = ({ name }: Machine, { role, labels, restore }: JoinOptions): Request['input'] => ({
   hosts: [{ host: name, labels: toLabelInputs(labels) }],
   role,
@@ -96,8 +109,8 @@ const toFutureNode = ({ hostname }: Machine, settings: NodeSettings): SwarmNode 
   ...settings,
 });
 
-/** A replacement takes no tasks until somebody has accepted the loss of the data. */
-const listHoldRefusals = (model: Model, machine: Machine | undefined, node: SwarmNode): string[] =>
+/** Skep must refuse to activate a replacement host if a waiting service would start there without its data. */
+export const listHoldRefusals = (model: Model, machine: Machine | undefined, node: SwarmNode): string[] =>
   when(machine && machine.replacedIds.length > 0 && wouldStartEmpty(model, machine, node), 'LOCAL_DATA');
 
 export const toJoinRequest = (model: Model, machine: Machine, options: JoinOptions): Request => {
@@ -113,6 +126,9 @@ export const toJoinRequest = (model: Model, machine: Machine, options: JoinOptio
     permissions: ['host:join', ...when<Permission>(role === 'MANAGER', 'node:promote')],
     refusals: findEngine(model.state, machine.host)?.isInSwarm ? ['ALREADY_IN_SWARM'] : holds,
     effect: { joins: { machine, settings } },
+    record: () => {
+      machine.hasJoinedWithDocker = false;
+    },
   };
 };
 
@@ -162,16 +178,6 @@ export const strandsService = (state: EngineState, node: SwarmNode): boolean =>
       !state.nodes.some((other) => other !== node && takesTasks(other) && meetsConstraints(service, other)),
   );
 
-/** Whether another node has this node's hostname too, as its own or as the name of its host. */
-const hasNamesake = (model: Model, node: SwarmNode): boolean =>
-  model.state.nodes.some((other) => {
-    const machine = findNodeMachine(model, other.id);
-    return (
-      other !== node &&
-      (other.hostname === node.hostname || (machine?.name === node.hostname && !machine.isForgotten))
-    );
-  });
-
 /** @param usesHostname sends the hostname even if it fits two nodes, which a removal must refuse. */
 export const toDecommissionRequest = (
   model: Model,
@@ -179,13 +185,13 @@ export const toDecommissionRequest = (
   forget: boolean,
   usesHostname: boolean,
 ): Request => {
-  const isAmbiguous = hasNamesake(model, node);
+  const isAmbiguous = usesHostname && hasNamesake(model, node) && !hasAlternatingName(model, node);
   const machine = findNodeMachine(model, node.id);
   // A hostname that is not the name of its host is refused if an earlier machine had it.
   const isHostName = machine?.name === node.hostname && !machine.isForgotten;
   return {
     mutation: 'decommissionNodes',
-    input: { nodes: [(isAmbiguous ? usesHostname : isHostName) ? node.hostname : node.id], forget },
+    input: { nodes: [isAmbiguous ? node.hostname : isHostName ? toNodeRef(model, node) : node.id], forget },
     overrides: when(strandsService(model.state, node), 'WORKLOAD_INCOMPLETE'),
     permissions: [
       'node:remove',
@@ -194,7 +200,7 @@ export const toDecommissionRequest = (
       'host:leave',
       ...when<Permission>(forget, 'host:update'),
     ],
-    refusals: isAmbiguous && usesHostname ? ['AMBIGUOUS_REFERENCE'] : listRemovalRefusals(model.state, node),
+    refusals: isAmbiguous ? ['AMBIGUOUS_REFERENCE'] : listRemovalRefusals(model.state, node),
     effect: {
       leaves: machine && listNodeEngines(model.state, node.id).length > 0 ? [machine] : [],
       nodes: { [node.id]: null },
@@ -205,7 +211,7 @@ export const toDecommissionRequest = (
 
 export const toRoleRequest = (model: Model, node: SwarmNode, role: string): Request => ({
   mutation: role === 'MANAGER' ? 'promoteNodes' : 'demoteNodes',
-  input: { nodes: [toNodeRef(model.state, node)] },
+  input: { nodes: [toNodeRef(model, node)] },
   permissions: [role === 'MANAGER' ? 'node:promote' : 'node:demote'],
   refusals:
     role === 'MANAGER'
@@ -215,25 +221,25 @@ export const toRoleRequest = (model: Model, node: SwarmNode, role: string): Requ
   effect: { nodes: { [node.id]: { role } } },
 });
 
-export const toLabelRequest = ({ state }: Model, node: SwarmNode, labels: Labels): Request => ({
+export const toLabelRequest = (model: Model, node: SwarmNode, labels: Labels): Request => ({
   mutation: 'updateNodeLabels',
-  input: { nodes: [toNodeRef(state, node)], set: toLabelInputs(labels) },
+  input: { nodes: [toNodeRef(model, node)], set: toLabelInputs(labels) },
   permissions: ['node:label'],
   refusals: [],
   effect: { nodes: { [node.id]: { labels: { ...node.labels, ...labels } } } },
 });
 
-export const toDrainRequest = ({ state }: Model, node: SwarmNode): Request => ({
+export const toDrainRequest = (model: Model, node: SwarmNode): Request => ({
   mutation: 'drainNodes',
-  input: { nodes: [toNodeRef(state, node)] },
+  input: { nodes: [toNodeRef(model, node)] },
   permissions: ['node:availability'],
-  refusals: listDrainRefusals(state, node),
+  refusals: listDrainRefusals(model.state, node),
   effect: { nodes: { [node.id]: { availability: 'DRAIN' } }, emptiedNodeId: node.id },
 });
 
 export const toActivationRequest = (model: Model, node: SwarmNode): Request => ({
   mutation: 'setNodeAvailability',
-  input: { nodes: [toNodeRef(model.state, node)], availability: 'ACTIVE' },
+  input: { nodes: [toNodeRef(model, node)], availability: 'ACTIVE' },
   permissions: ['node:availability'],
   refusals: listHoldRefusals(model, findNodeMachine(model, node.id), node),
   effect: { nodes: { [node.id]: { availability: 'ACTIVE' } } },

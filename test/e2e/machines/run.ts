@@ -1,24 +1,34 @@
 // Chooses and plays random steps, and counts them.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { EngineKind } from '../../../lab/machines.ts';
 import { createRandom, type Random } from '../../support/random.ts';
 import { formatEngineState } from './engine-state.ts';
 import { type MachineLab, withMachineLab } from './lab.ts';
-import { createPlayer, isWithoutSkep, type Player, type Way, ways } from './player.ts';
+import { listCopies } from './model.ts';
+import { createPlayer, isWithoutSkep, type Player, restartsServer, type Way, ways } from './player.ts';
 import { formatProblem, readSkepState } from './skep-state.ts';
 import { stepKinds } from './steps.ts';
 
 type MachineRunOptions = {
   engines: EngineKind;
   seed: number;
-  /** The run continues beyond this number until every kind of step and every way has occurred. */
+  /** The run continues beyond this number until every kind of step has succeeded and every way has occurred. */
   minSteps: number;
   print(line: string): void;
 };
 
-/** How often each kind of step, each way and each result has occurred. */
+/** How often each kind of step has succeeded, and how often each refusal and each way has occurred. */
 type StepCounts = Map<string, number>;
 
-type Choice = { kind: string; way?: Way; description: string; play(): Promise<string> };
+/** `refusal` is the one that the model expects. */
+type Choice = {
+  kind: string;
+  refusal?: string | undefined;
+  way?: Way;
+  description: string;
+  play(): Promise<string>;
+};
 
 const requiredNames = [...Object.keys(stepKinds), 'follow', ...ways];
 const maxExtraSteps = 60;
@@ -33,48 +43,76 @@ const wayWeights: Readonly<Record<Way, number>> = {
 };
 
 /** What has not occurred yet is much more likely, so that a short run has everything. */
-const pickWeighted = <T>(
+const favour = (weight: number, isMissing: boolean): number => (isMissing ? weight * 100 : weight);
+
+const pickWeighted = <T>(random: Random, options: [weight: number, T][]): T =>
+  random.pick(options.flatMap(([weight, item]) => Array<T>(weight).fill(item)));
+
+/** @param isExtra whether the run only continues for what is missing. It then seeks no refusals, and saves restarts. */
+const chooseStep = (
+  lab: MachineLab,
+  player: Player,
   random: Random,
   counts: StepCounts,
-  options: [name: string, weight: number, T][],
-): T =>
-  random.pick(
-    options.flatMap(([name, weight, item]) => Array<T>(counts.has(name) ? weight : weight * 100).fill(item)),
-  );
-
-const chooseStep = (lab: MachineLab, player: Player, random: Random, counts: StepCounts): Choice => {
-  const options = Object.entries(stepKinds).flatMap(
-    ([kind, { weight, choose }]): [string, number, Choice][] => {
-      const step = choose(lab, random);
-      if (!step) return [];
-      const possible = ways.filter((way) => (isWithoutSkep(way) ? step.withoutSkep : step.request));
-      const way = pickWeighted(
-        random,
-        counts,
-        possible.map((name) => [name, wayWeights[name], name]),
-      );
-      return [
-        [kind, weight, { kind, way, description: step.description, play: () => player.play(step, way) }],
-      ];
-    },
-  );
-  const allAdvice = player.listAdvice();
-  if (allAdvice.length > 0) {
-    const advice = random.pick(allAdvice);
+  isExtra: boolean,
+): Choice => {
+  const choices = Object.entries(stepKinds).flatMap(([kind, { choose }]): Choice[] => {
+    const step = choose(lab, random);
+    if (!step) return [];
+    const way = pickWeighted(
+      random,
+      ways
+        .filter((name) => (isWithoutSkep(name) ? step.withoutSkep : step.request))
+        .filter((name) => !(isExtra && restartsServer(name) && counts.has(name)))
+        .map((name) => [favour(wayWeights[name], !counts.has(name)), name]),
+    );
+    const refusal = isWithoutSkep(way) ? undefined : step.request?.refusals[0];
+    return [{ kind, refusal, way, description: step.description, play: () => player.play(step, way) }];
+  });
+  const isPossible = (kind: string): boolean =>
+    choices.some((choice) => choice.kind === kind && !choice.refusal);
+  const options = choices.map((choice): [number, Choice] => {
+    const { weight = 0, enables = [] } = stepKinds[choice.kind] ?? {};
+    // No replacement is played while there is a copy, and a leave takes that out.
+    const isNeeded =
+      listCopies(lab.model).length > 0
+        ? choice.kind === 'leave' && !counts.has('replace')
+        : enables.some((kind) => !counts.has(kind)) && !enables.some(isPossible);
+    // The tasks of a copied node depend on timing, so a short run, which should repeat exactly, makes the copy last.
+    const isPostponed =
+      isExtra &&
+      choice.kind === 'clone' &&
+      Object.keys(stepKinds).some((kind) => kind !== 'clone' && !counts.has(kind));
+    if (isPostponed) return [0, choice];
+    const isMissing = choice.refusal
+      ? !isExtra && !counts.has(`${choice.kind} ${choice.refusal}`)
+      : isNeeded || !counts.has(choice.kind);
+    return [favour(weight, isMissing), choice];
+  });
+  // The number is drawn in any case, so that a problem that appears late does not shift all later choices.
+  const [allAdvice, position] = [player.listAdvice(), random.next()];
+  const advice = allAdvice[Math.floor(position * allAdvice.length)];
+  if (advice) {
     const description = `${advice.code}: ${advice.command}`;
     options.push([
-      'follow',
-      followWeight,
+      favour(followWeight, !counts.has('follow')),
       { kind: 'follow', description, play: () => player.follow(advice) },
     ]);
   }
-  return pickWeighted(random, counts, options);
+  return pickWeighted(random, options);
 };
 
 const describeError = (error: unknown): string =>
   error instanceof Error
     ? [error.message, ...(error.cause ? [describeError(error.cause)] : [])].join('\n')
     : String(error);
+
+/** The log is removed with the lab. Level 50 is an error. */
+const listServerErrors = ({ system }: MachineLab): string[] =>
+  readFileSync(join(system.dir, 'server.log'), 'utf8')
+    .split('\n')
+    .filter((line) => /"level":(?:50|"error")/.test(line))
+    .slice(-5);
 
 /** @throws Error at the first violation, with the seed, the steps so far and the last state. */
 export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOptions): Promise<StepCounts> =>
@@ -88,7 +126,8 @@ export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOption
       while (history.length < minSteps || listMissing().length > 0) {
         if (history.length >= minSteps + maxExtraSteps)
           throw new Error(`never played: ${listMissing().join(', ')}`);
-        const { kind, way, description, play } = chooseStep(lab, player, random, counts);
+        const isExtra = history.length >= minSteps;
+        const { kind, refusal, way, description, play } = chooseStep(lab, player, random, counts, isExtra);
         const line = `${history.length + 1}. ${kind} ${description}${way ? `, ${way}` : ''}`;
         const startedAtMs = performance.now();
         history.push(line);
@@ -96,9 +135,9 @@ export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOption
         history[history.length - 1] = `${line}: ${result}`;
         print(`${history.at(-1)} (${((performance.now() - startedAtMs) / 1_000).toFixed(1)} s)`);
         const names = [
-          kind,
+          !result.startsWith('REFUSED') && kind,
+          refusal && `${kind} ${refusal}`,
           way,
-          result.startsWith('REFUSED') && 'refused',
           player.isHealthy() && 'ended healthy',
         ];
         for (const name of names) if (name) counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -106,7 +145,11 @@ export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOption
       return counts;
     } catch (error) {
       const { problems = [] } = (await readSkepState(lab.system.graphql).catch(() => null)) ?? {};
-      const state = [...formatEngineState(lab.model.state), ...problems.map(formatProblem)];
+      const state = [
+        ...formatEngineState(lab.model.state),
+        ...problems.map(formatProblem),
+        ...listServerErrors(lab),
+      ];
       throw new Error(
         [describeError(error), '', `SKEP_TEST_SEED=${seed}`, ...history, '', ...state].join('\n'),
       );

@@ -1,6 +1,13 @@
 // The kinds of steps in the life of machines. Each chooses a step that fits the state of the engines.
 import type { Random } from '../../support/random.ts';
-import { countTolerated, findEngine, listCopiedNodes, listManagers, type SwarmNode } from './engine-state.ts';
+import {
+  countTolerated,
+  findEngine,
+  listCopiedNodes,
+  listManagers,
+  type SwarmNode,
+  waitForCertificate,
+} from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
 import {
   findNodeMachine,
@@ -10,6 +17,7 @@ import {
   listKnownMachines,
   type Machine,
   type Model,
+  mayMissRaftGroupUnnoticed,
 } from './model.ts';
 import {
   type JoinOptions,
@@ -36,13 +44,26 @@ export type Step = {
   withServer?(): Promise<void>;
 };
 
-/** `choose` returns undefined if no such step is possible now. */
-type StepKind = { weight: number; choose(lab: MachineLab, random: Random): Step | undefined };
+type StepKind = {
+  weight: number;
+  /** The kinds that need such a step before them. */
+  enables?: string[];
+  /** Returns undefined if no such step is possible now. */
+  choose(lab: MachineLab, random: Random): Step | undefined;
+};
 
 const maxManagers = 3;
 
 const pick = <T>(random: Random, items: readonly T[]): T | undefined =>
   items.length === 0 ? undefined : random.pick(items);
+
+/** Picks one of the preferred items at least half of the time, if there are any. */
+const pickPreferring = <T>(
+  random: Random,
+  items: readonly T[],
+  isPreferred: (item: T) => boolean,
+): T | undefined =>
+  pick(random, random.next() < 0.5 && items.some(isPreferred) ? items.filter(isPreferred) : items);
 
 const pickLabels = (random: Random): Record<string, string> => ({
   [random.pick(['zone', 'disk'])]: random.pick(['a', 'b']),
@@ -100,7 +121,10 @@ const chooseJoin = ({ model }: MachineLab, random: Random, isRejoin: boolean): S
     description: `${machine.name} ${JSON.stringify(options)}`,
     request: toJoinRequest(model, machine, options),
     withoutSkep: listFree(model).includes(machine)
-      ? () => joinWithDocker(model.state, machine.host, options.role)
+      ? async () => {
+          await joinWithDocker(model.state, machine.host, options.role);
+          machine.hasJoinedWithDocker = true;
+        }
       : undefined,
   };
 };
@@ -110,7 +134,7 @@ const chooseRoleChange = (
   node: SwarmNode | undefined,
   role: string,
 ): Step | undefined => {
-  if (!node) return undefined;
+  if (!node || mayMissRaftGroupUnnoticed(model, node)) return undefined;
   const request = toRoleRequest(model, node, role);
   return {
     description: `${node.hostname} ${node.id}`,
@@ -146,6 +170,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       const { machine, node } = member;
       const options =
         random.next() < 0.3 ? { ...node, restore: false } : pickJoinOptions(model, random, false);
+      if (options.role === 'MANAGER' && mayMissRaftGroupUnnoticed(model, node)) return undefined;
       return {
         description: `${machine.name} ${JSON.stringify({ role: options.role, labels: options.labels })}`,
         request: toRepeatedJoinRequest(model, machine, node, options),
@@ -155,6 +180,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
 
   leave: {
     weight: 3,
+    enables: ['rejoin', 'clone'],
     choose: ({ model }, random) => {
       const strays = [...listOrphans(model), ...listCopies(model)];
       const machine = pick(
@@ -178,7 +204,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
     weight: 3,
     choose: ({ model }, random) => {
       const [copied] = listCopiedNodes(model.state);
-      const node = copied ?? pick(random, listNodes(model));
+      const node = copied ?? pickPreferring(random, listNodes(model), ({ state }) => state === 'DOWN');
       if (!node) return undefined;
       const forget = random.next() < 0.3;
       return {
@@ -192,6 +218,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
 
   promote: {
     weight: 4,
+    enables: ['demote'],
     choose: (lab, random) =>
       listManagers(lab.model.state).length < maxManagers
         ? chooseRoleChange(
@@ -235,6 +262,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
 
   drain: {
     weight: 2,
+    enables: ['activate'],
     choose: ({ model }, random) => {
       const node = pick(random, listMembers(model))?.node;
       return (
@@ -282,13 +310,22 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
 
   destroy: {
     weight: 3,
+    enables: ['return', 'reinstall', 'replace'],
     choose: ({ model }, random) => {
-      const { machine } =
-        pick(
-          random,
-          listMembers(model).filter(({ node }) => canFail(model, node)),
-        ) ?? {};
-      return machine && { description: machine.name, withoutSkep: () => powerOff(machine) };
+      const member = pickPreferring(
+        random,
+        listMembers(model).filter(({ node }) => canFail(model, node)),
+        (member) => [...model.homes.values()].includes(member.machine),
+      );
+      return (
+        member && {
+          description: member.machine.name,
+          withoutSkep: async () => {
+            await waitForCertificate(member.machine.host, member.node);
+            await powerOff(member.machine);
+          },
+        }
+      );
     },
   },
 
@@ -307,6 +344,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
   // A machine that is gone gets a blank disk, and is enrolled as a new host.
   reinstall: {
     weight: 8,
+    enables: ['join', 'replace'],
     choose: ({ model, enrol }, random) => {
       const isGone = ({ power, isForgotten }: Machine): boolean =>
         power === 'OFF' || (power === 'ON' && isForgotten);
@@ -335,7 +373,11 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       if (!machine || listCopies(model).length > 0) return undefined;
       const others = listKnownMachines(model).filter(({ nodes }) => nodes.length > 0);
       const gone = others.filter(({ power }) => power !== 'ON');
-      const old = pick(random, random.next() < 0.1 ? others : gone);
+      const old = pickPreferring(
+        random,
+        random.next() < 0.1 ? others : gone,
+        ({ hostname }) => hostname === machine.hostname,
+      );
       if (!old) return undefined;
       const role = pickRole(model, random);
       return {
@@ -358,6 +400,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       return {
         description: `${original.machine.name} onto ${copy.name}`,
         withoutSkep: async () => {
+          await waitForCertificate(original.machine.host, original.node);
           copy.copiedNodeIds.add(original.node.id);
           await copy.host.cloneFrom(original.machine.host);
         },
