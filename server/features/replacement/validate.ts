@@ -14,7 +14,11 @@ import {
   getQuorumAfterDemotion,
   isReachable,
 } from '../../swarm/clusters/health/quorum.ts';
-import { listMemberships, wasCopyOfNode } from '../../swarm/membership/host-memberships.ts';
+import {
+  findLatestWithSettings,
+  listMemberships,
+  wasCopyOfNode,
+} from '../../swarm/membership/host-memberships.ts';
 import { checkMemberIsUp } from '../../swarm/membership/repeated-join.ts';
 import { toQuorumImpact, warnAboutManagerCount } from '../../swarm/nodes/role-rules.ts';
 import { validateSteps } from '../child-operations/validate-steps.ts';
@@ -85,7 +89,7 @@ const inheritSettings = (
   const memberships = listMemberships(clusters, old).filter(
     ({ clusterId, nodeId }) => clusterId === plan.clusterId && !isNodeOfOriginal(nodeId),
   );
-  const settings = memberships[0]?.settings;
+  const settings = findLatestWithSettings(memberships)?.settings;
   plan.predecessors.unshift(...[old, ...old.replaces].map(({ id, name }) => ({ id, name })));
   plan.name = old.name;
   // A former copy has a membership in the node of its original.

@@ -11,6 +11,10 @@ export const wasCopyOfNode = (host: Host, node: ObservedNode | undefined): boole
   return node.status.state !== 'DOWN' || host.membership?.nodeId !== node.id;
 };
 
+/** Returns the newest membership that has settings, if any has. A former copy has none for a node that was removed. */
+export const findLatestWithSettings = (memberships: readonly HostMembership[]): HostMembership | undefined =>
+  memberships.find(({ settings }) => settings) ?? memberships[0];
+
 /** Newest first. The settings come from the node as long as its cluster lists it. */
 export const listMemberships = (clusters: Pick<Clusters, 'find'>, host: Host): HostMembership[] =>
   host.memberships.map((membership) => {

@@ -9,17 +9,19 @@ import { hostSubject } from '../../platform/finding.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
-import { listMemberships, wasCopyOfNode } from './host-memberships.ts';
+import { findLatestWithSettings, listMemberships, wasCopyOfNode } from './host-memberships.ts';
 
 type Label = { key: string; value: string };
 export type PreviousNode = { nodeId: string; labels: readonly Label[]; availability: Availability };
 
 const findPreviousMembership = (cluster: Cluster, host: Host): HostMembership | undefined =>
-  listMemberships({ find: (id) => (id === cluster.id ? cluster : null) }, host).find(
-    ({ clusterId, nodeId }) =>
-      clusterId === cluster.id &&
-      nodeId !== host.report?.swarm?.nodeId &&
-      !wasCopyOfNode(host, cluster.nodes.get(nodeId)),
+  findLatestWithSettings(
+    listMemberships({ find: (id) => (id === cluster.id ? cluster : null) }, host).filter(
+      ({ clusterId, nodeId }) =>
+        clusterId === cluster.id &&
+        nodeId !== host.report?.swarm?.nodeId &&
+        !wasCopyOfNode(host, cluster.nodes.get(nodeId)),
+    ),
   );
 
 /**

@@ -12,7 +12,10 @@ const findPreviousId = (state: string, membership: Host['membership']): string |
     labels: { tier: 'mail' },
     availability: 'ACTIVE',
   };
-  const cluster = { id: 'c', nodes: new Map([['shared', shared]]) } as unknown as Cluster;
+  const cluster = {
+    id: 'c',
+    nodes: new Map(state === 'removed' ? [] : [['shared', shared]]),
+  } as unknown as Cluster;
   const memberships = [
     { clusterId: 'c', nodeId: 'shared', settings: null },
     { clusterId: 'c', nodeId: 'own', settings: { labels: { zone: 'a' }, availability: 'ACTIVE' } },
@@ -20,9 +23,12 @@ const findPreviousId = (state: string, membership: Host['membership']): string |
   return findPreviousNode(cluster, { id: 'h', membership, memberships } as unknown as Host)?.nodeId;
 };
 
-it.each(['READY', 'DOWN'])('skips the node that a copy left to its original, which is %s', (state) => {
-  expect(findPreviousId(state, null)).toBe('own');
-});
+it.each(['READY', 'DOWN', 'removed'])(
+  'skips the node that a copy left to its original, which is %s',
+  (state) => {
+    expect(findPreviousId(state, null)).toBe('own');
+  },
+);
 
 it('restores a node that the host ran until the end, also if an earlier host ran it too', () => {
   expect(findPreviousId('DOWN', { clusterId: 'c', nodeId: 'shared' })).toBe('shared');
