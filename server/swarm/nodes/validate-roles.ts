@@ -71,6 +71,7 @@ export const validateDemotion = async (
   const cluster = clusters.find(clusterId);
   if (leaving.length === 0 || !cluster) return result;
   const ids = leaving.map(({ id }) => id);
+  await managers.whenReconnected(cluster, ids);
   if (!hasRemainingAgent(managers, cluster, ids))
     throw new Failure(
       'NO_OTHER_AGENT',

@@ -1,6 +1,7 @@
 // How long a server that has just become active expects its agents back.
 import { afterEach, expect, it, vi } from 'vitest';
 import { createReconnects } from '../../../server/hosts/agents/reconnects.ts';
+import { createManagers } from '../../../server/swarm/clusters/managers/managers.ts';
 import { createClock } from '../../../shared/clock.ts';
 
 afterEach(() => void vi.useRealTimers());
@@ -21,4 +22,31 @@ it.each([
   expect(reconnects.isPending(() => true)).toBe(true);
   vi.advanceTimersByTime(1);
   expect(reconnects.isPending(() => true)).toBe(false);
+});
+
+it('a demotion waits for the agent of a manager that remains', async () => {
+  vi.useFakeTimers();
+  const toManager = (id: string, status: string) => ({
+    id,
+    status,
+    membership: { clusterId: 'c', nodeId: id },
+    report: { swarm: { nodeId: id, clusterId: 'c', localState: 'ACTIVE', controlAvailable: true } },
+  });
+  const all = [toManager('leaving', 'CONNECTED'), toManager('remaining', 'DISCONNECTED')];
+  const find = (id: string) => all.find((host) => host.id === id);
+  const deps = {
+    hosts: { list: () => all, listManagers: () => all, listByNode: () => [], find } as never,
+    agentConnections: {
+      onOpen: () => undefined,
+      get: (id: string) => (id === 'leaving' ? {} : null),
+    } as never,
+  };
+  const reconnects = createReconnects({ ...deps, isTakeover: false, clock: createClock() });
+  const managers = createManagers({ ...deps, reconnects });
+  const cluster = { id: 'c', adoptedAt: null, nodes: new Map(), split: null } as never;
+  expect(managers.whenReconnected(cluster)).toBeNull();
+  const waiting = managers.whenReconnected(cluster, ['leaving']);
+  expect(waiting).toBeInstanceOf(Promise);
+  reconnects.stop();
+  await waiting;
 });

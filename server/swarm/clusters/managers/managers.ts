@@ -76,10 +76,12 @@ export const createManagers = ({
     /**
      * Right after the server starts, resolves when a manager's agent has reconnected. Returns null if there
      * is nothing to wait for.
+     * @param exceptNodeIds the managers that do not count.
      */
-    whenReconnected: (cluster: Cluster): Promise<void> | null => {
-      const isManager = (host: Host): boolean => managesCluster(cluster, host);
-      const hasManager = (): boolean => listConnected(cluster).length > 0;
+    whenReconnected: (cluster: Cluster, exceptNodeIds: readonly string[] = []): Promise<void> | null => {
+      const counts = ({ report }: Host): boolean => !exceptNodeIds.includes(report?.swarm?.nodeId ?? '');
+      const isManager = (host: Host): boolean => managesCluster(cluster, host) && counts(host);
+      const hasManager = (): boolean => listConnected(cluster).some(counts);
       return reconnects.isPending(isManager) && !hasManager()
         ? reconnects.waitFor(isManager, hasManager)
         : null;
