@@ -42,6 +42,8 @@ export const fieldsAfter030 = [
   'retiredAt',
   'summaryParts',
   'parentOperationId',
+  'revealedBy',
+  'rotatedBy',
   'unknownSince',
   'rolledBackUpdates',
   'staleSince',

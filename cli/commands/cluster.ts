@@ -40,6 +40,17 @@ const columns: Column<ClusterFieldsFragment>[] = [
 
 type ClusterDetails = NonNullable<ClusterDetailsQuery['cluster']>;
 
+const formatToken = (token: ClusterDetails['joinTokens'][number]): string => {
+  const formatAction = (verb: string, at: string | null, actor: typeof token.rotatedBy): string | null => {
+    if (at === null) return null;
+    const by = !actor ? '' : actor.kind === 'EXTERNAL' ? ' with docker' : ` by ${actor.name}`;
+    return `${verb} ${formatTimeAgo(at)}${by}`;
+  };
+  const rotated = formatAction('rotated', token.rotatedAt, token.rotatedBy) ?? 'no rotation seen';
+  const revealed = formatAction('revealed', token.revealedAt, token.revealedBy) ?? 'never revealed';
+  return `${capitalize(token.role)} token:\t\t${rotated}, ${revealed}`;
+};
+
 const formatCluster = (cluster: ClusterDetails): string =>
   [
     `ID:\t\t\t${cluster.id}`,
@@ -49,6 +60,7 @@ const formatCluster = (cluster: ClusterDetails): string =>
     `Managers:\t\t${cluster.quorum.managers}, ${cluster.quorum.reachable} reachable, ${cluster.quorum.tolerates < 0 ? 'quorum lost' : `${cluster.quorum.tolerates} can fail`}`,
     ...(cluster.quorum.advice ? [`Advice:\t\t\t${translateLegacyText(cluster.quorum.advice)}`] : []),
     `Root CA:\t\t${cluster.caDigest ?? 'unknown'}${cluster.rootRotationInProgress ? ' (rotation in progress)' : ''}`,
+    ...cluster.joinTokens.map(formatToken),
     `Autolock:\t\t${cluster.settings?.autolock ? 'on' : 'off'}`,
     ...(cluster.watcher.stale ? [`Out of date:\t\t${cluster.watcher.trouble}`] : []),
     ...cluster.reminders.map(

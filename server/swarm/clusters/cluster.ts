@@ -15,7 +15,8 @@ export const clusterStates = [
   'DISSOLVED',
 ] as const;
 export type ClusterState = (typeof clusterStates)[number];
-export type TokenRole = 'WORKER' | 'MANAGER';
+export const tokenRoles = ['WORKER', 'MANAGER'] as const;
+export type TokenRole = (typeof tokenRoles)[number];
 /**
  * Timestamps of a join token or unlock key. `seenAt` is when its current value was first observed, or null if
  * it has not changed since tracking started.

@@ -12,6 +12,7 @@ import type { Change, Emit } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import { describeRemovedNode } from './changes/removed-nodes.ts';
+import { forgetTokenRotations } from './changes/token-actors.ts';
 import { type Cluster, type ObservedNode, toClusterScalars } from './cluster.ts';
 
 export type Clusters = Awaited<ReturnType<typeof createClusters>>;
@@ -261,6 +262,7 @@ export const createClusters = async ({
           await tx.node.deleteMany({ where: { clusterId: id } });
           await tx.swarmObject.deleteMany({ where: { clusterId: id } });
           await tx.objectSight.deleteMany({ where: { clusterId: id } });
+          forgetTokenRotations(tx.$sql, id);
           await tx.cluster.delete({ where: { id } });
           await emitCluster(emit, 'REMOVED', cluster, cluster, null);
           return recordRemovedNodes(tx, cluster.nodes.values(), null);

@@ -201,6 +201,13 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     await events.next(({ kind, node }) => kind === 'REMOVED' && node.id === id, 'the removal’s event');
   });
 
+  const readTokens = async (): Promise<Record<string, any>[]> =>
+    (
+      await system.graphql(
+        '{ clusters { joinTokens { rotatedAt rotatedBy { kind name } revealedBy { kind name } } } }',
+      )
+    ).clusters[0].joinTokens;
+
   it('records a rotated token and a changed spec', async () => {
     const update = (query: string, change: (spec: any) => object) => async (): Promise<void> => {
       const { Version, Spec } = await callDocker<{ Version: { Index: number }; Spec: object }>(
@@ -219,6 +226,10 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     expect(rotated).toMatchObject({ action: 'swarmChanged', targets: [{ kind: 'CLUSTER', id: cluster }] });
     expect(rotated.changes.map(({ path }) => path)).toEqual(['joinTokens.WORKER']);
     expect(JSON.stringify(rotated)).not.toContain('SWMTKN');
+    expect(await readTokens()).toMatchObject([
+      { rotatedAt: expect.any(String), rotatedBy: { kind: 'EXTERNAL' }, revealedBy: { kind: 'API_KEY' } },
+      { rotatedAt: null, rotatedBy: null, revealedBy: null },
+    ]);
     const changed = await externalOf(() =>
       by(
         ['swarm', 'update', '--task-history-limit', '7'],
@@ -260,6 +271,11 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     await mutate('promoteNodes', { nodes });
     await mutate('demoteNodes', { nodes });
     await mutate('rotateJoinToken', { role: 'MANAGER' });
+    const { viewer } = await system.graphql('{ viewer { name } }');
+    expect(await readTokens()).toMatchObject([
+      { rotatedBy: { kind: 'EXTERNAL' }, revealedBy: { name: viewer.name } },
+      { rotatedAt: expect.any(String), rotatedBy: { kind: 'API_KEY', name: viewer.name }, revealedBy: null },
+    ]);
     await mutate('joinHosts', {
       hosts: [{ host: at(system.members, 2).hostId, labels: [{ key: 'a', value: 'b' }] }],
     });

@@ -18,6 +18,7 @@ import { Choice, TextField } from '../ui/field.tsx';
 import { Menu } from '../ui/menu.tsx';
 import { JoinCommandDialog } from './join-command-dialog.tsx';
 import { type Role, roleChoices } from './roles.ts';
+import { TokenHistory } from './token-history.tsx';
 
 type ClusterDialogProps = { cluster: ClusterSummary; onClose: () => void };
 
@@ -58,6 +59,7 @@ const RotateTokenDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProp
   return (
     <ActionDialog action={action} onClose={onClose}>
       <Choice label="Role" value={role} choices={roleChoices} onChange={setRole} />
+      <TokenHistory cluster={id} role={role} />
     </ActionDialog>
   );
 };

@@ -1,18 +1,18 @@
 // Shows the `docker swarm join …` command for a machine without an agent. Revealing the token is recorded in
 // the audit log.
 import { useState } from 'react';
-import { JoinTokensDocument, RevealJoinTokenDocument } from '../../generated/documents.ts';
+import { RevealJoinTokenDocument } from '../../generated/documents.ts';
 import type { ClusterSummary } from '../frame/situation.tsx';
-import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { ReasonField } from '../ui/field.tsx';
 import { ErrorList } from '../ui/notice.tsx';
-import { TimeSpan } from '../ui/time.tsx';
 import { JoinRoleChoice } from './join-role-choice.tsx';
 import type { Role } from './roles.ts';
+import { TokenHistory } from './token-history.tsx';
 
 export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummary; onClose: () => void }) => {
   const request = useRequest();
@@ -20,8 +20,6 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
   const [reason, setReason] = useState('');
   const [command, setCommand] = useState<string | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
-  const { data } = useLiveQuery(JoinTokensDocument, { cluster: cluster.id }, { topics: [] });
-  const token = data?.cluster?.joinTokens.find((joinToken) => joinToken.role === role);
   const revealCommand = async (): Promise<void> => {
     try {
       const { revealJoinToken } = await request(RevealJoinTokenDocument, {
@@ -60,11 +58,7 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
           setCommand(null);
         }}
       />
-      {token?.rotatedAt && (
-        <p className="small quiet">
-          This token is <TimeSpan at={token.rotatedAt} /> old.
-        </p>
-      )}
+      <TokenHistory cluster={cluster.id} role={role} />
       <ErrorList errors={errors} />
       {command ? (
         <CopyField text={command} label="join command" />

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { GetClusterScope } from '../../../hosts/actions.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { defineAction, type Run } from '../../../operations/action.ts';
+import { defineAction } from '../../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../../operations/action-result.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
@@ -16,7 +16,6 @@ import { findCluster } from '../find.ts';
 import { findMovedManager, warnAboutMovedManager } from '../health/moved-manager.ts';
 import { changeThroughManager } from '../managers/change-through-manager.ts';
 import { type ManagerDeps, queryManager } from '../managers/query-manager.ts';
-import type { Clusters } from '../registry.ts';
 import { findJoinRoleRefusal, type JoinPermissionDeps } from './join-permissions.ts';
 import { readWritableCluster, type SpecDeps } from './write-swarm-spec.ts';
 
@@ -49,20 +48,6 @@ const tokenActionBase = ({ clusters, scopeOf }: SpecDeps) => ({
   },
 });
 
-const recordTokenTime = (
-  clusters: Clusters,
-  id: string,
-  role: TokenRole,
-  field: 'rotatedAt' | 'revealedAt',
-  time: Date,
-  run: Run,
-) =>
-  clusters.change(
-    id,
-    ({ tokens }) => ({ tokens: { ...tokens, [role]: { ...tokens[role], [field]: time } } }),
-    run.operation.id,
-  );
-
 export const revealJoinTokenMutation = defineMutation('revealJoinToken', 'secret:reveal', tokenInputSchema);
 
 /** This also works on a cluster that is not adopted, because reading changes nothing. */
@@ -84,7 +69,12 @@ export const revealJoinTokenAction = (deps: SpecDeps & JoinPermissionDeps & { ho
         assertCallerPresent(run, 'token');
         await run.recordSecretRead();
         const { token, address } = await readJoinToken(deps, id, role);
-        await recordTokenTime(deps.clusters, id, role, 'revealedAt', deps.clock.now(), run);
+        const revealedAt = deps.clock.now();
+        await deps.clusters.change(
+          id,
+          ({ tokens }) => ({ tokens: { ...tokens, [role]: { ...tokens[role], revealedAt } } }),
+          run.operation.id,
+        );
         return { token, command: `docker swarm join --token ${token} ${address}` };
       }),
   });
@@ -124,7 +114,6 @@ export const rotateJoinTokenAction = (deps: SpecDeps) =>
                 'compare its fingerprint, then try again',
               ),
           );
-          await recordTokenTime(deps.clusters, id, role, 'rotatedAt', deps.clock.now(), run);
         });
       }),
   });

@@ -35,6 +35,7 @@ import {
   recordNodeChanges,
 } from './node-changes.ts';
 import { updateSecretTimes } from './secret-times.ts';
+import { recordTokenRotations } from './token-actors.ts';
 
 /**
  * `began` and `ended` are when the request was sent and its response arrived; the observation was true at
@@ -317,6 +318,13 @@ export const createClusterPublisher = ({
           versions: { from: before.swarm?.version ?? null, to: observation.swarm.version },
         },
       });
+    await recordTokenRotations(
+      tx.$sql,
+      before,
+      observation.swarm,
+      (change) =>
+        attribution.findOperation({ ...change, subjectId: before.id }) ?? rotation.ended?.operationId ?? null,
+    );
     if (rotation.ended) await auditLateRotation(tx, emit, before, rotation.ended, observation);
     attribution.settle();
     for (const id of before.nodes.keys()) if (!isOld(id) || !nodes.has(id)) nodeReadTimes.delete(id);
@@ -329,7 +337,7 @@ export const createClusterPublisher = ({
     return {
       nodes,
       swarm: observation.swarm,
-      ...updateSecretTimes(before, observation.swarm, rotation.ended !== null, clock.now()),
+      ...updateSecretTimes(before, observation.swarm, clock.now()),
       caRotation: rotation.caRotation,
       caDigest: rotation.caDigest ?? (before.adoptedAt ? observation.swarm.caDigest : null),
       observedAt: began,

@@ -5,7 +5,7 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { formatNextStep, type NextStep, nextStep, stepView } from '../../../platform/next-step.ts';
 import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';
-import type { Cluster, TokenRole } from '../cluster.ts';
+import { type Cluster, type TokenRole, tokenRoles } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
 import { listManagers } from './manager-states.ts';
 import { computeQuorum } from './quorum.ts';
@@ -61,7 +61,7 @@ export const findOverdueTokens = (
 ): { role: TokenRole; since: Date; due: Date }[] =>
   swarm === null
     ? []
-    : (['WORKER', 'MANAGER'] as const satisfies readonly TokenRole[]).flatMap((role) => {
+    : tokenRoles.flatMap((role) => {
         const since = tokens[role].seenAt ?? tokens[role].rotatedAt ?? createdAt;
         const due = addMonths(since, maxTokenAgeMonths);
         return now < due ? [] : [{ role, since, due }];

@@ -1,7 +1,7 @@
 // The Cluster and ClusterCounts types.
 import { builder } from '../../../graphql/builder.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
-import { type Cluster, getClusterState, getStaleSince } from '../cluster.ts';
+import { type Cluster, getClusterState, getStaleSince, tokenRoles } from '../cluster.ts';
 import { formatAdvice, getClusterAdvice, getObservedQuorum } from '../health/advice.ts';
 import { getReminders } from '../health/reminders.ts';
 import { parseSwarmSettings } from '../settings.ts';
@@ -79,7 +79,7 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
     }),
     joinTokens: t.field({
       type: [JoinTokenRef],
-      resolve: (cluster) => (['WORKER', 'MANAGER'] as const).map((role) => ({ cluster, role })),
+      resolve: (cluster) => tokenRoles.map((role) => ({ cluster, role })),
     }),
     spec: t.field({
       type: 'JSON',

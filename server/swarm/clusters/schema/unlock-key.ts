@@ -13,7 +13,7 @@ export const UnlockKeyRef = builder.objectRef<Cluster>('UnlockKey').implement({
     rotatedAt: t.field({
       type: 'DateTime',
       nullable: true,
-      description: 'When Skep last created it. Null: never.',
+      description: 'When Skep last created it, or saw that it was rotated with docker. Null: never.',
       resolve: ({ unlockKey }) => unlockKey.rotatedAt,
     }),
     revealedAt: t.field({

@@ -24,7 +24,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
   const clusterIs = async () =>
     (
       await system.graphql(
-        '{ clusters { caDigest rootRotationInProgress joinTokens { role fingerprint rotatedAt } watcher { stale } } }',
+        '{ clusters { caDigest rootRotationInProgress joinTokens { role fingerprint rotatedAt rotatedBy { kind } } watcher { stale } } }',
       )
     ).clusters[0];
   const progressOf = async (id: string) =>
@@ -78,7 +78,8 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
       expect(node.Description.TLSInfo.CertIssuerPublicKey).toBe(swarm.TLSInfo.CertIssuerPublicKey);
     const after = await clusterIs();
     expect(after.caDigest).not.toBe(before.caDigest);
-    for (const [n, { fingerprint, rotatedAt }] of after.joinTokens.entries()) {
+    for (const [n, { fingerprint, rotatedAt, rotatedBy }] of after.joinTokens.entries()) {
+      expect(rotatedBy).toEqual({ kind: 'API_KEY' });
       expect(fingerprint).not.toBe(before.joinTokens[n].fingerprint);
       expect(Date.parse(rotatedAt)).toBeGreaterThan(Date.parse(done.startedAt));
     }

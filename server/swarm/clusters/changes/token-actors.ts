@@ -1,0 +1,85 @@
+// Stores who rotated each join token last, and reads who rotated and who revealed it.
+import { type Actor, externalActor } from '../../../audit/actor.ts';
+import type { PreparedRead, PreparedWrite } from '../../../platform/database/prepared-sql.ts';
+import type { Change } from '../../../platform/events/event.ts';
+import { type Cluster, type TokenRole, tokenRoles } from '../cluster.ts';
+import type { SwarmObservation } from '../observe/observation.ts';
+
+const toSettingKey = (clusterId: string, role: TokenRole): string =>
+  `joinToken.rotatedBy.${clusterId}.${role}`;
+
+/**
+ * The audit log cannot tell who rotated a token: an operation may have done so although its outcome is unknown,
+ * and a rotation of the root CA replaces both tokens, possibly days after its operation.
+ * @param findOperation returns the id of the operation that caused a change, or null.
+ */
+export const recordTokenRotations = async (
+  sql: PreparedWrite,
+  { id, swarm: before }: Cluster,
+  after: SwarmObservation,
+  findOperation: (change: Change) => string | null,
+): Promise<void> => {
+  for (const role of tokenRoles) {
+    if (!before || before.tokens[role] === after.tokens[role]) continue;
+    const operationId = findOperation({
+      path: `joinTokens.${role}`,
+      old: before.tokens[role],
+      new: after.tokens[role],
+    });
+    const [operation] = await sql.all<{ actorJson: string }>(
+      'SELECT "actorJson" FROM "Operation" WHERE "id" = ?',
+      [operationId],
+    );
+    sql.run(
+      'INSERT INTO "Setting" ("key", "value") VALUES (?, ?) ON CONFLICT ("key") DO UPDATE SET "value" = "excluded"."value"',
+      [toSettingKey(id, role), operation?.actorJson ?? JSON.stringify(externalActor)],
+    );
+  }
+};
+
+export const forgetTokenRotations = (sql: PreparedWrite, clusterId: string): void => {
+  for (const role of tokenRoles)
+    sql.run('DELETE FROM "Setting" WHERE "key" = ?', [toSettingKey(clusterId, role)]);
+};
+
+/** An operation ends after it has set the token's time, so an earlier record belongs to an earlier operation. */
+const findAuditedActor = async (
+  sql: PreparedRead,
+  action: 'rotateJoinToken' | 'revealJoinToken',
+  tokenId: string,
+  time: Date,
+): Promise<Actor | null> => {
+  const [record] = await sql.all<Actor & { at: string }>(
+    'SELECT r."at", r."actorKind" AS "kind", r."actorId" AS "id", r."actorName" AS "name" FROM "AuditTarget" t CROSS JOIN "AuditRecord" r WHERE t."targetId" = ? AND r."seq" = t."seq" AND r."action" = ? AND r."outcome" = \'SUCCEEDED\' ORDER BY t."seq" DESC LIMIT 1',
+    [tokenId, action],
+  );
+  if (!record || Date.parse(record.at) < time.getTime()) return null;
+  return { kind: record.kind, id: record.id, name: record.name };
+};
+
+/** Returns null if the token was never rotated, or the actor is unknown. */
+export const findTokenRotator = async (
+  sql: PreparedRead,
+  { id, tokens }: Cluster,
+  role: TokenRole,
+): Promise<Actor | null> => {
+  const { rotatedAt } = tokens[role];
+  if (rotatedAt === null) return null;
+  const [stored] = await sql.all<{ value: string }>('SELECT "value" FROM "Setting" WHERE "key" = ?', [
+    toSettingKey(id, role),
+  ]);
+  // Versions up to 0.3.0 stored no actor.
+  return stored
+    ? JSON.parse(stored.value)
+    : findAuditedActor(sql, 'rotateJoinToken', `${id}:${role}`, rotatedAt);
+};
+
+/** Returns null if the token was never revealed, or the audit record was sealed. */
+export const findTokenRevealer = async (
+  sql: PreparedRead,
+  { id, tokens }: Cluster,
+  role: TokenRole,
+): Promise<Actor | null> => {
+  const { revealedAt } = tokens[role];
+  return revealedAt && findAuditedActor(sql, 'revealJoinToken', `${id}:${role}`, revealedAt);
+};
