@@ -61,11 +61,12 @@ export const fragmentsAfter030 = [
   'ProblemDetails',
   'SubjectDetails',
   'StepDetails',
+  'WebhookChanges',
 ];
 
 /** Matches each error that a server can report first about those fragments. */
 const missingDetailsPattern =
-  /^(?:Cannot query field "(?:title|subjects|ask|flags)" on type "(?:GuardResult|Warning|Failure|NextStep)"|Unknown type "(?:Subject|NextStep)")/;
+  /^(?:Cannot query field "(?:title|subjects|ask|flags)" on type "(?:GuardResult|Warning|Failure|NextStep)"|Cannot query field "changes" on type "Webhook"|Unknown type "(?:Subject|NextStep)")/;
 
 /** 0: the server has all fields. 1: it is 0.3.0. 2: it is 0.2.0. 3: it is older. */
 export type ServerAge = 0 | 1 | 2 | 3;

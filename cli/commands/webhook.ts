@@ -1,5 +1,5 @@
-// `skep webhook`: manages the receivers of alarms. A URL can contain a secret, so it is read from a file or
-// standard input.
+// `skep webhook`: manages the receivers of alarms and changes. A URL can contain a secret, so it is read from a
+// file or standard input.
 import { type Command, Option } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption } from '../command.ts';
@@ -8,6 +8,7 @@ import {
   CreateWebhookDocument,
   DeleteWebhookDocument,
   UpdateWebhookDocument,
+  type WebhookChangeKind,
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from '../generated/documents.ts';
@@ -34,11 +35,24 @@ export const alarmKinds = [
   'TOKEN_OVERDUE',
 ] as const satisfies readonly AlarmKind[];
 
+/** The values that --change accepts. */
+export const changeKinds = [
+  'JOINED',
+  'LEFT',
+  'REMOVED',
+  'ROLE',
+  'AVAILABILITY',
+  'LABEL',
+  'TOKEN_ROTATED',
+] as const satisfies readonly WebhookChangeKind[];
+
 const columns: Column<WebhookFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['HOST', ({ host }) => host],
   ['ALARMS', ({ alarms }) => alarms.map(toKebabCase).join(',')],
+  // Servers up to 0.3.0 do not report the field.
+  ['CHANGES', ({ changes = [] }) => changes.map(toKebabCase).join(',')],
   ['CLUSTERS', ({ clusters }) => clusters?.join(',') ?? 'all'],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
   ['FAILING', ({ failingSince }) => (failingSince === null ? 'no' : `since ${formatTimeAgo(failingSince)}`)],
@@ -49,27 +63,32 @@ const columns: Column<WebhookFieldsFragment>[] = [
   ],
 ];
 
-type WebhookOptions = { urlFile?: string; alarm?: AlarmKind[]; forCluster?: string[] };
+type WebhookOptions = {
+  urlFile?: string;
+  alarm?: AlarmKind[];
+  change?: WebhookChangeKind[];
+  forCluster?: string[];
+};
 
-const parseAlarms = (text: string, previous: AlarmKind[] | undefined): AlarmKind[] => [
-  ...(previous ?? []),
-  ...text.split(',').map(parseEnum(...alarmKinds)),
-];
+const kindsOption = <Kind extends string>(name: 'alarm' | 'change', kinds: readonly Kind[]): Option =>
+  new Option(
+    `--${name} <kind,…>`,
+    `${name}s to send: ${kinds.map(toKebabCase).join(', ')}; or none`,
+  ).argParser((text: string, previous: Kind[] | undefined): Kind[] =>
+    text === 'none' ? [] : [...(previous ?? []), ...text.split(',').map(parseEnum(...kinds))],
+  );
 
 const addWebhookOptions = (command: Command): Command =>
   command
     .option('--url-file <file>', 'file with the webhook URL; - reads standard input')
+    .addOption(kindsOption('alarm', alarmKinds))
+    .addOption(kindsOption('change', changeKinds))
     .addOption(
-      new Option('--alarm <kind,…>', `alarms to send: ${alarmKinds.map(toKebabCase).join(', ')}`).argParser(
-        parseAlarms,
-      ),
-    )
-    .addOption(
-      repeatableOption('--for-cluster <cluster>', 'send only alarms of this cluster; may be repeated'),
+      repeatableOption('--for-cluster <cluster>', 'send only messages about this cluster; may be repeated'),
     );
 
 export const addWebhook = (runtime: CliRuntime, program: Command): void => {
-  const webhook = addGroup(program, 'webhook', 'Manage webhooks for alarms');
+  const webhook = addGroup(program, 'webhook', 'Manage webhooks for alarms and changes');
 
   addSubcommand(
     runtime,
@@ -98,17 +117,19 @@ export const addWebhook = (runtime: CliRuntime, program: Command): void => {
       examples: [
         'webhook create pager --url-file address --alarm node-down,quorum-lost --output pager.secret',
         'webhook create shop --url-file - --alarm operation-failed --for-cluster shop < address',
+        'webhook create log --url-file address --change joined,removed,role,availability',
       ],
     },
     (command) => addOutputOption(addWebhookOptions(command)),
     async (session, [name = ''], options) => {
-      const { alarm: alarms, urlFile } = options;
+      const { alarm: alarms, change: changes, urlFile } = options;
       if (urlFile === undefined) throw usageError('--url-file is required.');
-      if (!alarms) throw usageError('--alarm is required.', 'Example: --alarm node-down,quorum-lost');
+      if (!alarms?.length && !changes?.length)
+        throw usageError('--alarm or --change is required.', 'Example: --alarm node-down,quorum-lost');
       checkSecretOutput(session, options.output);
       const url = readUrl(urlFile);
       const clusters = await resolveClusterIds(session, options.forCluster);
-      const input = { name, url, alarms, clusters };
+      const input = { name, url, alarms, changes, clusters };
       const result = await performAction(session, CreateWebhookDocument, input, options, { secret: true });
       return reportResult(session, result, (_, { secret, webhook: saved }) =>
         outputSecret(session, secret, options.output, [
@@ -137,13 +158,14 @@ export const addWebhook = (runtime: CliRuntime, program: Command): void => {
         .option('--name <name>', 'new name')
         .option('--all-clusters', 'send alarms of all clusters and of hosts without a cluster')
         .option('--enable', 'enable a disabled webhook')
-        .option('--disable', 'send no more alarms and drop pending deliveries'),
+        .option('--disable', 'send no more messages and drop pending deliveries'),
     async (session, [ref = ''], options) => {
       const { name, alarm: alarms, allClusters, urlFile, enable, disable } = options;
       if (enable && disable) throw usageError('Use either --enable or --disable, not both.');
       const changes = {
         name,
         alarms,
+        changes: options.change,
         allClusters,
         url: urlFile === undefined ? undefined : readUrl(urlFile),
         enabled: enable || (disable ? false : undefined),

@@ -137,6 +137,7 @@ export const wireOperations = ({
     webhooks: features.webhooks,
     deliveries: features.deliveries,
     deliver: features.deliver,
+    changeFollower: features.changeFollower,
     seal: features.seal,
     linkLocalAllowed: features.linkLocalAllowed,
   });

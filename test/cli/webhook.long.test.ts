@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { alarmKinds } from '../../cli/commands/webhook.ts';
+import { alarmKinds, changeKinds } from '../../cli/commands/webhook.ts';
 import {
   type Receiver,
   startReceiver,
@@ -56,6 +56,11 @@ describe('skep webhook, on SIMULATED engines', () => {
   it('knows all kinds of alarms', async () => {
     const { __type } = await system.graphql('{ __type(name: "AlarmKind") { enumValues { name } } }');
     expect([...alarmKinds].sort()).toEqual(__type.enumValues.map(({ name }: any) => name).sort());
+  });
+
+  it('knows all kinds of changes', async () => {
+    const { __type } = await system.graphql('{ __type(name: "WebhookChangeKind") { enumValues { name } } }');
+    expect([...changeKinds].sort()).toEqual(__type.enumValues.map(({ name }: any) => name).sort());
   });
 
   it('2: accepts no address as an argument, and does not echo it', async () => {

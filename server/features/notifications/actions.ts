@@ -148,6 +148,7 @@ export const createChannelAction = (deps: ChannelDeps) =>
             channel,
             secrets: [{ text: secret, until: null }],
             alarms: [],
+            changes: [],
             createdAt: deps.clock.now(),
             createdById: run.operation.actor.id,
             disabled: null,

@@ -1,6 +1,7 @@
 // The actions that create, update and delete webhooks. Their URLs and secrets never appear in audit records.
 
 import * as z from 'zod';
+import { sh } from '../../../shared/shell-quote.ts';
 import { isWithinScope } from '../../access/grants.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
@@ -9,14 +10,16 @@ import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure, interrupted, nameTaken, remedy } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
-import { repeatStep } from '../../platform/next-step.ts';
+import { nextStep, repeatStep } from '../../platform/next-step.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { Seal } from '../../platform/seal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { WebhookSender } from './deliver.ts';
 import type { Deliveries } from './deliveries.ts';
+import type { ChangeFollower } from './follow-changes.ts';
 import {
   alarmKindsSchema,
+  changeKindsSchema,
   createWebhookUrlSchema,
   webhookClustersSchema,
   webhookNameSchema,
@@ -29,6 +32,7 @@ export type WebhookDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & 
   webhooks: Webhooks;
   deliveries: Deliveries;
   deliver: WebhookSender;
+  changeFollower: ChangeFollower;
   seal: Seal;
   linkLocalAllowed: boolean;
 };
@@ -139,12 +143,18 @@ export const unseal = ({ seal }: WebhookDeps, sealed: string, id: string): strin
 export const createWebhookMutation = defineMutation(
   'createWebhook',
   'webhook:write',
-  z.object({
-    name: webhookNameSchema,
-    url: z.string(),
-    alarms: alarmKindsSchema,
-    clusters: optional(webhookClustersSchema),
-  }),
+  z
+    .object({
+      name: webhookNameSchema,
+      url: z.string(),
+      alarms: optional(alarmKindsSchema, []),
+      changes: optional(changeKindsSchema, []),
+      clusters: optional(webhookClustersSchema),
+    })
+    .refine(({ alarms, changes }) => alarms.length + changes.length > 0, {
+      path: ['alarms'],
+      message: 'must have at least one alarm, unless input.changes has a change',
+    }),
 );
 
 export const createWebhookAction = (deps: WebhookDeps) =>
@@ -172,7 +182,7 @@ export const createWebhookAction = (deps: WebhookDeps) =>
       checkCount(deps);
       checkName(deps, name, id);
     },
-    execute: (run, { sealed, id, name, host, alarms, clusters }) =>
+    execute: (run, { sealed, id, name, host, alarms, changes: changeKinds, clusters }) =>
       runSingleTarget<WebhookSecretResult>(run, async () => {
         const changes = [{ path: 'host', old: null, new: host }];
         // An earlier process created the webhook, so its secret was never returned. rotateWebhookSecret
@@ -183,6 +193,7 @@ export const createWebhookAction = (deps: WebhookDeps) =>
         }
         const url = unseal(deps, sealed, id);
         const secret = generateWebhookSecret();
+        if (changeKinds?.length) await deps.changeFollower.catchUp();
         await deps.webhooks.create({
           id,
           name,
@@ -190,6 +201,8 @@ export const createWebhookAction = (deps: WebhookDeps) =>
           host,
           secrets: [{ text: secret, until: null }],
           alarms,
+          // The plans of versions up to 0.3.0 lack this field.
+          changes: changeKinds ?? [],
           clusters,
           createdAt: deps.clock.now(),
           createdById: run.operation.actor.id,
@@ -210,6 +223,7 @@ export const updateWebhookMutation = defineMutation(
       name: optional(webhookNameSchema),
       url: optional(z.string()),
       alarms: optional(alarmKindsSchema),
+      changes: optional(changeKindsSchema),
       clusters: optional(webhookClustersSchema),
       allClusters: optional(z.boolean(), false),
       enabled: optional(z.boolean()),
@@ -252,14 +266,29 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
     },
     validate: async (plan) => {
       checkName(deps, plan.name, plan.id);
-      plan.hostBefore = deps.webhooks.find(plan.id)?.host ?? plan.hostBefore;
+      const webhook = deps.webhooks.find(plan.id);
+      if (webhook && (plan.alarms ?? webhook.alarms).length + (plan.changes ?? webhook.changes).length === 0)
+        throw new Failure(
+          'BAD_USER_INPUT',
+          `webhook ${webhook.name} would get neither alarms nor changes`,
+          remedy(
+            'keep one of them, or run updateWebhook(enabled: false)',
+            nextStep('Disable it instead', sh`skep webhook update ${webhook.name} --disable`, {
+              name: 'updateWebhook',
+              input: { id: webhook.id, enabled: false },
+            }),
+          ),
+        );
+      plan.hostBefore = webhook?.host ?? plan.hostBefore;
     },
-    execute: (run, { id, sealed, host, hostBefore, alarms, ...update }) =>
+    execute: (run, { id, sealed, host, hostBefore, alarms, changes, ...update }) =>
       run.forEachTarget(async () => {
         const url = sealed === null ? null : unseal(deps, sealed, id);
-        if (!deps.webhooks.find(id))
-          throw new Failure('NOT_FOUND', `no webhook ${id}`, remedies.listWebhooks);
-        await saveWebhookUpdate(deps, id, { ...update, url, host }, alarms ? { alarms } : {});
+        const webhook = deps.webhooks.find(id);
+        if (!webhook) throw new Failure('NOT_FOUND', `no webhook ${id}`, remedies.listWebhooks);
+        const kinds = { alarms: alarms ?? webhook.alarms, changes: changes ?? webhook.changes };
+        if (kinds.changes.length > 0) await deps.changeFollower.catchUp();
+        await saveWebhookUpdate(deps, id, { ...update, url, host }, kinds);
         if (host !== null) run.changed(id, [{ path: 'host', old: hostBefore, new: host }]);
       }),
   });

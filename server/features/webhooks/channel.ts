@@ -50,8 +50,8 @@ const maxAgeMs = 24 * 3_600_000;
 const rejectedStatuses: ReadonlySet<number | null> = new Set([400, 413, 422]);
 
 /**
- * Returns when to retry a notification, or null to give up. Later messages wait behind it, so the delays stay
- * much shorter than those of webhooks.
+ * Returns when to retry a notification or a change, or null to give up. Later messages wait behind it, so the
+ * delays stay much shorter than those of alarms.
  */
 export const computeChannelRetryAt = (
   { tries, createdAt }: { tries: number; createdAt: Date },

@@ -10,7 +10,7 @@ import { failpoint } from '../../platform/failpoints.ts';
 import { createLoop } from '../../platform/loop.ts';
 import { type ChannelSettings, computeChannelRetryAt, getMinIntervalMs } from './channel.ts';
 import { narrowToDeferred, toDeferredRetryUpdate } from './deferred-recipients.ts';
-import { createDeliveryId, type Deliveries, isDeliveryInScope } from './deliveries.ts';
+import { createDeliveryId, type Deliveries, isChangeMessage, isDeliveryInScope } from './deliveries.ts';
 import {
   type Attempt,
   computeNextAttemptAt,
@@ -49,7 +49,7 @@ const pruneIntervalMs = 3_600_000;
 /** The retry interval while the database rejects the result of an attempt. */
 const retryWriteMs = 1_000;
 const goneStatus = 410;
-/** The longest pause that a channel's receiver can request. */
+/** The longest pause that a receiver of notifications or changes can request. */
 const maxPauseSeconds = 3_600;
 
 /** https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md#webhook-headers-sending-metadata-to-consumers */
@@ -91,12 +91,12 @@ export const createWebhookSender = ({
   });
   const { wake } = loop;
   const inFlight = new Map<string, Promise<void>>();
-  /** The webhook id of each in-flight delivery, by delivery id. */
-  const sending = new Map<string, string>();
+  /** The in-flight deliveries, by id. */
+  const sending = new Map<string, Delivery>();
   /** By channel id, the monotonic time before which its rate limit allows no request. */
   const pausedUntilMs = new Map<string, number>();
-  const listInFlight = (webhookId: string): string[] =>
-    [...sending].flatMap(([id, ownerId]) => (ownerId === webhookId ? [id] : []));
+  const listInFlight = (webhookId: string): Delivery[] =>
+    [...sending.values()].filter((delivery) => delivery.webhookId === webhookId);
 
   const attempt = async (
     { id, body }: Pick<Delivery, 'id' | 'body'>,
@@ -162,10 +162,14 @@ export const createWebhookSender = ({
       ));
     const accepted = isSuccessStatus(result.status);
     const tries = delivery.tries + 1;
-    const computeRetryAt = (): Date | null =>
-      webhooks.find(delivery.webhookId)?.channel
-        ? computeChannelRetryAt({ ...delivery, tries }, result, now)
-        : computeNextAttemptAt(tries, retrySeconds, now, random(), retryAfterSeconds);
+    const computeRetryAt = (): Date | null => {
+      if (!isChangeMessage(delivery) && !webhooks.find(delivery.webhookId)?.channel)
+        return computeNextAttemptAt(tries, retrySeconds, now, random(), retryAfterSeconds);
+      const retryAt = computeChannelRetryAt({ ...delivery, tries }, result, now);
+      // A channel is paused as a whole instead.
+      const pauseSeconds = isChangeMessage(delivery) ? Math.min(maxPauseSeconds, retryAfterSeconds ?? 0) : 0;
+      return retryAt && new Date(Math.max(retryAt.getTime(), now.getTime() + pauseSeconds * 1_000));
+    };
     const isComplete = accepted && listDeferredRecipients(result).length === 0;
     const next = isComplete || isLast || result.status === goneStatus ? null : computeRetryAt();
     const state = accepted ? 'SUCCEEDED' : next === null ? 'FAILED' : 'PENDING';
@@ -253,7 +257,7 @@ export const createWebhookSender = ({
   };
 
   const startSending = (delivery: Delivery): void => {
-    sending.set(delivery.id, delivery.webhookId);
+    sending.set(delivery.id, delivery);
     const work = send(delivery)
       .catch((error: unknown) => {
         if (!loop.signal.aborted) log.error({ err: error, delivery: delivery.id }, 'a delivery failed');
@@ -284,6 +288,13 @@ export const createWebhookSender = ({
     return maxIdleMs;
   };
 
+  /** Changes are sent one at a time and in order. Alarms do not wait for them. */
+  const sendNextChange = async (id: string, now: Date): Promise<void> => {
+    if (listInFlight(id).some(isChangeMessage)) return;
+    const next = await deliveries.findOldestScheduled(id, { onlyChanges: true });
+    if (next?.nextAttemptAt && next.nextAttemptAt <= now) startSending(next);
+  };
+
   /**
    * Starts the due deliveries.
    * @returns the milliseconds until the next one is due.
@@ -293,14 +304,18 @@ export const createWebhookSender = ({
     const enabled = webhooks.list().filter(({ disabled }) => disabled === null);
     let waitMs = maxIdleMs;
     for (const id of pausedUntilMs.keys()) if (!webhooks.find(id)) pausedUntilMs.delete(id);
-    for (const { id, channel } of enabled) {
+    for (const { id, channel, changes } of enabled) {
       if (channel) {
         waitMs = Math.min(waitMs, await sendNextToChannel(id, channel.type === 'EMAIL'));
         continue;
       }
-      const busy = listInFlight(id);
+      const withoutChanges = changes.length > 0;
+      if (withoutChanges) await sendNextChange(id, now);
+      const busy = listInFlight(id).map((delivery) => delivery.id);
       if (busy.length >= maxConcurrentPerWebhook) continue;
-      const found = await deliveries.listDue(id, now, maxConcurrentPerWebhook + busy.length);
+      const found = await deliveries.listDue(id, now, maxConcurrentPerWebhook + busy.length, {
+        withoutChanges,
+      });
       // A delivery that was in flight during the query may have finished since and still be in the result.
       for (const delivery of found
         .filter((candidate) => !busy.includes(candidate.id))

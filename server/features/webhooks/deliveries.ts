@@ -1,4 +1,4 @@
-// Stores deliveries. They are created in the same transaction as their alarm, and retained for a while as a
+// Stores deliveries. They are created in the same transaction as their alarm or change, and retained for a while as a
 // log.
 import type { WebhookDelivery as Row } from '../../../prisma/generated/client.ts';
 import type { Transaction } from '../../platform/database/database.ts';
@@ -6,6 +6,7 @@ import { failpoint } from '../../platform/failpoints.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { testMessageType } from './alarms.ts';
+import { changeMessageTypes } from './change-kinds.ts';
 import { attemptsJson, type Delivery, type DeliveryState, fromDeliveryRow } from './delivery.ts';
 import { buildMessageBody, type WebhookMessage } from './message.ts';
 import type { Webhooks } from './registry.ts';
@@ -15,9 +16,9 @@ import { isSubscribedTo } from './webhook.ts';
 const deliveryRetention = { days: 30, perWebhook: 1_000 } as const;
 /**
  * The most pending deliveries per webhook. A receiver that stays unreachable through many alarms gets no
- * further ones.
+ * further ones. Changes are counted separately, so that a burst of them cannot displace an alarm.
  */
-const maxPending = 5_000;
+const maxPending = { alarms: 5_000, changes: 20_000 } as const;
 const dayMs = 24 * 3_600_000;
 
 /**
@@ -26,6 +27,9 @@ const dayMs = 24 * 3_600_000;
  */
 export const isDeliveryInScope = ({ clusterId, type }: Delivery, scope: readonly string[] | null): boolean =>
   scope === null || type === testMessageType || (clusterId !== null && scope.includes(clusterId));
+
+export const isChangeMessage = ({ type }: Pick<Delivery, 'type'>): boolean =>
+  changeMessageTypes.includes(type);
 
 export const createDeliveryId = (): string => `msg_${uuidv7().replaceAll('-', '')}`;
 
@@ -59,26 +63,28 @@ export const createDeliveries = ({
   });
   /** The number of pending deliveries per webhook, counted once per transaction. */
   const pendingCounts = new WeakMap<Transaction, Map<string, number>>();
-  const isFull = async (tx: Transaction, webhookId: string): Promise<boolean> => {
+  const isFull = async (tx: Transaction, webhookId: string, isChange: boolean): Promise<boolean> => {
     const counts = pendingCounts.get(tx) ?? new Map<string, number>();
     pendingCounts.set(tx, counts);
+    const limit = isChange ? maxPending.changes : maxPending.alarms;
+    const key = `${webhookId} ${isChange}`;
     const count =
-      counts.get(webhookId) ??
+      counts.get(key) ??
       (
         await tx.$sql.all<{ count: number }>(
-          'SELECT COUNT(*) AS "count" FROM (SELECT 1 FROM "WebhookDelivery" WHERE "webhookId" = ? AND "state" = \'PENDING\' LIMIT ?) AS "some"',
-          [webhookId, maxPending],
+          `SELECT COUNT(*) AS "count" FROM (SELECT 1 FROM "WebhookDelivery" WHERE "webhookId" = ? AND "state" = 'PENDING' AND "type" ${isChange ? 'IN' : 'NOT IN'} (${changeMessageTypes.map(() => '?').join()}) LIMIT ?) AS "some"`,
+          [webhookId, ...changeMessageTypes, limit],
         )
       )[0]?.count ??
       0;
-    counts.set(webhookId, count + 1);
-    return count >= maxPending;
+    counts.set(key, count + 1);
+    return count >= limit;
   };
   const addFor = async (tx: Transaction, webhookId: string, message: FormattedMessage): Promise<void> => {
     const row = toRow(createDeliveryId(), webhookId, message, clock.now());
     tx.$sql.insert(
       'WebhookDelivery',
-      (await isFull(tx, webhookId))
+      (await isFull(tx, webhookId, isChangeMessage(message)))
         ? { ...row, state: 'FAILED', nextAttemptAt: null, endedAt: clock.now() }
         : row,
     );
@@ -146,18 +152,36 @@ export const createDeliveries = ({
         })
       ).map(fromDeliveryRow),
     /** Lists the due deliveries, earliest first. */
-    listDue: async (webhookId: string, now: Date, take: number): Promise<Delivery[]> =>
+    listDue: async (
+      webhookId: string,
+      now: Date,
+      take: number,
+      { withoutChanges = false } = {},
+    ): Promise<Delivery[]> =>
       (
         await db.read.webhookDelivery.findMany({
-          where: { webhookId, state: 'PENDING', nextAttemptAt: { lte: now } },
+          where: {
+            webhookId,
+            state: 'PENDING',
+            nextAttemptAt: { lte: now },
+            ...(withoutChanges && { type: { notIn: changeMessageTypes } }),
+          },
           orderBy: [{ nextAttemptAt: 'asc' }, { id: 'asc' }],
           take,
         })
       ).map(fromDeliveryRow),
     /** Returns the oldest delivery that is scheduled, whether or not it is due. */
-    findOldestScheduled: async (webhookId: string): Promise<Delivery | null> => {
+    findOldestScheduled: async (
+      webhookId: string,
+      { onlyChanges = false } = {},
+    ): Promise<Delivery | null> => {
       const row = await db.read.webhookDelivery.findFirst({
-        where: { webhookId, state: 'PENDING', nextAttemptAt: { not: null } },
+        where: {
+          webhookId,
+          state: 'PENDING',
+          nextAttemptAt: { not: null },
+          ...(onlyChanges && { type: { in: changeMessageTypes } }),
+        },
         orderBy: { id: 'asc' },
       });
       return row && fromDeliveryRow(row);

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { isLinkLocal, parseOutboundUrl } from '../../platform/outbound-url.ts';
 import { type AlarmKind, alarmKinds } from './alarms.ts';
+import { type ChangeKind, changeKinds } from './change-kinds.ts';
 
 export const webhookNameSchema = z.string().trim().min(1).max(100);
 
@@ -23,8 +24,11 @@ export const createWebhookUrlSchema = (linkLocalAllowed: boolean) =>
 
 export const alarmKindsSchema = z
   .array(z.enum(alarmKinds as [AlarmKind, ...AlarmKind[]]))
-  .min(1, 'must have at least one alarm')
   .transform((kinds) => alarmKinds.filter((kind) => kinds.includes(kind)));
+
+export const changeKindsSchema = z
+  .array(z.enum(changeKinds as [ChangeKind, ...ChangeKind[]]))
+  .transform((kinds) => changeKinds.filter((kind) => kinds.includes(kind)));
 
 export const webhookClustersSchema = z
   .array(z.string().min(1))

@@ -1,5 +1,5 @@
 // Builds the signed JSON that a receiver gets. Its format is documented in docs/webhooks.md; a breaking
-// change increments `version`.
+// change increments `messageVersion`.
 import type { AlarmKind } from './alarms.ts';
 
 /** Identifies the subject of an alarm. A field is null if it does not apply or is unknown. */
@@ -27,7 +27,7 @@ export type WebhookMessage = {
   reason?: string;
 };
 
-const version = 1;
+export const messageVersion = 1;
 
 /** @param consoleUrl null if the message should not link to the console. */
 export const buildMessageBody = (
@@ -39,7 +39,7 @@ export const buildMessageBody = (
     type,
     timestamp: at.toISOString(),
     data: {
-      version,
+      version: messageVersion,
       alarm: kind && alarm && { kind, id: alarm.id, since: alarm.since.toISOString() },
       cluster: payload.cluster ?? null,
       node: payload.node ?? null,

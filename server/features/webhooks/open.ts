@@ -4,8 +4,11 @@
 import type { AuditDeps } from '../../audit/deps.ts';
 import type { ServerIdentity } from '../../hosts/agents/server-identity.ts';
 import { createSeal } from '../../platform/seal.ts';
+import type { Clusters } from '../../swarm/clusters/registry.ts';
+import type { NodeHistory } from '../../swarm/nodes/history.ts';
 import { createWebhookSender, type SendToChannel } from './deliver.ts';
 import { createDeliveries } from './deliveries.ts';
+import { createChangeFollower } from './follow-changes.ts';
 import type { AlarmStateDeps } from './from-state.ts';
 import { createPost, type PostOptions } from './post.ts';
 import { createWebhooks } from './registry.ts';
@@ -26,12 +29,16 @@ export const openWebhooks = async ({
   events,
   audit,
   identity,
+  clusters,
+  nodeHistory,
   settings,
   createSendToChannel,
   clock,
   log,
 }: AuditDeps & {
   identity: ServerIdentity;
+  clusters: Clusters;
+  nodeHistory: NodeHistory;
   settings: WebhookSettings;
   createSendToChannel: (options: PostOptions) => SendToChannel;
 }) => {
@@ -52,11 +59,13 @@ export const openWebhooks = async ({
     clock,
     log,
   });
+  const changeFollower = await createChangeFollower({ db, events, clusters, nodeHistory, webhooks, deliveries, deliver, consoleUrl, clock, log });
   let alarmWatcher: AlarmWatcher | null = null;
   return {
     webhooks,
     deliveries,
     deliver,
+    changeFollower,
     seal,
     linkLocalAllowed,
     /** Reports whether the latest change could be written to the audit log. */
@@ -75,7 +84,7 @@ export const openWebhooks = async ({
         log,
       });
     },
-    /** Resolves when the watcher and the sender have stopped. */
-    stop: async (): Promise<void> => void (await Promise.all([alarmWatcher?.stop(), deliver.stop()])),
+    /** Resolves when the watchers and the sender have stopped. */
+    stop: async (): Promise<void> => void (await Promise.all([alarmWatcher?.stop(), changeFollower.stop(), deliver.stop()])),
   };
 };

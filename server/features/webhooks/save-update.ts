@@ -18,7 +18,7 @@ export const saveWebhookUpdate = async (
   { webhooks, deliveries, clock }: { webhooks: Webhooks; deliveries: Deliveries; clock: Clock },
   id: string,
   { name, url, host, clusters, allClusters, enabled }: CommonUpdate,
-  settings: Partial<Pick<Webhook, 'alarms' | 'channel'>>,
+  settings: Partial<Pick<Webhook, 'alarms' | 'changes' | 'channel'>>,
 ): Promise<void> => {
   const now = clock.now();
   await webhooks.change(

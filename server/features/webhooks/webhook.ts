@@ -1,9 +1,10 @@
-// The webhook model and its database row: where alarms are posted, and the secrets that sign them.
+// The webhook model and its database row: where alarms and changes are posted, and the secrets that sign them.
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { Webhook as Row } from '../../../prisma/generated/client.ts';
 import type { Seal } from '../../platform/seal.ts';
 import { type AlarmKind, isAlarmKind } from './alarms.ts';
+import { type ChangeKind, isChangeKind } from './change-kinds.ts';
 import { type ChannelSettings, parseChannel, serializeChannel } from './channel.ts';
 
 /** `until` is when the secret stops signing, or null for the current secret. */
@@ -33,10 +34,11 @@ export type Webhook = Omit<Row, EncodedColumn> & {
   /** Newest first. Empty if they cannot be decrypted. */
   secrets: readonly SigningSecret[];
   alarms: readonly AlarmKind[];
+  changes: readonly ChangeKind[];
   /** Cluster ids. Null means all clusters, and alarms that belong to none. */
   clusters: readonly string[] | null;
   disabled: { at: Date; reason: DisabledReason } | null;
-  /** Set for a notification channel, which has no alarms. */
+  /** Set for a notification channel, which has neither alarms nor changes. */
   channel?: ChannelSettings;
 };
 
@@ -65,17 +67,18 @@ export const fromWebhookRow = (
     const text = seal.decrypt(sealed, `secret ${row.id}`);
     return text === null ? [] : [{ text, until }];
   }),
-  // Alarm kinds from a newer version are ignored.
+  // One column has the kinds of alarms and of changes. Those from a newer version are ignored.
   alarms: stringListSchema.parse(JSON.parse(alarmsJson)).filter(isAlarmKind),
+  changes: stringListSchema.parse(JSON.parse(alarmsJson)).filter(isChangeKind),
   clusters: clustersJson === null ? null : stringListSchema.parse(JSON.parse(clustersJson)),
   disabled: disabledAt && { at: disabledAt, reason: (disabledReason ?? 'BY_OPERATOR') as DisabledReason },
   ...(channelJson && { channel: parseChannel(row.id, channelJson, seal) }),
 });
 
-/** Converts the fields that are set to their columns. */
+/** Converts the fields that are set to their columns. `alarms` and `changes` must be set together. */
 export const toWebhookColumns = (
   id: string,
-  { url, secrets, alarms, clusters, disabled, channel, ...plainColumns }: Partial<Webhook>,
+  { url, secrets, alarms, changes, clusters, disabled, channel, ...plainColumns }: Partial<Webhook>,
   seal: Seal,
 ): Partial<Row> => ({
   ...plainColumns,
@@ -86,7 +89,7 @@ export const toWebhookColumns = (
     ),
   }),
   ...(channel && { channelJson: serializeChannel(id, channel, seal) }),
-  ...(alarms && { alarmsJson: JSON.stringify(alarms) }),
+  ...(alarms && changes && { alarmsJson: JSON.stringify([...alarms, ...changes]) }),
   ...(clusters !== undefined && { clustersJson: clusters && JSON.stringify(clusters) }),
   ...(disabled !== undefined && {
     disabledAt: disabled?.at ?? null,
@@ -95,12 +98,16 @@ export const toWebhookColumns = (
 });
 
 /**
- * Whether the webhook receives this alarm.
+ * Whether the webhook receives this alarm or change.
  * @param clusterId null if the alarm belongs to no cluster.
  */
-export const isSubscribedTo = (webhook: Webhook, kind: AlarmKind, clusterId: string | null): boolean =>
+export const isSubscribedTo = (
+  webhook: Webhook,
+  kind: AlarmKind | ChangeKind,
+  clusterId: string | null,
+): boolean =>
   webhook.disabled === null &&
-  webhook.alarms.includes(kind) &&
+  (isChangeKind(kind) ? webhook.changes.includes(kind) : webhook.alarms.includes(kind)) &&
   (webhook.clusters === null || (clusterId !== null && webhook.clusters.includes(clusterId)));
 
 /** Returns the secrets that currently sign messages. */

@@ -12,6 +12,7 @@ export type Topic =
   | 'CONFIG'
   | 'FLEET'
   | 'GIT_SOURCE'
+  | 'JOIN_TOKEN'
   | 'PROBLEM';
 export type EventKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 

@@ -53,7 +53,7 @@ it('docs/problems.md, docs/audit-log.md and docs/backup.md', async () => {
   });
 });
 
-it('docs/notifications.md, docs/metrics.md and docs/webhooks.md', async () => {
+it('docs/notifications.md, docs/metrics.md, docs/webhooks.md and docs/change-webhooks.md', async () => {
   const { shell } = await startManualSystem({ hosts: 1 });
   const receiver = await startReceiver();
   onTestFinished(() => receiver.close());
@@ -61,4 +61,5 @@ it('docs/notifications.md, docs/metrics.md and docs/webhooks.md', async () => {
   await checkConsoleExamples('docs/notifications.md', shell);
   await checkConsoleExamples('docs/metrics.md', shell);
   await checkConsoleExamples('docs/webhooks.md', shell);
+  await checkConsoleExamples('docs/change-webhooks.md', shell);
 });

@@ -1,4 +1,4 @@
-// The settings page for webhooks: where Skep sends alarms, and whether they are delivered.
+// The settings page for webhooks: where Skep sends alarms and changes, and whether they are delivered.
 import { useState } from 'react';
 import {
   type AlarmKind,
@@ -7,6 +7,7 @@ import {
   RotateWebhookSecretDocument,
   TestWebhookDocument,
   UpdateWebhookDocument,
+  type WebhookChangeKind,
   WebhooksDocument,
   type WebhooksQuery,
 } from '../../generated/documents.ts';
@@ -45,29 +46,53 @@ const alarmLabels: Readonly<Record<AlarmKind, string>> = {
 };
 const allAlarms = Object.keys(alarmLabels) as AlarmKind[];
 
-const AlarmFields = ({
+const changeLabels: Readonly<Record<WebhookChangeKind, string>> = {
+  JOINED: 'A node joined',
+  LEFT: 'A node left',
+  REMOVED: 'A node was removed',
+  ROLE: 'A node was promoted or demoted',
+  AVAILABILITY: 'A node was drained, paused or activated',
+  LABEL: 'A node label changed',
+  TOKEN_ROTATED: 'A join token was rotated',
+};
+
+const KindFields = <Kind extends string>({
+  legend,
+  labels,
   selected,
   onChange,
 }: {
-  selected: readonly AlarmKind[];
-  onChange: (alarmLabels: AlarmKind[]) => void;
+  legend: string;
+  labels: Readonly<Record<Kind, string>>;
+  selected: readonly Kind[];
+  onChange: (kinds: Kind[]) => void;
 }) => (
   <fieldset>
-    <legend>Send when</legend>
+    <legend>{legend}</legend>
     <div className="checks">
-      {allAlarms.map((alarm) => (
+      {(Object.keys(labels) as Kind[]).map((kind) => (
         <Checkbox
-          key={alarm}
-          label={alarmLabels[alarm]}
-          isOn={selected.includes(alarm)}
+          key={kind}
+          label={labels[kind]}
+          isOn={selected.includes(kind)}
           onChange={(isOn) =>
-            onChange(isOn ? [...selected, alarm] : selected.filter((other) => other !== alarm))
+            onChange(isOn ? [...selected, kind] : selected.filter((other) => other !== kind))
           }
         />
       ))}
     </div>
   </fieldset>
 );
+
+const formatKinds = ({ alarms, changes }: Webhook): string =>
+  [
+    alarms.length === allAlarms.length
+      ? 'All alarms'
+      : alarms.length > 0 && `${alarms.length} of ${allAlarms.length} alarms`,
+    changes.length > 0 && `${changes.length} of ${Object.keys(changeLabels).length} changes`,
+  ]
+    .filter(Boolean)
+    .join(', ');
 
 const WebhookSecret = ({ secret }: { secret: string }) => (
   <>
@@ -80,15 +105,22 @@ const CreateWebhookDialog = ({ onClose }: { onClose: () => void }) => {
   const request = useRequest();
   const [name, setName] = useState('');
   const [url, setUrl] = useState('');
-  const [selected, setSelected] = useState<readonly AlarmKind[]>(allAlarms);
+  const [alarms, setAlarms] = useState<readonly AlarmKind[]>(allAlarms);
+  const [changes, setChanges] = useState<readonly WebhookChangeKind[]>([]);
   return (
     <OneTimeResultDialog<string>
       title="Add a webhook"
-      text="Skep posts a signed message to this address when something goes wrong, and when it is over."
+      text="Skep posts a signed message to this address for each alarm, its end, and each change that you select."
       submitLabel="Add the webhook"
       permission="webhook:write"
       run={async (reason) => {
-        const input = { name: name.trim(), url: url.trim(), alarms: [...selected], reason };
+        const input = {
+          name: name.trim(),
+          url: url.trim(),
+          alarms: [...alarms],
+          changes: [...changes],
+          reason,
+        };
         const { secret, operation } = (await request(CreateWebhookDocument, { input })).createWebhook;
         return { result: secret, failure: operation.failure };
       }}
@@ -104,18 +136,25 @@ const CreateWebhookDialog = ({ onClose }: { onClose: () => void }) => {
         onChange={setUrl}
         required
       />
-      <AlarmFields selected={selected} onChange={setSelected} />
+      <KindFields legend="Alarms" labels={alarmLabels} selected={alarms} onChange={setAlarms} />
+      <KindFields legend="Changes" labels={changeLabels} selected={changes} onChange={setChanges} />
     </OneTimeResultDialog>
   );
 };
 
 const EditWebhookDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: () => void }) => {
   const [url, setUrl] = useState(webhook.url ?? '');
-  const [selected, setSelected] = useState<readonly AlarmKind[]>(webhook.alarms);
+  const [alarms, setAlarms] = useState<readonly AlarmKind[]>(webhook.alarms);
+  const [changes, setChanges] = useState<readonly WebhookChangeKind[]>(webhook.changes);
   const action = createAction(
     useRequest(),
     UpdateWebhookDocument,
-    { id: webhook.id, alarms: [...selected], ...(url !== webhook.url && { url: url.trim() }) },
+    {
+      id: webhook.id,
+      alarms: [...alarms],
+      changes: [...changes],
+      ...(url !== webhook.url && { url: url.trim() }),
+    },
     {
       title: 'Change',
       subject: webhook.name,
@@ -124,9 +163,14 @@ const EditWebhookDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: ()
     },
   );
   return (
-    <ActionDialog action={action} isComplete={url.trim() !== '' && selected.length > 0} onClose={onClose}>
+    <ActionDialog
+      action={action}
+      isComplete={url.trim() !== '' && alarms.length + changes.length > 0}
+      onClose={onClose}
+    >
       <TextField label="Address" type="url" value={url} onChange={setUrl} required />
-      <AlarmFields selected={selected} onChange={setSelected} />
+      <KindFields legend="Alarms" labels={alarmLabels} selected={alarms} onChange={setAlarms} />
+      <KindFields legend="Changes" labels={changeLabels} selected={changes} onChange={setChanges} />
     </ActionDialog>
   );
 };
@@ -266,8 +310,7 @@ export default () => {
     { title: 'Sends to', cell: ({ host }) => host, breakpoint: 'm' },
     {
       title: 'When',
-      cell: ({ alarms: selected }) =>
-        selected.length === allAlarms.length ? 'Always' : `${selected.length} of ${allAlarms.length} alarms`,
+      cell: formatKinds,
       breakpoint: 'w',
     },
     { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'w' },
@@ -285,7 +328,7 @@ export default () => {
     <SettingsLayout>
       <Section
         title="Webhooks"
-        text="Messages when something goes wrong"
+        text="Messages about alarms and changes"
         end={
           <Button
             disabledReason={checkPermission('webhook:write')}

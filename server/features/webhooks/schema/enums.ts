@@ -1,6 +1,7 @@
 // GraphQL enums for webhooks.
 import { builder, toEnumValues } from '../../../graphql/builder.ts';
 import { type AlarmKind, alarmKinds, alarms } from '../alarms.ts';
+import { type ChangeKind, changeKinds, changeMessages } from '../change-kinds.ts';
 import type { DeliveryState } from '../delivery.ts';
 import { postErrors } from '../post.ts';
 import type { DisabledReason } from '../webhook.ts';
@@ -13,6 +14,16 @@ export const AlarmKindEnum = builder.enumType('AlarmKind', {
   values: Object.fromEntries(
     alarmKinds.map((kind) => [kind, { description: `${alarms[kind].means} ${formatMessageTypes(kind)}.` }]),
   ) as Record<AlarmKind, { description: string }>,
+});
+
+export const WebhookChangeKindEnum = builder.enumType('WebhookChangeKind', {
+  description: 'A change that a webhook can report, with the type of its message. More values may be added.',
+  values: Object.fromEntries(
+    changeKinds.map((kind) => [
+      kind,
+      { description: `${changeMessages[kind].means} \`${changeMessages[kind].type}\`.` },
+    ]),
+  ) as Record<ChangeKind, { description: string }>,
 });
 
 export const WebhookDisabledReasonEnum = builder.enumType('WebhookDisabledReason', {

@@ -14,7 +14,7 @@ import {
 } from '../actions.ts';
 import { redeliverMutation, testWebhookMutation } from '../send-actions.ts';
 import { WebhookDeliveryRef } from './delivery.ts';
-import { AlarmKindEnum } from './enums.ts';
+import { AlarmKindEnum, WebhookChangeKindEnum } from './enums.ts';
 import { WebhookRef } from './webhook-ref.ts';
 
 const secretPayloadFields = (t: PayloadFields<WebhookSecretResult>) => ({
@@ -33,7 +33,7 @@ const secretPayloadFields = (t: PayloadFields<WebhookSecretResult>) => ({
 
 payloadMutation(createWebhookMutation, {
   description:
-    'Creates a webhook. It reports problems that begin from now on, and the end of existing ones. Codes: NAME_TAKEN, TOO_MANY, NOT_FOUND (a cluster), FORBIDDEN (your key is limited to some clusters, but the webhook is for all or for this machine).',
+    'Creates a webhook. It reports changes and problems from now on, and the end of existing problems. Codes: NAME_TAKEN, TOO_MANY, NOT_FOUND (a cluster), FORBIDDEN (your key is limited to some clusters, but the webhook is for all or for this machine).',
   fields: (t) => ({
     name: t.string({ required: true, description: 'Unique. 1 to 100 characters.' }),
     url: t.string({
@@ -41,7 +41,11 @@ payloadMutation(createWebhookMutation, {
       description:
         'An HTTPS URL without a user name. Plain HTTP only to this machine (127.0.0.1, [::1], localhost), and only if you can see all clusters. Link-local addresses require SKEP_WEBHOOK_LINK_LOCAL.',
     }),
-    alarms: t.field({ type: [AlarmKindEnum], required: true }),
+    alarms: t.field({ type: [AlarmKindEnum], description: 'Required, unless `changes` is set.' }),
+    changes: t.field({
+      type: [WebhookChangeKindEnum],
+      description: 'Changes to report, in order and with their actor and reason. Default: none.',
+    }),
     clusters: t.idList({ description: 'Cluster ids. Null: all clusters, and alarms that belong to none.' }),
   }),
   payload: secretPayloadFields,
@@ -55,6 +59,10 @@ operationMutation(updateWebhookMutation, {
     name: t.string(),
     url: t.string({ description: 'As in createWebhook.' }),
     alarms: t.field({ type: [AlarmKindEnum] }),
+    changes: t.field({
+      type: [WebhookChangeKindEnum],
+      description: 'Replaces the list. At least one alarm or change must remain.',
+    }),
     clusters: t.idList({ description: 'Cluster ids.' }),
     allClusters: t.boolean({
       description: 'Report all clusters, and alarms that belong to none. Not with `clusters`. Default false.',

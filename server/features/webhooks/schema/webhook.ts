@@ -4,7 +4,12 @@ import type { Context } from '../../../graphql/context.ts';
 import { paginateByKeyset } from '../../../graphql/pagination.ts';
 import type { Delivery, DeliveryState } from '../delivery.ts';
 import { WebhookDeliveryRef } from './delivery.ts';
-import { AlarmKindEnum, WebhookDeliveryStateEnum, WebhookDisabledReasonEnum } from './enums.ts';
+import {
+  AlarmKindEnum,
+  WebhookChangeKindEnum,
+  WebhookDeliveryStateEnum,
+  WebhookDisabledReasonEnum,
+} from './enums.ts';
 import { WebhookRef } from './webhook-ref.ts';
 
 export const WebhookDeliveryConnection = builder.connectionObject({
@@ -27,7 +32,8 @@ export const listDeliveries = (
   );
 
 WebhookRef.implement({
-  description: 'Posts signed alarms to an HTTPS address. Its secret is shown once, when you create it.',
+  description:
+    'Posts signed alarms and changes to an HTTPS address. Its secret is shown once, when you create it.',
   fields: (t) => ({
     id: t.exposeID('id'),
     name: t.exposeString('name', { description: 'Unique.' }),
@@ -38,6 +44,7 @@ WebhookRef.implement({
     }),
     host: t.exposeString('host', { description: 'Host of the URL. Logs and audit records show only this.' }),
     alarms: t.expose('alarms', { type: [AlarmKindEnum] }),
+    changes: t.expose('changes', { type: [WebhookChangeKindEnum] }),
     clusters: t.exposeIDList('clusters', {
       nullable: true,
       description: 'Cluster ids. Null: all clusters, and alarms that belong to none.',

@@ -320,6 +320,7 @@ export const createClusterPublisher = ({
       });
     await recordTokenRotations(
       tx.$sql,
+      emit,
       before,
       observation.swarm,
       (change) =>

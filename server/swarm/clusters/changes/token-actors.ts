@@ -1,9 +1,26 @@
-// Stores who rotated each join token last, and reads who rotated and who revealed it.
-import { type Actor, externalActor } from '../../../audit/actor.ts';
+// Records each rotation of a join token with its actor, and reads who rotated and who revealed it.
+import { redactText } from '../../../../shared/redact.ts';
+import { withoutParentId } from '../../../../shared/step-reason.ts';
+import type { Actor } from '../../../audit/actor.ts';
 import type { PreparedRead, PreparedWrite } from '../../../platform/database/prepared-sql.ts';
-import type { Change } from '../../../platform/events/event.ts';
+import type { Change, Emit } from '../../../platform/events/event.ts';
 import { type Cluster, type TokenRole, tokenRoles } from '../cluster.ts';
 import type { SwarmObservation } from '../observe/observation.ts';
+import { type Cause, externalCause } from './history-entry.ts';
+
+/** The content of a JOIN_TOKEN event. `lastEntryId` places it among the entries of the nodes' history. */
+export type TokenRotation = { role: TokenRole; clusterName: string; cause: Cause; lastEntryId: number };
+
+const readCause = async (sql: PreparedRead, operationId: string | null): Promise<Cause> => {
+  if (operationId === null) return externalCause;
+  const [row] = await sql.all<{ actorJson: string; action: string; reason: string | null }>(
+    'SELECT "actorJson", "action", "reason" FROM "Operation" WHERE "id" = ?',
+    [operationId],
+  );
+  if (!row) return externalCause;
+  const reason = withoutParentId(row.reason && redactText(row.reason));
+  return { actor: JSON.parse(row.actorJson), action: row.action, reason, operationId };
+};
 
 const toSettingKey = (clusterId: string, role: TokenRole): string =>
   `joinToken.rotatedBy.${clusterId}.${role}`;
@@ -15,7 +32,8 @@ const toSettingKey = (clusterId: string, role: TokenRole): string =>
  */
 export const recordTokenRotations = async (
   sql: PreparedWrite,
-  { id, swarm: before }: Cluster,
+  emit: Emit,
+  { id, name: clusterName, swarm: before }: Cluster,
   after: SwarmObservation,
   findOperation: (change: Change) => string | null,
 ): Promise<void> => {
@@ -26,14 +44,23 @@ export const recordTokenRotations = async (
       old: before.tokens[role],
       new: after.tokens[role],
     });
-    const [operation] = await sql.all<{ actorJson: string }>(
-      'SELECT "actorJson" FROM "Operation" WHERE "id" = ?',
-      [operationId],
-    );
+    const cause = await readCause(sql, operationId);
     sql.run(
       'INSERT INTO "Setting" ("key", "value") VALUES (?, ?) ON CONFLICT ("key") DO UPDATE SET "value" = "excluded"."value"',
-      [toSettingKey(id, role), operation?.actorJson ?? JSON.stringify(externalActor)],
+      [toSettingKey(id, role), JSON.stringify(cause.actor)],
     );
+    const [last] = await sql.all<{ id: number }>('SELECT "id" FROM "NodeChange" ORDER BY "id" DESC LIMIT 1');
+    const rotation: TokenRotation = { role, clusterName, cause, lastEntryId: last?.id ?? 0 };
+    await emit({
+      topic: 'JOIN_TOKEN',
+      kind: 'ADDED',
+      clusterId: id,
+      subjectId: id,
+      before: null,
+      after: rotation,
+      changes: [],
+      operationId,
+    });
   }
 };
 

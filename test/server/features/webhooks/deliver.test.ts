@@ -15,6 +15,7 @@ const startDeliver = (due: () => Promise<object[]>, post: Post, changes: object[
     id: 'w',
     url: 'https://x',
     secrets: [{ text: generateWebhookSecret(), until: null }],
+    changes: [],
     disabled: null,
     clusters: null,
   };

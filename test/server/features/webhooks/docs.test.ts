@@ -12,6 +12,7 @@ import { readLog, reservePort } from '../../../../lab/processes.ts';
 import { openCertificate } from '../../../../server/api/certificate.ts';
 import { readConfig } from '../../../../server/config/config.ts';
 import { alarmKinds, alarms } from '../../../../server/features/webhooks/alarms.ts';
+import { changeKinds, changeMessages } from '../../../../server/features/webhooks/change-kinds.ts';
 import { buildWebhookHeaders } from '../../../../server/features/webhooks/deliver.ts';
 import { postgresLacks } from '../../../support/database.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -31,6 +32,16 @@ it('the page lists the alarms; otherwise run: npm run docs', async () => {
   const table = `| alarm | meaning | messages |\n| --- | --- | --- |\n${rows.join('')}`;
   await expect(replaceTable(read('webhooks.md'), 'alarms', table)).toMatchFileSnapshot(
     '../../../../docs/webhooks.md',
+  );
+});
+
+it('the page about changes lists them; otherwise run: npm run docs', async () => {
+  const rows = changeKinds.map(
+    (kind) => `| \`${kind}\` | ${changeMessages[kind].means} | \`${changeMessages[kind].type}\` |\n`,
+  );
+  const table = `| change | meaning | message |\n| --- | --- | --- |\n${rows.join('')}`;
+  await expect(replaceTable(read('change-webhooks.md'), 'changes', table)).toMatchFileSnapshot(
+    '../../../../docs/change-webhooks.md',
   );
 });
 

@@ -1,7 +1,8 @@
 // Wherever the server is killed between an event and its delivery, the alarm arrives with one id and is
 // recorded.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
+import { changeNode, listNodes } from '../../../support/docker.ts';
 import { restartKilledServer } from '../../../support/kill-at-failpoint.ts';
 import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform } from '../../../support/perform.ts';
@@ -90,6 +91,25 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
       ['webhook.alarmWritten', 'webhook.beforeSend'],
     ),
   )('a server that is killed at %s delivers it with the same id', killedAt);
+
+  it.each(['webhook.eventsRead', 'webhook.answered'])(
+    'a server that is killed at %s delivers a change with one id',
+    async (place) => {
+      const log = await startReceiver();
+      onTestFinished(log.close);
+      const perform = createPerform(system.server.url, system.server.adminKey);
+      const { webhook } = (await perform('createWebhook', { name: place, url: log.url, changes: ['LABEL'] })).payload;
+      const { host } = at(system.members, 0);
+      const { ID } = at(await listNodes(host), 0);
+      const setLabel = (value: string) => changeNode(host, ID, () => ({ Labels: { killed: value } }));
+      await killAndRestart(place, () => setLabel(place));
+      await setLabel('over');
+      await log.waitFor('node.label_changed', ({ change }) => change.new === 'over');
+      const messages = new Map(log.received.map(({ id, body }) => [id, body.data.change.new]));
+      expect([...messages.values()]).toEqual([place, 'over']);
+      await perform('deleteWebhook', { id: webhook.id });
+    },
+  );
 
   // A node that is down is found again in the cluster's state, but a failed operation only in the events.
   it('an alarm is still delivered if only its event was stored', async () => {
