@@ -103,6 +103,7 @@ export async function startAgent({
       lastRead,
       serviceRules,
       update: createUpdateAgent(config),
+      clock,
     }),
     allow: config.allow,
     traced: engineTrace.trace,

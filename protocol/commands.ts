@@ -169,8 +169,14 @@ export const commands = {
   ),
   /** A host with another node id refuses with NOT_IN_SWARM. */
   LeaveSwarm: defineCommand('effect', 'membership', { nodeId: stringSchema, force: booleanSchema }),
-  /** `known` is the `state` of an earlier result. If the agent still has that list, it sends only the changed nodes. */
-  ReadCluster: defineCommand('read', 'reads', { known: optionalStringSchema }),
+  /**
+   * `known` is the `state` of an earlier result. If the agent still has that list, it sends only the changed nodes.
+   * `withNodeEvents` is no command of its own, which the allow lists of existing hosts would lack.
+   */
+  ReadCluster: defineCommand('read', 'reads', {
+    known: optionalStringSchema,
+    withNodeEvents: z.nullish(booleanSchema),
+  }),
   ReadConfigData: defineCommand('read', 'swarm-secrets', { id: stringSchema }),
   ReadConfigs: defineCommand('read', 'swarm-secrets', { withoutServices }),
   /** Counts the host’s containers, and finds out why the `endedTasks` ended. */

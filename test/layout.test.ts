@@ -67,6 +67,7 @@ const inRealTime = [
   'agent/engine/engine-trace.ts',
   'agent/engine/engine.ts',
   'agent/commands/membership.ts',
+  'agent/commands/node-events.ts',
   'agent/commands/probes.ts',
   'agent/commands/data-path.ts',
   'agent/commands/journal.ts',

@@ -2,6 +2,7 @@
 
 import type { CommandBody, CommandBodyOf, CommandName } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
+import { type Clock, createClock } from '../../shared/clock.ts';
 import type { Engine } from '../engine/engine.ts';
 import { createNodeCache, type NodeCache } from '../engine/node-cache.ts';
 import { createServiceCache } from '../engine/service-cache.ts';
@@ -16,6 +17,7 @@ import { readLocalResources } from './local-resources.ts';
 import { createLogSizeReader } from './log-sizes.ts';
 import { initSwarm, joinSwarm, leaveSwarm, recoverSwarm, unlockSwarm } from './membership.ts';
 import { createNetwork, readNetworks, removeNetwork } from './networks.ts';
+import { readNodeEvents } from './node-events.ts';
 import { readTasks, removeNode, updateNode } from './nodes.ts';
 import { createProbeListener } from './probe-listen.ts';
 import { answerProbes, probePorts } from './probes.ts';
@@ -69,12 +71,14 @@ export function createExecute({
   update = async () => {
     throw new CommandFailure('FAILED', 'ENGINE_ERROR', 'this agent has no program of its own');
   },
+  clock = createClock(),
 }: {
   engine: Engine;
   hostRoot?: string;
   lastRead?: NodeCache;
   serviceRules?: ServiceRules;
   update?: UpdateAgent;
+  clock?: Clock;
 }): Execute {
   const listener = createProbeListener();
   const readDiskOnce = createDiskReader(engine);
@@ -82,10 +86,13 @@ export function createExecute({
   const lastServices = createServiceCache();
   const readClusterChanges = async ({
     known = null,
+    withNodeEvents,
   }: CommandBodyOf<'ReadCluster'>): Promise<Required<ResultOf<'ReadCluster'>>> => {
     const { nodes, ...cluster } = await readCluster(engine);
     lastRead.replaceAll(nodes);
-    return { ...cluster, ...diffNodes(nodes, known) };
+    const nodeChanges = diffNodes(nodes, known);
+    const nodeEvents = withNodeEvents ? await readNodeEvents(engine, clock.now()) : null;
+    return { ...cluster, ...nodeChanges, nodeEvents };
   };
   const executors: Executors = {
     AnswerProbes: (body) => answerProbes(listener, body),

@@ -149,6 +149,9 @@ export function createEngine({
     /** One JSON object per line, in arbitrary chunks, until `signal` aborts or the engine stops. */
     swarmEvents: (signal: AbortSignal): Promise<IncomingMessage> =>
       stream((docker) => docker.getEvents({ filters: eventFilters }), readMs, signal),
+    /** Like `swarmEvents`, but the buffered events of all types. The stream ends unless `until` is in the future. */
+    pastEvents: (until: Date, signal: AbortSignal): Promise<IncomingMessage> =>
+      stream((docker) => docker.getEvents({ since: 1, until: until.getTime() / 1_000 }), readMs, signal),
 
     swarm: () => json((docker) => docker.swarmInspect(), schemas.swarmSchema, clusterRead),
     /** Returns the id of the new node. */

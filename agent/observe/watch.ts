@@ -1,7 +1,6 @@
 // Follows the engine's swarm events. Events are lossy and only hints, so the node of each one is read
 // immediately.
 
-import type { Readable } from 'node:stream';
 import type { ContainerEvent, RequestInput } from '../../protocol/messages.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { parseJson } from '../../shared/json.ts';
@@ -9,6 +8,7 @@ import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
 import { eventSchema } from '../engine/engine-schemas.ts';
 import type { NodeCache } from '../engine/node-cache.ts';
+import { readLines } from '../engine/read-lines.ts';
 import type { Log } from '../log.ts';
 import { toContainerEvent } from './task-container.ts';
 
@@ -19,7 +19,6 @@ const retryMs = 1000;
 const batchMs = 50;
 /** If a node is not read within this time, the server gets only a hint and reads the node itself. */
 const readTimeoutMs = 50;
-const maxLineLength = 1024 * 1024;
 /** When more nodes change at once, as when a rack fails, it is cheaper for the server to list them. */
 const maxConcurrentReads = 8;
 
@@ -156,16 +155,4 @@ export async function watchEvents({
     await clock.delay(retryMs, signal);
   }
   clearTimeout(timer);
-}
-
-// Chunks can end anywhere, even inside a character.
-async function* readLines(stream: Readable): AsyncGenerator<string> {
-  stream.setEncoding('utf8');
-  let rest = '';
-  for await (const chunk of stream) {
-    const lines = `${rest}${chunk}`.split('\n');
-    rest = lines.pop() ?? '';
-    if (rest.length > maxLineLength) throw new Error('an event without an end');
-    yield* lines;
-  }
 }

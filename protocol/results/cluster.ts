@@ -2,6 +2,22 @@
 import * as z from 'zod/mini';
 import { dockerObject, strings } from './common.ts';
 
+/** One event of GET /events. `timeNano` of an update equals the `UpdatedAt` that it gave the node. */
+const nodeEventSchema = z.object({
+  nodeId: z.string(),
+  action: z.string(),
+  attributes: z.record(z.string(), z.string()),
+  timeNano: z.string().check(z.regex(/^\d{1,19}$/)),
+});
+export type NodeEvent = z.infer<typeof nodeEventSchema>;
+
+/** `events` has the order of the engine's buffer. `isFull` means that the engine may have dropped older ones. */
+const eventBufferSchema = z.object({
+  events: z.array(nodeEventSchema).check(z.maxLength(10_000)),
+  isFull: z.boolean(),
+});
+export type NodeEventBuffer = z.infer<typeof eventBufferSchema>;
+
 /** Digests are SHA-256 in hex. */
 export const readClusterResult = z.object({
   /** GET /swarm without the join tokens. */
@@ -17,6 +33,8 @@ export const readClusterResult = z.object({
   since: z.nullish(z.string()),
   /** The ids of the nodes that were removed after `since`. */
   gone: z.optional(strings),
+  /** The engine's buffered events. Null unless requested and readable. Agents up to 0.3.0 omit them. */
+  nodeEvents: z.nullish(eventBufferSchema),
 });
 
 /** The token is secret, so this result is never logged or journaled. */

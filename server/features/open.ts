@@ -142,7 +142,18 @@ export const openFeatures = async ({
     watch: watchAlarms,
     stop: stopAlarms,
     ...webhooks
-  } = await openWebhooks({ db, events, audit, identity, clusters, nodeHistory: swarm.nodeHistory, settings: config, createSendToChannel, clock, log });
+  } = await openWebhooks({
+    db,
+    events,
+    audit,
+    identity,
+    clusters,
+    nodeHistory: swarm.nodeHistory,
+    settings: config,
+    createSendToChannel,
+    clock,
+    log,
+  });
   const repositories = await openRepositories({
     settings: config,
     clusters,

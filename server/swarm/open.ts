@@ -8,6 +8,7 @@ import { createIsOwnHost } from '../hosts/own-host.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { Seal } from '../platform/seal.ts';
 import { createApprovalStore } from './approvals/store.ts';
+import { createGapRecovery } from './clusters/changes/gap-recovery.ts';
 import { startMembershipBackfill } from './clusters/changes/past-joins.ts';
 import { createClusterPublisher } from './clusters/changes/publish.ts';
 import type { ClusterDeps } from './clusters/deps.ts';
@@ -94,7 +95,13 @@ export const openSwarm = async ({
   const reconnects = createReconnects({ hosts, agentConnections, isTakeover, clock });
   const managers = createManagers({ hosts, agentConnections, reconnects });
   const listCluster = createListCluster({ commands, agentConnections });
-  const publish = createClusterPublisher({ clusters, hosts, audit, clock });
+  const gapRecovery = createGapRecovery({
+    hosts,
+    audit,
+    onRecorded: (findings): Promise<void> => outages.noteGapFindings(findings),
+    clock,
+  });
+  const publish = createClusterPublisher({ clusters, hosts, audit, gapRecovery, clock });
   const recordReadError = createRecordReadError({ clusters, clock, log });
   const read = createClusterReader({ clusters, managers, listCluster, publish, recordReadError, clock });
   trackMemberships({ hosts, clusters, log });

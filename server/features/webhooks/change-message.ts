@@ -8,7 +8,17 @@ import { messageVersion } from './message.ts';
 /** An entry of the nodes' history, or the rotation of a join token in the same form. */
 export type ReportedChange = Pick<
   HistoryEntry,
-  'at' | 'clusterId' | 'hostId' | 'labelKey' | 'old' | 'new' | 'actor' | 'reason' | 'action' | 'operationId' | 'summary'
+  | 'at'
+  | 'clusterId'
+  | 'hostId'
+  | 'labelKey'
+  | 'old'
+  | 'new'
+  | 'actor'
+  | 'reason'
+  | 'action'
+  | 'operationId'
+  | 'summary'
 > & {
   id: number | string;
   kind: ChangeKind;

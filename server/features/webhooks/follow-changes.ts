@@ -69,7 +69,8 @@ export const createChangeFollower = async ({
         const clusterName = clusters.find(change.clusterId)?.name ?? null;
         const message = formatChangeMessage(change, { clusterName, consoleUrl, now: clock.now() });
         for (const webhook of receivers)
-          if (isSubscribedTo(webhook, change.kind, change.clusterId)) await deliveries.addFor(tx, webhook.id, message);
+          if (isSubscribedTo(webhook, change.kind, change.clusterId))
+            await deliveries.addFor(tx, webhook.id, message);
       }
       await writeSetting(tx, positionKey, JSON.stringify(next));
     });

@@ -59,7 +59,18 @@ export const openWebhooks = async ({
     clock,
     log,
   });
-  const changeFollower = await createChangeFollower({ db, events, clusters, nodeHistory, webhooks, deliveries, deliver, consoleUrl, clock, log });
+  const changeFollower = await createChangeFollower({
+    db,
+    events,
+    clusters,
+    nodeHistory,
+    webhooks,
+    deliveries,
+    deliver,
+    consoleUrl,
+    clock,
+    log,
+  });
   let alarmWatcher: AlarmWatcher | null = null;
   return {
     webhooks,
@@ -85,6 +96,7 @@ export const openWebhooks = async ({
       });
     },
     /** Resolves when the watchers and the sender have stopped. */
-    stop: async (): Promise<void> => void (await Promise.all([alarmWatcher?.stop(), changeFollower.stop(), deliver.stop()])),
+    stop: async (): Promise<void> =>
+      void (await Promise.all([alarmWatcher?.stop(), changeFollower.stop(), deliver.stop()])),
   };
 };

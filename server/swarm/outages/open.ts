@@ -4,8 +4,10 @@ import type { Host } from '../../hosts/host.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { readSetting, writeSetting } from '../../platform/database/metadata.ts';
 import { createLoop } from '../../platform/loop.ts';
+import type { GapFindings } from '../clusters/changes/gap-recovery.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getLatest } from './period.ts';
+import { createEventRecovery } from './recover-from-events.ts';
 import { createPeriodStore } from './store.ts';
 import { createAbsenceTracker } from './track-absences.ts';
 import { createGapTracker } from './track-gaps.ts';
@@ -47,6 +49,8 @@ export const openOutages = async ({
   const gaps = await createGapTracker({ ...deps, store, lastAliveAt, isAwaited });
   const outages = await createOutageTracker({ ...deps, store, absences, gaps, isAwaited });
 
+  const recoverFromEvents = createEventRecovery({ ...deps, store, gaps, absences });
+
   const storeAlive = async (at: Date): Promise<void> => {
     if (clusters.list().length > 0) await db.write((tx) => writeSetting(tx, lastAliveKey, at.toISOString()));
   };
@@ -69,7 +73,8 @@ export const openOutages = async ({
   };
 
   return {
-    gaps,
+    /** Call it once the first read after a gap is stored. Never rejects. */
+    noteGapFindings: (findings: GapFindings): Promise<void> => recoverFromEvents(findings).catch(logError),
     /** Call it after each report of an agent is stored. */
     noteReport: (hostId: string): void => {
       absences.noteReport(hostId);

@@ -124,6 +124,23 @@ describeContract('events', (lab) => {
     afterRestart.close();
   });
 
+  test('ends after the retained events if `until` has passed, and dates an update as the node does', async () => {
+    const manager = lab.member(1);
+    const id = await getNodeId(lab.member(3));
+    await updateNodeSpec(manager, id, { Availability: 'drain' });
+    const { UpdatedAt } = await manager.api.node(id);
+    const [, seconds = '', fraction = ''] = /^(.*?)(?:\.(\d+))?Z$/.exec(UpdatedAt) ?? [];
+    const time = `${Date.parse(`${seconds}Z`) / 1_000}.${fraction.padEnd(9, '0')}`;
+    await until(async () => {
+      const past = await manager.api.watchNodes(`since=1&until=${time}`);
+      await until(() => expect(past.isEnded()).toBe(true));
+      expect(past.events.map(({ timeNano }) => timeNano)).toContain(time.replace('.', ''));
+      expect(attributesOf(past, id)).toContainEqual(
+        expect.objectContaining({ 'availability.old': 'pause', 'availability.new': 'drain' }),
+      );
+    });
+  });
+
   test('reports a removal', async () => {
     const manager = lab.member(1);
     const id = await getNodeId(lab.member(3));

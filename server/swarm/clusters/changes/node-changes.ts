@@ -13,7 +13,9 @@ import {
 import { parseJoinedAt } from './removed-nodes.ts';
 
 export type AttributedChange = Pick<NewEntry, 'change' | 'cause' | 'details'>;
-type Subject = { clusterId: string; node: ObservedNode; at: Date };
+type Subject<Node = ObservedNode> = { clusterId: string; node: Node; at: Date };
+/** What an entry says about its node. */
+export type NodeIdentity = Pick<ObservedNode, 'id' | 'hostname' | 'hostId' | 'version'>;
 type HostLookup = Pick<Hosts, 'find' | 'findByMember'>;
 
 export const pickUserFields = ({
@@ -31,7 +33,7 @@ export const describeJoin = (
 export const recordNodeChanges = (
   sql: PreparedWrite,
   hosts: HostLookup,
-  { clusterId, node, at }: Subject,
+  { clusterId, node, at }: Subject<NodeIdentity>,
   changes: readonly AttributedChange[],
 ): void => {
   if (changes.length === 0) return;

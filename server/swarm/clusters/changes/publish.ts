@@ -27,6 +27,7 @@ import {
   isUserChange,
   type NodeDifference,
 } from './compare.ts';
+import { type GapRecovery, omitMissedChanges } from './gap-recovery.ts';
 import { externalCause } from './history-entry.ts';
 import {
   type AttributedChange,
@@ -96,8 +97,11 @@ export const createClusterPublisher = ({
   clusters,
   hosts,
   audit,
+  gapRecovery,
   clock,
-}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'audit' | 'clock'>): ClusterPublisher => {
+}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'audit' | 'clock'> & {
+  gapRecovery: GapRecovery;
+}): ClusterPublisher => {
   const findHostId = (nodeId: string): string | null => hosts.findByMember(nodeId)?.id ?? null;
 
   /**
@@ -185,6 +189,7 @@ export const createClusterPublisher = ({
     await clusters.change(clusterId, (before, tx, emit) =>
       apply(before, tx, emit, { observation, began, ended, hostId }),
     );
+    await gapRecovery.finish(observation);
   };
 
   const canPublishNodes: ClusterPublisher['canPublishNodes'] = (clusterId, nodes) => {
@@ -274,13 +279,18 @@ export const createClusterPublisher = ({
     const { nodes, differences } = compareNodes(before.nodes, observation.nodes, isOld, acceptsOlder);
     const attribution = await loadAttribution(tx, before.id, before.observedAt, snapshot);
     const interval = { observedBetween: { from: before.observedAt, to: ended } };
+    const missed = acceptsOlder ? null : await gapRecovery.record(tx, emit, before, nodes, snapshot);
 
     for (const difference of differences) {
       if (difference.kind === 'ADDED' && !isFirstRead && awaitsJoinReport(difference.after, attribution)) {
         nodes.delete(difference.after.id);
         continue;
       }
-      const nodeAttribution = attributeNode(difference, attribution, before);
+      const nodeAttribution = omitMissedChanges(
+        attributeNode(difference, attribution, before),
+        difference,
+        missed,
+      );
       if (difference.kind === 'ADDED')
         nodes.set(difference.after.id, {
           ...difference.after,

@@ -76,7 +76,7 @@ export const createSplitWatcher = ({
 
   /** Returns null unless the engine is, or follows, a leader that has a majority. */
   const readView = async (cluster: Cluster, host: Host): Promise<RaftView | null> => {
-    const { swarm, nodes } = await listCluster(host.id, responseTimeoutMs);
+    const { swarm, nodes } = await listCluster(host.id, { timeoutMs: responseTimeoutMs });
     const group = nodes.filter(({ managerStatus }) => managerStatus !== null);
     const leader = group.find((node) => node.managerStatus?.leader && isReachable(node));
     if (swarm.id !== cluster.id || !leader || getCurrentQuorum(group).tolerates < 0) return null;

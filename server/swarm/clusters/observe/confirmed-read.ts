@@ -41,7 +41,9 @@ export const createConfirmedRead = ({
   read: ClusterReader;
 }): ConfirmedRead => {
   const listNodes = async (host: Host, clusterId: string): Promise<readonly NodeObservation[] | null> => {
-    const observation = await listCluster(host.id, secondManagerTimeoutMs).catch(ignoreFailure);
+    const observation = await listCluster(host.id, { timeoutMs: secondManagerTimeoutMs }).catch(
+      ignoreFailure,
+    );
     return observation?.swarm.id === clusterId ? observation.nodes : null;
   };
 

@@ -3,6 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import type { NodeEventBuffer } from '../../../../protocol/results/cluster.ts';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import { redactFields } from '../../../../shared/redact.ts';
 import { optional } from '../../../operations/input.ts';
@@ -172,7 +173,12 @@ export type SwarmObservation = ReturnType<typeof toSwarmObservation>;
 /** Parses the response of GET /nodes/{id}. */
 export const nodeObservationSchema = engineNodeSchema.transform(toNodeObservation);
 
-export type Observation = { swarm: SwarmObservation; nodes: readonly NodeObservation[] };
+export type Observation = {
+  swarm: SwarmObservation;
+  nodes: readonly NodeObservation[];
+  /** The events that the engine still has. They are only read after a gap. */
+  nodeEvents?: NodeEventBuffer;
+};
 
 /**
  * `state` identifies this list to the agent, which then sends only the changes. If it is null, the agent
@@ -197,6 +203,7 @@ export const parseObservation = (
   const cached = since && before?.state === since ? before.nodes : [];
   return {
     state: agentState,
+    ...(result.nodeEvents && { nodeEvents: result.nodeEvents }),
     swarm: toSwarmObservation(engineSwarmSchema.parse(result.swarm), result),
     nodes:
       replacedIds.size === 0

@@ -8,7 +8,10 @@ import { type ListedCluster, type Observation, parseObservation } from './observ
  * Starts a new read.
  * @throws Failure HOST_OFFLINE, ENGINE_TIMEOUT, or the engine's error.
  */
-export type ListCluster = (hostId: string, timeoutMs?: number) => Promise<Observation>;
+export type ListCluster = (
+  hostId: string,
+  options?: { timeoutMs?: number; withNodeEvents?: boolean },
+) => Promise<Observation>;
 
 export const createListCluster = ({
   commands,
@@ -19,9 +22,13 @@ export const createListCluster = ({
 }): ListCluster => {
   const last = new Map<string, ListedCluster>();
   agentConnections.onClose((hostId) => void last.delete(hostId));
-  return async (hostId, timeoutMs) => {
+  return async (hostId, { timeoutMs, withNodeEvents } = {}) => {
     const before = last.get(hostId) ?? null;
-    const body = { kind: 'ReadCluster', known: before?.state ?? null } as const;
+    const body = {
+      kind: 'ReadCluster',
+      known: before?.state ?? null,
+      ...(withNodeEvents && { withNodeEvents }),
+    } as const;
     const listed = parseObservation(await commands.read(hostId, body, timeoutMs), before);
     last.set(hostId, listed);
     return listed;

@@ -44,7 +44,8 @@ export const createClusterReader = ({
   let paused = false;
 
   const readThrough = async (cluster: Cluster, host: Host): Promise<HostObservation> => {
-    const observation = await listCluster(host.id);
+    const isAfterGap = cluster.swarm !== null && cluster.readError !== null;
+    const observation = await listCluster(host.id, { withNodeEvents: isAfterGap });
     if (observation.swarm.id !== cluster.id)
       throw new Failure('NOT_MANAGER', `${host.name} is now in another cluster`);
     return { ...observation, hostId: host.id };

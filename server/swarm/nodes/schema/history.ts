@@ -57,7 +57,7 @@ const NodeHistoryEntryRef = builder.objectRef<HistoryEntry>('NodeHistoryEntry').
     at: t.expose('at', {
       type: 'DateTime',
       description:
-        'When Skep saw the change. For a node that joined before Skep knew its cluster, when it joined.',
+        'When Skep saw the change. For a node that joined before Skep knew its cluster, when it joined. For a change during a gap, Docker’s time if it still had the event.',
     }),
     kind: t.expose('kind', { type: NodeHistoryKindEnum }),
     clusterId: t.exposeID('clusterId'),

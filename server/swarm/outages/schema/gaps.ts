@@ -32,7 +32,8 @@ const GapRef = builder.objectRef<ObservationGap>('ObservationGap').implement({
         'Skep read Docker’s events from this time to the end of the gap afterwards. Null if it read none.',
     }),
     isRecovered: t.boolean({
-      description: 'Whether Skep read Docker’s events of the whole gap afterwards.',
+      description:
+        'Whether Skep read Docker’s events of the whole gap afterwards, and each said what changed. Those of labels do not.',
       resolve: isRecovered,
     }),
     summary: t.string({

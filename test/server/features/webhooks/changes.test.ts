@@ -84,17 +84,23 @@ describe('webhooks for changes, on simulated engines', () => {
     const { host } = at(system.members, 0);
     const { Version, Spec } = await callDocker<Record<string, any>>(host, 'GET', '/swarm');
     await callDocker(host, 'POST', `/swarm/update?version=${Version.Index}&rotateWorkerToken=true`, Spec);
-    const external = await receiver.waitFor('join_token.rotated', ({ change }) => change.tokenRole === 'WORKER');
+    const external = await receiver.waitFor(
+      'join_token.rotated',
+      ({ change }) => change.tokenRole === 'WORKER',
+    );
     expect(external.body.data.change).toMatchObject({ actor: { kind: 'EXTERNAL' }, operationId: null });
     expect(ours.text + external.text).not.toMatch(/SWMTKN|[\da-f]{64}/);
   });
 
   it('sends nothing to a webhook that names only alarms or other changes, and keeps a key to its clusters', async () => {
-    const { id: pager } = (await succeed('createWebhook', { name: 'pager', url: receiver.url, alarms: ['CLUSTER_SPLIT'] }))
-      .payload.webhook;
-    const { id: roles } = (await succeed('createWebhook', { name: 'roles', url: receiver.url, changes: ['ROLE'] }))
-      .payload.webhook;
-    const { key } = (await succeed('createApiKey', { name: 'team', role: 'ADMIN', clusters: [cluster] })).payload;
+    const { id: pager } = (
+      await succeed('createWebhook', { name: 'pager', url: receiver.url, alarms: ['CLUSTER_SPLIT'] })
+    ).payload.webhook;
+    const { id: roles } = (
+      await succeed('createWebhook', { name: 'roles', url: receiver.url, changes: ['ROLE'] })
+    ).payload.webhook;
+    const { key } = (await succeed('createApiKey', { name: 'team', role: 'ADMIN', clusters: [cluster] }))
+      .payload;
     const input = { name: 'all', url: 'https://127.0.0.1:9/', changes };
     expect(await createPerform(system.server.url, key)('createWebhook', input)).toMatchObject({
       failure: { code: 'FORBIDDEN' },
@@ -153,7 +159,9 @@ describe('webhooks for changes, on simulated engines', () => {
     await receiver.waitFor('node.role_changed');
     const messages = new Map(receiver.received.map(({ id, body }) => [id, body.data.change]));
     const sent = [...messages].flatMap(([id, { tokenRole: _, ...entry }]) => (known.has(id) ? [] : [entry]));
-    const { nodeHistory } = await system.graphql(`{ nodeHistory(first: ${sent.length}) { edges { node { ${entryFields} } } } }`);
+    const { nodeHistory } = await system.graphql(
+      `{ nodeHistory(first: ${sent.length}) { edges { node { ${entryFields} } } } }`,
+    );
     const entries = nodeHistory.edges.map(({ node }: any) => node);
     expect(sent).toEqual(entries.toSorted((a: any, b: any) => a.id - b.id));
   });

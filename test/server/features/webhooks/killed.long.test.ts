@@ -98,7 +98,8 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
       const log = await startReceiver();
       onTestFinished(log.close);
       const perform = createPerform(system.server.url, system.server.adminKey);
-      const { webhook } = (await perform('createWebhook', { name: place, url: log.url, changes: ['LABEL'] })).payload;
+      const { webhook } = (await perform('createWebhook', { name: place, url: log.url, changes: ['LABEL'] }))
+        .payload;
       const { host } = at(system.members, 0);
       const { ID } = at(await listNodes(host), 0);
       const setLabel = (value: string) => changeNode(host, ID, () => ({ Labels: { killed: value } }));
