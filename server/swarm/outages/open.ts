@@ -49,7 +49,7 @@ export const openOutages = async ({
   const gaps = await createGapTracker({ ...deps, store, lastAliveAt, isAwaited });
   const outages = await createOutageTracker({ ...deps, store, absences, gaps, isAwaited });
 
-  const recoverFromEvents = createEventRecovery({ ...deps, store, gaps, absences });
+  const eventRecovery = createEventRecovery({ ...deps, store, gaps, absences });
 
   const storeAlive = async (at: Date): Promise<void> => {
     if (clusters.list().length > 0) await db.write((tx) => writeSetting(tx, lastAliveKey, at.toISOString()));
@@ -74,10 +74,12 @@ export const openOutages = async ({
 
   return {
     /** Call it once the first read after a gap is stored. Never rejects. */
-    noteGapFindings: (findings: GapFindings): Promise<void> => recoverFromEvents(findings).catch(logError),
+    noteGapFindings: (findings: GapFindings): Promise<void> =>
+      eventRecovery.noteFindings(findings).catch(logError),
     /** Call it after each report of an agent is stored. */
     noteReport: (hostId: string): void => {
       absences.noteReport(hostId);
+      eventRecovery.noteReport(hostId);
       loop.wake();
     },
     /** Call it once the open operations are recovered, and before agents can connect. */

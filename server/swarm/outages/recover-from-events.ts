@@ -75,8 +75,7 @@ export const createEventRecovery = ({
   const wasManagerThroughout = ({ hostId, buffer }: GapFindings, { from }: GapSeries): boolean => {
     const host = hosts.find(hostId);
     const marker = markersAtStart.get(hostId);
-    if (!host || !marker || !absences.isReporting(host) || host.report?.engineStart?.marker !== marker)
-      return false;
+    if (!host || !marker || host.report?.engineStart?.marker !== marker) return false;
     return !buffer.events.some(
       (event) =>
         event.nodeId === host.membership?.nodeId &&
@@ -85,16 +84,34 @@ export const createEventRecovery = ({
     );
   };
 
-  return async (findings: GapFindings): Promise<void> => {
-    const { clusterId, buffer, isExplained } = findings;
-    const cluster = clusters.find(clusterId);
-    const series = gaps.findLastEnded(clusterId);
-    if (!cluster || !series) return;
-    await addOutages(cluster, series, findings);
+  const markRecovered = (findings: GapFindings, series: GapSeries): void => {
+    const { buffer, isExplained } = findings;
     const downtime = series.gaps.find(({ cause }) => cause === 'SERVER_DOWN');
     const [oldest] = buffer.events;
     if (!downtime || !isExplained || !wasManagerThroughout(findings, series)) return;
     if (!buffer.isFull) gaps.markRecovered(series, downtime.startedAt);
     else if (oldest) gaps.markRecovered(series, getLatest(downtime.startedAt, getEventTime(oldest)));
+  };
+
+  /** By host id. An agent can respond to a read before it has reported whether its engine has restarted. */
+  const awaitingReport = new Map<string, { findings: GapFindings; series: GapSeries }>();
+  const noteReport = (hostId: string): void => {
+    const awaiting = awaitingReport.get(hostId);
+    const host = hosts.find(hostId);
+    if (!awaiting || !host || !absences.isReporting(host)) return;
+    awaitingReport.delete(hostId);
+    markRecovered(awaiting.findings, awaiting.series);
+  };
+
+  return {
+    noteReport,
+    noteFindings: async (findings: GapFindings): Promise<void> => {
+      const cluster = clusters.find(findings.clusterId);
+      const series = gaps.findLastEnded(findings.clusterId);
+      if (!cluster || !series) return;
+      await addOutages(cluster, series, findings);
+      awaitingReport.set(findings.hostId, { findings, series });
+      noteReport(findings.hostId);
+    },
   };
 };
