@@ -4,7 +4,6 @@
 import { LRUCache } from 'lru-cache';
 import { externalActor, systemActor } from '../../../audit/actor.ts';
 import { getHostNodeId } from '../../../hosts/host.ts';
-import { diffValues } from '../../../platform/changes.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
 import {
@@ -16,7 +15,7 @@ import {
 } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
-import { type Attribution, loadAttribution } from './attribution.ts';
+import { loadAttribution } from './attribution.ts';
 import { followRotation, isRotationChange } from './ca-rotation.ts';
 import {
   compareNodeSubset,
@@ -24,17 +23,12 @@ import {
   compareSwarm,
   hasNewerVersion,
   isOrderedByVersion,
-  isUserChange,
   type NodeDifference,
 } from './compare.ts';
 import { type GapRecovery, omitMissedChanges } from './gap-recovery.ts';
 import { externalCause } from './history-entry.ts';
-import {
-  type AttributedChange,
-  describeJoin,
-  recordDiscoveredNode,
-  recordNodeChanges,
-} from './node-changes.ts';
+import { createNodeAttributor, listJoinChanges, type NodeAttribution } from './node-attribution.ts';
+import { describeJoin, recordDiscoveredNode, recordNodeChanges } from './node-changes.ts';
 import { updateSecretTimes } from './secret-times.ts';
 import { recordTokenRotations } from './token-actors.ts';
 
@@ -65,22 +59,9 @@ export type ClusterPublisher = {
   nodes(clusterId: string, nodes: readonly NodeObservation[]): Promise<boolean>;
 };
 
-/** Who caused a node's difference. `undecided` means that an open join may have caused it. */
-type NodeAttribution = {
-  operationId: string | null;
-  undecided: boolean;
-  external: readonly Change[];
-  /** What the node's history gains. */
-  entries: readonly AttributedChange[];
-  /** The node joined before Skep first read its cluster. */
-  isDiscovered?: true;
-};
-
 const epoch = new Date(0);
 /** How long a node without a hostname is hidden. */
 const hostnameGraceMs = 5_000;
-/** How long a node is hidden while the agent of a joining host with its hostname has not reported its node id. */
-const joinReportGraceMs = 5_000;
 /** Bounds the caches of nodes that were observed without a hostname and may never appear again. */
 const maxUnnamedNodes = 1_000;
 
@@ -139,18 +120,11 @@ export const createClusterPublisher = ({
       return clock.monotonicMs() - since > hostnameGraceMs;
     });
 
-  const unreportedSince = new LRUCache<string, number>({ max: maxUnnamedNodes });
-  /**
-   * Managers list a node shortly before its agent reports it. The node is published after that report, so that its
-   * event names the operation. The hostname only decides whether to wait.
-   */
-  const awaitsJoinReport = ({ id, hostname }: ObservedNode, { joiningHostIds }: Attribution): boolean => {
-    if (findHostId(id) !== null) return false;
-    if (!joiningHostIds.some((hostId) => hosts.find(hostId)?.report?.hostname === hostname)) return false;
-    const since = unreportedSince.get(id) ?? clock.monotonicMs();
-    unreportedSince.set(id, since);
-    return clock.monotonicMs() - since < clock.workTimeoutMs(joinReportGraceMs);
-  };
+  const { awaitsJoinReport, mayBelongToJoin, attributeNode } = createNodeAttributor({
+    hosts,
+    wasOmittedFromFirstRead: (id) => omittedFromFirstRead.delete(id),
+    clock,
+  });
 
   /**
    * A swarm that was restored from a copy has lower versions. So has a lagging manager, which is why only the
@@ -361,49 +335,6 @@ export const createClusterPublisher = ({
     };
   }
 
-  function mayBelongToJoin(nodeId: string, { joiningHostIds }: Attribution): boolean {
-    return joiningHostIds.length > 0 && findHostId(nodeId) === null;
-  }
-
-  function attributeJoin(node: ObservedNode, attribution: Attribution, cluster: Cluster): NodeAttribution {
-    const unattributed = { operationId: null, undecided: false, external: [], entries: [] };
-    const join = attribution.explainJoin(findHostId(node.id));
-    if (join)
-      return { ...unattributed, operationId: join.cause.operationId, entries: [describeJoin(node, join)] };
-    if (omittedFromFirstRead.delete(node.id) || cluster.swarm === null)
-      return { ...unattributed, isDiscovered: true };
-    if (mayBelongToJoin(node.id, attribution)) return { ...unattributed, undecided: true };
-    const entries = [describeJoin(node, { cause: externalCause })];
-    return { ...unattributed, external: listJoinChanges(node), entries };
-  }
-
-  function attributeNode(
-    { kind, after: node, changes }: NodeDifference,
-    attribution: Attribution,
-    cluster: Cluster,
-  ): NodeAttribution {
-    const subjectId = node.id;
-    if (kind === 'ADDED') return attributeJoin(node, attribution, cluster);
-    if (kind === 'REMOVED') {
-      const removal = attribution.explainChange({ subjectId, path: 'removed', old: null, new: true });
-      const { operationId } = removal.cause;
-      // No host reported this node while it was listed, so no join can explain it any more.
-      const joins = node.unexplained ? [describeJoin(node, { cause: externalCause })] : [];
-      const entries: AttributedChange[] = [...joins, { ...removal, change: 'REMOVED' }];
-      return { operationId, undecided: false, external: operationId === null ? [removed] : [], entries };
-    }
-    const entries = changes
-      .filter(isUserChange)
-      .map((change) => ({ change, ...attribution.explainChange({ ...change, subjectId }) }));
-    const external = entries.flatMap(({ change, cause }) => (cause.operationId === null ? [change] : []));
-    return {
-      operationId: entries.findLast(({ cause }) => cause.operationId !== null)?.cause.operationId ?? null,
-      undecided: false,
-      external: cluster.swarm ? external : [],
-      entries,
-    };
-  }
-
   return { list: publishList, canPublishNodes, nodes: publishNodes };
 
   /** Records a rotation that completed after its operation ended, because nothing else would record it. */
@@ -449,10 +380,6 @@ export const createClusterPublisher = ({
     });
   }
 };
-
-const listJoinChanges = ({ role, availability }: ObservedNode): Change[] =>
-  diffValues(null, { role, availability });
-const removed: Change = { path: 'node', old: 'present', new: null };
 
 const differs = (a: ObservedNode, b: ObservedNode | undefined): boolean =>
   a !== b && JSON.stringify(a) !== JSON.stringify(b);
