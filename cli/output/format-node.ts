@@ -2,6 +2,7 @@
 
 import { formatBytes } from '../../shared/format-bytes.ts';
 import { describeNodeChange } from '../../shared/node-change-verbs.ts';
+import { withoutParentId } from '../../shared/step-reason.ts';
 import type { NodeChangeFieldsFragment, NodeFieldsFragment } from '../generated/documents.ts';
 import { capitalize } from './print.ts';
 import { toSingleLine } from './printable.ts';
@@ -78,8 +79,10 @@ const formatPluginLines = (plugins: NodeFieldsFragment['plugins']): string[] => 
   return types.length === 0 ? [] : ['Plugins:', ...types.map((type) => ` ${type}:\t\t${formatNames(type)}`)];
 };
 
-const formatChangeLine = (change: NodeChangeFieldsFragment): string =>
-  ` - ${toSingleLine(`${describeNodeChange(change)} at ${formatDockerTime(change.at)}${change.reason === null ? '' : `: ${change.reason}`}`)}`;
+const formatChangeLine = (change: NodeChangeFieldsFragment): string => {
+  const reason = withoutParentId(change.reason);
+  return ` - ${toSingleLine(`${describeNodeChange(change)} at ${formatDockerTime(change.at)}${reason === null ? '' : `: ${reason}`}`)}`;
+};
 
 /** Uses the layout of `docker node inspect --pretty`, and adds who changed the node. */
 export const formatPrettyNode = (

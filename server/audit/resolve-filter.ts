@@ -16,6 +16,7 @@ type NamedFilter = {
   cluster?: Reference;
   actor?: Reference;
   action?: Reference;
+  outcome?: Reference;
   target?: Reference;
   machine?: Reference;
 };

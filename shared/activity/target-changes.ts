@@ -5,7 +5,10 @@ import { type Change, toValueChanges, type ValueChange } from './value-changes.t
 export type CompletedAction = Request & {
   outcome: string | null;
   changes: readonly Change[];
-  failure?: { message: string; subjects?: readonly { name: string; code: string | null }[] } | null;
+  failure?: {
+    message: string;
+    subjects?: readonly { name: string; code?: string | null | undefined }[];
+  } | null;
 };
 export type FieldChange = { target: Target | undefined; field: string; old: unknown; new: unknown };
 

@@ -262,6 +262,13 @@ describe('the table of sentences', () => {
     );
   });
 
+  it('describes a join with docker with its role and availability', () => {
+    const changes = [change('role', null, 'MANAGER'), change('availability', null, 'DRAIN')];
+    expect(summarize('nodeAdded', { phase: 'OBSERVED', outcome: null, changes })).toBe(
+      'joined n1 to the swarm as a drained manager',
+    );
+  });
+
   it('names the cluster of a recovery, and not the ids of its managers', () => {
     const targets = [{ kind: 'HOST', id: 'h', name: 'n2' }];
     const changes = [change(`${id}.managers`, [id], [])];

@@ -1,7 +1,7 @@
 // Reads the sentences of the audit log, and finds those that a person could not read.
 import type { GraphQLRequester } from '../../lab/client.ts';
 
-export type SummarizedRecord = {
+type SummarizedRecord = {
   phase: string;
   action: string;
   operationId: string | null;

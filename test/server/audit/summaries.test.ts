@@ -65,6 +65,9 @@ it('shows a fleet document as one row, whose steps can be listed', async () => {
   expect((await skep(`audit --summary --node ${worker}`)).out).toContain(
     `activated ${worker} (availability pause → active): "from git"`,
   );
+  const inspected = (await skep(`node inspect --pretty ${worker}`)).out;
+  expect(inspected).toContain(': from git');
+  expect(inspected).not.toContain(id);
   expect((await skep('op ls')).out).not.toContain('activated');
   expect((await skep(`op show ${id}`)).out).toContain(`${step.operationId}:\tactivated ${worker}`);
 

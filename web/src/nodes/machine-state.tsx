@@ -1,6 +1,7 @@
 // The state of a machine in the header of its page, with who drained or paused it and why.
 import type { ReactNode } from 'react';
 import { describeNodeChange } from '../../../shared/node-change-verbs.ts';
+import { withoutParentId } from '../../../shared/step-reason.ts';
 import { NodeLastChangesDocument } from '../../generated/documents.ts';
 import { ObservedState } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
@@ -27,9 +28,10 @@ export const MachineState = ({
   const lastChange = data?.node?.lastAvailabilityChange;
   // The two queries reload separately, so the change can be that of the previous availability.
   const change = !pause && lastChange?.new === availability ? lastChange : null;
-  const reason = change?.reason && (
+  const ownReason = withoutParentId(change?.reason ?? null);
+  const reason = ownReason && (
     <>
-      : <q className="long">{change.reason}</q>
+      : <q className="long">{ownReason}</q>
     </>
   );
   if (change && !pause && stateText === inactiveLabels[availability])

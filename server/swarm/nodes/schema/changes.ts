@@ -45,7 +45,8 @@ const NodeChangeRef = builder.objectRef<NodeChangeEntry>('NodeChange').implement
     }),
     reason: t.exposeString('reason', {
       nullable: true,
-      description: 'Starts with `fleet ID` or `undo ID` if `applyFleet` or `undoOperation` made the change.',
+      description:
+        'Starts with `fleet ID` or `undo ID` if `applyFleet` or `undoOperation` made the change. `nodeHistory` has the reason as it was given.',
     }),
     operation: t.field({
       type: OperationRef,
