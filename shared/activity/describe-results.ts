@@ -5,7 +5,7 @@ import type { MutationName } from '../mutation-names.ts';
 import { formatEnum, formatList, formatNames, plural } from '../wording.ts';
 import { conjugate } from './conjugate.ts';
 import { type Description, describeChanges, formatLabel, mergeDrainSteps } from './describe-changes.ts';
-import { formatTargetNames, getInputText } from './phrase.ts';
+import { containsId, formatTargetNames, getInputText } from './phrase.ts';
 import { availabilityVerbs } from './special-phrases.ts';
 import { summarizeValues, type Verbosity } from './summarize-values.ts';
 import { type CompletedAction, toFieldChanges } from './target-changes.ts';
@@ -168,7 +168,9 @@ const mutationRules: Partial<Record<MutationName, ResultRule>> = {
   demoteNodes: byChanges,
   deployStack: withValues,
   dissolveCluster: onSuccess(({ targets, clusterName }) =>
-    clusterName && targets.length > 0 ? `${formatTargetNames(targets)} left` : '',
+    clusterName && targets.length > 0
+      ? `${formatTargetNames(targets.toSorted((a, b) => a.name.localeCompare(b.name)))} left`
+      : '',
   ),
   drainNodes: { values: listAvailabilities, success: describeChanges },
   followStack: onSuccess(listOldAndNew),
@@ -192,7 +194,13 @@ const mutationRules: Partial<Record<MutationName, ResultRule>> = {
   rollMaintenance: { values: listAvailabilities },
   scaleService: byChanges,
   setNodeAvailability: byChanges,
-  updateApiKey: withValues,
+  // A grant for a cluster has its id.
+  updateApiKey: {
+    values: (completed, verbosity) =>
+      completed.changes.some((change) => containsId(`${change.old} ${change.new}`))
+        ? ''
+        : summarizeValues(completed, verbosity),
+  },
   updateCluster: withValues,
   updateNodeLabels: byChanges,
   updateNotificationChannel: withValues,

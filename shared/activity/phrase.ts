@@ -35,8 +35,10 @@ export const isId = (text: string): boolean => idPattern.test(text);
 export const containsId = (text: string): boolean => embeddedIdPattern.test(text);
 
 /** A request for an object that was not found has only its id, and so has an install line without a name. */
-const hasName = ({ kind, id, name }: Target): boolean =>
-  kind !== 'OPERATION' && !(isId(name) && (id == null || id === name));
+const hasName = ({ kind, id, name }: Target): boolean => {
+  const looksLikeId = isId(name) || (kind === 'ENROLMENT' && /^[\da-f]{12}$/.test(name));
+  return kind !== 'OPERATION' && !(looksLikeId && (id == null || id === name));
+};
 
 /** Lists the targets' names, or their count if there are many. It is empty if none has a name. */
 export const formatTargetNames = (targets: readonly Target[]): string => {

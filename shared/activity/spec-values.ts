@@ -78,7 +78,7 @@ export const isCommandField = (field: string): boolean =>
 const quoteArgument = (word: string): string => (/^[^\s'"\\]+$/.test(word) ? word : JSON.stringify(word));
 
 const nanosecondFields =
-  /^(StopGracePeriod|(Healthcheck|RestartPolicy|UpdateConfig|RollbackConfig)\.(Delay|Monitor|Window|Timeout|Interval|Start\w+))$/;
+  /^(StopGracePeriod|Spec\.\w+\.(HeartbeatPeriod|NodeCertExpiry)|(Healthcheck|RestartPolicy|UpdateConfig|RollbackConfig)\.(Delay|Monitor|Window|Timeout|Interval|Start\w+))$/;
 
 export const formatSpecValue = (field: string, value: unknown): string => {
   if (Array.isArray(value))

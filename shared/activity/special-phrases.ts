@@ -156,3 +156,9 @@ export const updateOrSwitch =
     const verb = isSwitch ? (value === (field === 'enabled') ? 'enable' : 'disable') : 'change';
     return fillTargets(`${verb} {the ${noun}}`, request);
   };
+
+/** The target is named `pager node.down`. */
+export const redeliver: Phrase = ({ targets }) => {
+  const [, webhook, type] = /^(.+) (\S+)$/s.exec(targets[0]?.name ?? '') ?? [];
+  return webhook ? `resend the message ${type} to the webhook ${webhook}` : 'resend a webhook message';
+};

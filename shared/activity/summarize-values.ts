@@ -29,7 +29,8 @@ const mapKeyPattern = /^(.*?(?:labels|env|sysctls|options|opts|variables))\.(.*)
 const toNoun = (field: string): string => {
   const [, path = field, key] = mapKeyPattern.exec(field) ?? [];
   const words = path
-    .replace(/^Spec\./, '')
+    .replace(/^Spec\.(?:(?:Orchestration|Raft|Dispatcher|CAConfig|EncryptionConfig)\.)?/, '')
+    .replace(/^AutoLockManagers$/, 'autolock')
     .replace(/([a-z])([A-Z])/g, '$1 $2')
     .replaceAll('.', ' ')
     .replace(/\b[A-Z](?=[a-z])/g, (letter) => letter.toLowerCase())

@@ -57,7 +57,7 @@ const mutationPhrases: Readonly<Record<MutationName, Phrase>> = {
   rebalanceCluster: special.rebalance,
   rebuildCluster: special.rebuild,
   recoverCluster: special.recover,
-  redeliver: 'resend {the webhook message}',
+  redeliver: special.redeliver,
   releaseHost: 'release {host} from quarantine',
   removeConfig: 'remove {the config}',
   removeNetwork: 'remove {the network}',

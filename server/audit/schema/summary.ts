@@ -70,11 +70,12 @@ export const completeRecord = async (
   const needsIntent = usesInput(record.action) || record.action === 'initCluster';
   const intent =
     needsIntent && !record.input && operationId !== null ? await readIntent(context, operationId) : undefined;
-  const request = {
-    ...record,
-    input: record.input ?? getVisibleInput(context, intent),
-    clusterName: getClusterName(context, clusterId),
-  };
+  const input = record.input ?? getVisibleInput(context, intent);
+  // A request that was confirmed with the cluster's name keeps that name after a rename or `forgetCluster`.
+  const confirmed = typeof input?.confirm === 'string' ? input.confirm : undefined;
+  const current = getClusterName(context, clusterId);
+  const clusterName = record.outcome === 'SUCCEEDED' ? (confirmed ?? current) : (current ?? confirmed);
+  const request = { ...record, input, clusterName };
   return { ...request, related: await findRelated(context, clusterId, request) };
 };
 
