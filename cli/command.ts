@@ -201,4 +201,11 @@ export const repeatableParsedOption = <Value>(
   parse: (text: string) => Value,
 ): Option => new Option(flags, text).argParser(collect(parse));
 
+/** An option that can be repeated, and that also takes several values separated by commas. */
+export const listOption = <Value>(flags: string, text: string, parse: (text: string) => Value): Option =>
+  new Option(flags, text).argParser((list: string, previous: Value[] | undefined) => [
+    ...(previous ?? []),
+    ...list.split(',').map((item) => parse(item.trim())),
+  ]);
+
 export const toExitCode = (status: ExitStatus): number => exitCodes[status].code;

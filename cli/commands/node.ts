@@ -57,6 +57,7 @@ import type { Session } from '../session.ts';
 import { warnStale } from '../stale.ts';
 import { parseEnum, parseLabel } from '../values.ts';
 import { addLogs } from './logs.ts';
+import { addNodeHistory } from './node-history.ts';
 import { addNodeTop } from './top.ts';
 
 type NodeRow = NodesQuery['nodes']['edges'][number]['node'];
@@ -328,6 +329,7 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
       return 'succeeded';
     },
   );
+  addNodeHistory(runtime, node);
   addNodeTop(runtime, node);
 };
 

@@ -1,7 +1,9 @@
 // `skep` selects fields that the server of the last release does not have, and still works with it.
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { buildSchema, graphql, parse, stripIgnoredCharacters, validate } from 'graphql';
 import { useServer } from 'graphql-ws/use/ws';
@@ -30,6 +32,7 @@ import { inferServerAge, lacksMachineFilter } from '../../cli/older-server.ts';
 import { createProgressReporter } from '../../cli/output/progress.ts';
 import { openSession, type Session } from '../../cli/session.ts';
 import { parseGrant } from '../../shared/grants.ts';
+import { createCliRunner } from '../support/skep.ts';
 
 const schema = buildSchema(
   readFileSync(new URL('../fixtures/releases/8663e03/schema.graphql', import.meta.url), 'utf8'),
@@ -79,11 +82,12 @@ afterAll(async () => {
   server.close();
 });
 
+const getUrl = (): string => `http://127.0.0.1:${(server.address() as AddressInfo).port}/graphql`;
+
 const connect = (): Session => {
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/graphql`;
   const session = openSession(
     {
-      url,
+      url: getUrl(),
       pins: [],
       key: () => 'key',
       keySource: 'the test',
@@ -175,6 +179,16 @@ it('recognizes that the audit log cannot be filtered by machine', async () => {
     .request(AuditLogDocument, { filter: { machine: 'web-1' }, first: 1 })
     .catch((caught: unknown) => caught);
   expect(lacksMachineFilter(error)).toBe(true);
+});
+
+it('says that the history of nodes needs a newer server, and names the audit log', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skep-older-server-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const skep = createCliRunner(dir, { SKEP_SERVER: getUrl(), SKEP_KEY: 'key' });
+  const { code, out, err } = await skep('node history web-1');
+  expect({ code, out }).toEqual({ code: 1, out: '' });
+  expect(err).toContain('needs a server newer than 0.3.0');
+  expect(err).toContain('skep audit --summary --node web-1');
 });
 
 it('finds no git sources on a server that has none', async () => {

@@ -235,7 +235,10 @@ describe.skipIf(browserSkipReason)(
       await page.getByText('3 of 4 up').waitFor();
       await page.locator(`.comb a.bad[title^="${names[3]}:"]`).click();
       await page.locator('.head').getByText('Down').waitFor();
-      await page.getByRole('listitem').filter({ hasText: 'Went down' }).first().waitFor();
+      await page
+        .getByRole('region', { name: 'History' })
+        .getByText(/^Since \d\d:\d\d/)
+        .waitFor();
     });
 
     it('finds all changes in the audit log, also through a link', async () => {

@@ -98,7 +98,7 @@ describe.skipIf(browserSkipReason)(
       await confirmAction(dialog, 'Join swarm', 'right rack');
       await page.locator('.head').getByText('Ready').waitFor();
       await page.getByRole('region', { name: 'History' }).getByText('right rack').waitFor();
-      await page.getByRole('region', { name: 'History' }).getByText('wrong rack').waitFor();
+      await page.getByRole('region', { name: 'History' }).getByText('wrong rack').first().waitFor();
       await page.getByRole('region', { name: 'Earlier' }).getByText('left').waitFor();
       expect(page.url()).toContain((await engine.nodes())[hostname].ID);
     });

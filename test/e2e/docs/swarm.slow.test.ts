@@ -62,6 +62,16 @@ it('docs/nodes.md and docs/swarm-keys.md', async () => {
   await checkConsoleExamples('docs/nodes.md', shell, {
     before: { 'skep cluster what-if': createWeb, 'skep swarm join': expectRemoved },
   });
+  const history = await prepare(
+    shell,
+    'skep node history web-3 --kind Joined,removed --kind left --format json',
+  );
+  expect(JSON.parse(history).map(({ kind }: { kind: string }) => kind)).toEqual([
+    'JOINED',
+    'LEFT',
+    'REMOVED',
+    'JOINED',
+  ]);
   await checkConsoleExamples('docs/swarm-keys.md', shell);
   const { clusters } = await system.graphql(
     '{ clusters { settings { autolock certificateExpirySeconds } } }',

@@ -163,16 +163,20 @@ const patchItems = <Item extends { id: string }>(
 };
 
 /**
- * Fetches all pages of a list. The document must accept `after` and request 1,000 items per page.
+ * Fetches all pages of a list. The document must accept `after`, and should request large pages.
  * @param getPage returns null if there is nothing that the user may see.
  * @param options `partialTopic` is a topic whose events identify the changed items. Only those are refetched,
- * so the document must also accept `ids`.
+ * so the document must also accept `ids`. With `minItems`, no further page is fetched once the list has that many.
  */
 export const useLiveList = <Data, Variables extends object, Item extends { id: string }>(
   document: TypedDocument<Data, Variables & { after?: string | null; ids?: string[] | null }>,
   variables: Variables,
   getPage: (data: Data) => Page<Item> | null,
-  { partialTopic, ...options }: LiveQueryOptions & { partialTopic?: Topic },
+  {
+    partialTopic,
+    minItems = Number.POSITIVE_INFINITY,
+    ...options
+  }: LiveQueryOptions & { partialTopic?: Topic; minItems?: number },
 ): Omit<LiveQueryResult<readonly Item[]>, 'data'> & { items: readonly Item[] | undefined } => {
   const { store } = useLiveContext();
   const getChangedIds = (cached: readonly Item[] | undefined): string[] | null => {
@@ -205,12 +209,13 @@ export const useLiveList = <Data, Variables extends object, Item extends { id: s
       if (!page)
         return { data: response.errors.length > 0 ? undefined : buildResult(), errors: response.errors };
       for (const { node } of page.edges) items.push(node);
-      if (!page.pageInfo.hasNextPage) return { data: buildResult(), errors: response.errors };
+      if (!page.pageInfo.hasNextPage || items.length >= minItems)
+        return { data: buildResult(), errors: response.errors };
       after = page.pageInfo.endCursor;
     }
   };
   const { data: items, ...rest } = useCachedQuery(
-    `all ${document} ${JSON.stringify(variables)}`,
+    `list ${minItems} ${document} ${JSON.stringify(variables)}`,
     run,
     options,
   );

@@ -2,7 +2,7 @@
 // or of its host while it is in no swarm.
 
 import { useRef } from 'react';
-import { Link, Redirect, useSearch } from 'wouter';
+import { Redirect, useSearch } from 'wouter';
 import { getNodeAddress } from '../../../shared/node-address.ts';
 import { HostPageDocument, NodePageDocument } from '../../generated/documents.ts';
 import { useActionFromUrl } from '../actions/use-action-from-url.ts';
@@ -38,11 +38,10 @@ import {
 import { getWhatIfHref, useMachineMenu } from './machine-menu.tsx';
 import { MachinePastSection } from './machine-past.tsx';
 import { MachineState } from './machine-state.tsx';
+import { MachineTimeline } from './machine-timeline.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import { nodeActions } from './node-actions.ts';
 import { NodeRecoveryGuide } from './node-down.tsx';
-import { MachineHistory } from './node-history.tsx';
-import { NodeLastChanges } from './node-last-changes.tsx';
 import { NodeTasks } from './node-tasks.tsx';
 import { NodeUsage } from './node-usage.tsx';
 import { describeNodeRole } from './state.ts';
@@ -150,8 +149,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
             <MachineSection node={null} host={host} />
           )}
           {host?.status === 'CONNECTED' && <DiskUsage hostId={host.id} />}
-          {node && <NodeLastChanges id={node.id} />}
-          <MachineHistory nodeId={node?.id} hostId={host?.id} />
+          <MachineTimeline id={machine.id} node={node} />
         </div>
         <aside>
           {node && <LabelsSection node={node} />}
@@ -207,9 +205,7 @@ export default ({ id }: { id: string }) => {
   return (
     <Page title="Node not found" breadcrumbs={nodesBreadcrumbs} text="It was removed, or you cannot see it.">
       <ErrorList errors={errors} onRetry={nodeQuery.reload} />
-      <Link className="b" href={`/activity?machine=${id}`}>
-        Show its history
-      </Link>
+      <MachineTimeline id={id} node={null} />
     </Page>
   );
 };
