@@ -29,6 +29,8 @@ export type EngineState = {
   nodes: SwarmNode[];
   services: SwarmService[];
   tasks: SwarmTask[];
+  /** The nodes that had a copy in an earlier state. */
+  formerlyCopiedIds: string[];
 };
 
 /** A real engine starts several programs for each `/info`, which would take the processors from the swarm. */
@@ -79,7 +81,10 @@ export const readEngineState = async (
     state: task.Status.State,
     desiredState: task.DesiredState,
   }));
-  return { manager, engines, nodes, services, tasks };
+  const formerlyCopiedIds = previous
+    ? [...new Set([...previous.formerlyCopiedIds, ...listCopiedNodes(previous).map(({ id }) => id)])]
+    : [];
+  return { manager, engines, nodes, services, tasks, formerlyCopiedIds };
 };
 
 export const findNode = ({ nodes }: EngineState, nodeId: string | null | undefined): SwarmNode | undefined =>
@@ -160,11 +165,16 @@ const findServiceInMotion = (state: EngineState): SwarmService | undefined =>
     const [engine, second] = listServiceEngines(state, service.name);
     if (!engine) return fitting.some(takesTasks);
     const [task] = listDesiredTasks(state, service.name);
+    // Docker can fail to evict a task that it placed on a node while that had the hostname of a copy.
+    const mayStay = (node: SwarmNode): boolean =>
+      fitting.includes(node) ||
+      (state.formerlyCopiedIds.includes(node.id) &&
+        state.engines.some(({ hostname }) => meetsConstraints(service, { ...node, hostname })));
     return (
       second ||
       task?.state !== 'running' ||
       task.nodeId !== engine.nodeId ||
-      !fitting.some(({ id, availability }) => id === engine.nodeId && availability !== 'DRAIN')
+      !state.nodes.some((node) => node.id === engine.nodeId && node.availability !== 'DRAIN' && mayStay(node))
     );
   });
 
