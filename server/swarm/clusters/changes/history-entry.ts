@@ -137,3 +137,10 @@ export const correctJoinSettings = (sql: PreparedWrite, nodeId: string, settings
     'UPDATE "NodeChange" SET "detailsJson" = ?, "newValue" = ? WHERE "nodeId" = ? AND "field" = ? AND "action" = ?',
     [JSON.stringify(redact(settings)), toJoinValue(settings), nodeId, 'JOINED', 'joinHosts'],
   );
+
+/** The row is only hidden, so that its id is not used again. */
+export const retractExternalLeave = (sql: PreparedWrite, nodeId: string, hostId: string): void =>
+  sql.run(
+    'UPDATE "NodeChange" SET "isInternal" = ? WHERE "nodeId" = ? AND "field" = ? AND "hostId" = ? AND "operationId" IS NULL',
+    [true, nodeId, 'LEFT', hostId],
+  );
