@@ -24,6 +24,7 @@ import { uuidv7 } from '../../platform/ids.ts';
 import { createReadCoalescer } from '../../platform/read-coalescer.ts';
 import type { AgentConnections, CommandEnvelope } from './agent-connections.ts';
 import { type CommandResult, type Completion, toCommandFailure, toCompletion } from './command-result.ts';
+import { type Expectation, insertExpectations } from './expectations.ts';
 
 type EffectRequest<Name extends CommandName> = {
   run: Run;
@@ -32,18 +33,6 @@ type EffectRequest<Name extends CommandName> = {
   body: NamedCommand<Name>;
   expectations?: readonly Expectation[];
   workTimeoutMs?: number;
-};
-
-/**
- * A change that the watcher will observe when the command takes effect, and must not record as EXTERNAL
- * (swarm/clusters/changes/attribution.ts).
- */
-export type Expectation = {
-  clusterId: string;
-  subjectId: string;
-  path: string;
-  value: unknown;
-  details?: object | undefined;
 };
 
 /** A command in flight. */
@@ -310,15 +299,7 @@ export const createCommands = ({
           sentAt: now,
         });
         tx.$sql.run(markRunningSql, [operationId]);
-        for (const { value, details, ...rest } of expectations)
-          tx.$sql.insert('Expectation', {
-            ...rest,
-            operationId,
-            commandId: id,
-            valueJson: JSON.stringify(value),
-            detailsJson: details ? JSON.stringify(details) : null,
-            createdAt: now,
-          });
+        insertExpectations(tx.$sql, expectations, { operationId, commandId: id, createdAt: now });
         await failpoint('command.rowWritten');
       });
       // The intent may be in the same commit. If it was not recorded, the result of writing the command's row

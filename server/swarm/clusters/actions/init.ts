@@ -6,6 +6,7 @@ import { findHost, getReachableHost } from '../../../hosts/actions.ts';
 import { findOnlyAddress, stripPort } from '../../../hosts/addresses.ts';
 import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../../hosts/agents/commands.ts';
+import { insertExpectations } from '../../../hosts/agents/expectations.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import { checkAddressPool } from '../../../hosts/preflight/address-pool.ts';
@@ -136,12 +137,9 @@ const expectFirstNode = (
   hostId: string,
 ): Promise<void> =>
   db.write(async ({ $sql }) =>
-    $sql.insert('Expectation', {
+    insertExpectations($sql, [{ clusterId, subjectId: hostId, path: joinedPath, value: anyValue }], {
       operationId: operation.id,
-      clusterId,
-      subjectId: hostId,
-      path: joinedPath,
-      valueJson: JSON.stringify(anyValue),
+      commandId: null,
       createdAt: operation.startedAt,
     }),
   );

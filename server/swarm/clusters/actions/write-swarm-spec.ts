@@ -3,7 +3,7 @@
 import { capabilities } from '../../../../protocol/capabilities.ts';
 import type { CommandBody } from '../../../../protocol/commands.ts';
 import type { ResultOf } from '../../../../protocol/results.ts';
-import type { Expectation } from '../../../hosts/agents/commands.ts';
+import type { Expectation } from '../../../hosts/agents/expectations.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import { getWritableCluster } from '../find.ts';

@@ -2,7 +2,7 @@
 // they can be attributed to its operation.
 
 import type { CommandBody, CommandBodyOf, CommandName } from '../../../../protocol/commands.ts';
-import type { Expectation } from '../../../hosts/agents/commands.ts';
+import type { Expectation } from '../../../hosts/agents/expectations.ts';
 import { anyValue } from './attribution.ts';
 
 /**

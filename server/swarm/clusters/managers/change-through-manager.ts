@@ -2,7 +2,7 @@
 // when a command is retried.
 import type { CommandName, NamedCommand } from '../../../../protocol/commands.ts';
 import { type Completion, toCommandFailure } from '../../../hosts/agents/command-result.ts';
-import type { Expectation } from '../../../hosts/agents/commands.ts';
+import type { Expectation } from '../../../hosts/agents/expectations.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { ConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
