@@ -34,11 +34,13 @@ const joinTimeoutMs = 75_000;
 
 const toJoinStep = (hostId: string): string => `join:${hostId}`;
 
-/** Gives the operation's record the role and availability of a new node, in place of the end of its temporary drain. */
-const recordJoined = (run: Run, nodeId: string, settings: JoinSettings): void => {
-  const paths = [`${nodeId}.role`, `${nodeId}.availability`];
-  run.operation.changes = run.operation.changes.filter(({ path }) => !paths.includes(path));
-  run.changed(nodeId, diffValues(null, settings));
+const toLabelMap = (labels: PlannedHost['labels']): Record<string, string> =>
+  Object.fromEntries(labels.map(({ key, value }) => [key, value]));
+
+/** Gives the operation's record the settings of a new node, in place of the steps that led to them. */
+const recordJoined = (run: Run, nodeId: string, { labels = {}, ...settings }: JoinSettings): void => {
+  run.operation.changes = run.operation.changes.filter(({ path }) => !path.startsWith(`${nodeId}.`));
+  run.changed(nodeId, diffValues({ labels: {} }, { labels, ...settings }));
 };
 
 export const joinHostsMutation = defineMutation('joinHosts', 'host:join', joinInputSchema);
@@ -59,7 +61,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
     const { host: hostId, labels } = requested;
     const details: ExpectationDetails = {
       availability,
-      labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])),
+      labels: toLabelMap(labels),
     };
     const { token } = await readJoinToken(deps, plan.cluster, plan.role);
     const { nodes } = await read.fresh(plan.cluster);
@@ -165,7 +167,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
         await updateLabels(deps, run, plan.cluster, nodeId, { set: labels, remove: [] });
         await setAvailability(deps, run, plan.cluster, nodeId, availability);
       }
-      recordJoined(run, nodeId, { role: plan.role, availability });
+      recordJoined(run, nodeId, { labels: toLabelMap(labels), role: plan.role, availability });
     } catch (error) {
       if (labels.length > 0 && error instanceof Failure) await recordUnfinishedJoin(plan.cluster, nodeId);
       throw error;
