@@ -7,7 +7,12 @@ import type { AuditTarget } from '../../audit/record.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { Change } from '../../platform/events/event.ts';
-import type { Cause, EntryDetails, HistoryField } from '../clusters/changes/history-entry.ts';
+import {
+  type Cause,
+  type EntryDetails,
+  type HistoryField,
+  readLastEntryId,
+} from '../clusters/changes/history-entry.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { type HistoryFilter, type HistoryRange, type HistoryRow, readHistoryRows } from './history-query.ts';
 import { summarizeHistoryEntry } from './history-summary.ts';
@@ -32,17 +37,20 @@ export type HistoryEntry = Cause & {
 };
 
 type Machine = Pick<HistoryEntry, 'hostId' | 'machineName'>;
+/** The operation of which an entry's operation is a step. */
+type Parent = { id: string; action: string | null };
 
 export type NodeHistory = ReturnType<typeof createNodeHistory>;
 
 export const toText = (value: unknown): string | null =>
   value == null ? null : typeof value === 'string' ? value : JSON.stringify(value);
 
-const toEntry = (row: HistoryRow, machine: Machine, parentAction: string | null): HistoryEntry => {
+const toEntry = (row: HistoryRow, machine: Machine, parent: Parent | null): HistoryEntry => {
   const { id, clusterId, nodeId, action, operationId } = row;
   const field = row.field as HistoryField;
   const change = redact(JSON.parse(row.changeJson) as Change);
-  const reason = withoutParentId(row.reason && redactText(row.reason));
+  const fullReason = row.reason && redactText(row.reason);
+  const reason = parent ? withoutParentId(fullReason) : fullReason;
   const described = {
     ...machine,
     labelKey: field === 'LABELS' ? change.path.slice('labels.'.length) : null,
@@ -57,8 +65,8 @@ const toEntry = (row: HistoryRow, machine: Machine, parentAction: string | null)
     at: new Date(row.at),
     kind: field === 'LABELS' ? 'LABEL' : field,
     actor: JSON.parse(row.actorJson),
-    parentOperationId: parseParentId(row.reason) ?? null,
-    summary: summarizeHistoryEntry({ ...described, field }, parentAction),
+    parentOperationId: parent?.id ?? null,
+    summary: summarizeHistoryEntry({ ...described, field }, parent?.action ?? null),
   };
 };
 
@@ -98,12 +106,18 @@ export const createNodeHistory = ({
     return { hostId, machineName: name || (hostId && (await readRecordedName(hostId))) || nodeId };
   };
 
-  const readAction = async (operationId: string): Promise<string | null> => {
-    const [record] = await sql.all<{ action: string }>(
-      'SELECT "action" FROM "AuditRecord" WHERE "operationId" = ? LIMIT 1',
-      [operationId],
+  /**
+   * A caller can imitate the reason of a step, but not the request id that a step shares with its parent. Once the
+   * audit records of the step are sealed, only its reason is left.
+   */
+  const readParent = async ({ operationId, reason }: HistoryRow): Promise<Parent | null> => {
+    const id = parseParentId(reason);
+    if (id === undefined) return null;
+    const [record] = await sql.all<{ action: string | null }>(
+      'SELECT p."action" FROM "AuditRecord" s LEFT JOIN "AuditRecord" p ON p."operationId" = ? AND p."requestId" = s."requestId" WHERE s."operationId" = ? LIMIT 1',
+      [id, operationId],
     );
-    return record?.action ?? null;
+    return record?.action === null ? null : { id, action: record?.action ?? null };
   };
 
   const toEntries = async (rows: readonly HistoryRow[]): Promise<HistoryEntry[]> => {
@@ -111,14 +125,14 @@ export const createNodeHistory = ({
     for (const { nodeId, hostId, machineName } of rows)
       if ((hostId === null || machineName === null) && !machines.has(nodeId))
         machines.set(nodeId, await identifyNode(nodeId));
-    const parentActions = new Map<string | undefined, string | null>();
-    for (const id of new Set(rows.flatMap(({ reason }) => parseParentId(reason) ?? [])))
-      parentActions.set(id, await readAction(id));
+    const parents = new Map<string | null, Parent | null>();
+    for (const row of rows)
+      if (!parents.has(row.operationId)) parents.set(row.operationId, await readParent(row));
     return rows.map((row) => {
       const machine = machines.get(row.nodeId);
       const machineName = row.machineName ?? machine?.machineName ?? row.nodeId;
       const hostId = row.hostId ?? machine?.hostId ?? null;
-      return toEntry(row, { hostId, machineName }, parentActions.get(parseParentId(row.reason)) ?? null);
+      return toEntry(row, { hostId, machineName }, parents.get(row.operationId) ?? null);
     });
   };
 
@@ -128,13 +142,7 @@ export const createNodeHistory = ({
       await Promise.all(backfills.map((backfill) => backfill.waitUntilComplete()));
       return toEntries(await readHistoryRows(sql, filter, range));
     },
-    /** Returns the id of the entry that was written last, or 0. */
-    readLastId: async (): Promise<number> => {
-      const [last] = await sql.all<{ id: number }>(
-        'SELECT "id" FROM "NodeChange" ORDER BY "id" DESC LIMIT 1',
-      );
-      return Math.max(last?.id ?? 0, 0);
-    },
+    readLastId: (): Promise<number> => readLastEntryId(sql),
     /** Returns the entries that were written after this one, in that order. Ids are never used again. */
     listAfter: async (id: number, take: number): Promise<HistoryEntry[]> =>
       toEntries(

@@ -82,6 +82,18 @@ it('shows a fleet document as one row, whose steps can be listed', async () => {
     { parentOperationId: null },
     { parentOperationId: null },
   ]);
+  const { nodeHistory } = await system.graphql(
+    '{ nodeHistory(filter: { labelKey: "sly" }) { edges { node { summary reason parentOperationId } } } }',
+  );
+  expect(nodeHistory.edges).toEqual([
+    {
+      node: {
+        summary: `added the label sly=yes to ${worker}`,
+        reason: `fleet ${id}`,
+        parentOperationId: null,
+      },
+    },
+  ]);
 });
 
 it('lists a denied drain with its node, and uses each --action', async () => {

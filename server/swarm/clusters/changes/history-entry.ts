@@ -118,6 +118,12 @@ export const insertHistoryEntry = (
   );
 };
 
+/** Returns the id of the entry that was observed last, or 0. */
+export const readLastEntryId = async (sql: PreparedRead): Promise<number> => {
+  const [last] = await sql.all<{ id: number }>('SELECT "id" FROM "NodeChange" ORDER BY "id" DESC LIMIT 1');
+  return Math.max(last?.id ?? 0, 0);
+};
+
 /** Returns the causes of the joins, leaves or removals of a node, newest first. */
 export const readCauses = async (
   sql: PreparedRead,

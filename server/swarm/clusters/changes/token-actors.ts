@@ -6,7 +6,7 @@ import type { PreparedRead, PreparedWrite } from '../../../platform/database/pre
 import type { Change, Emit } from '../../../platform/events/event.ts';
 import { type Cluster, type TokenRole, tokenRoles } from '../cluster.ts';
 import type { SwarmObservation } from '../observe/observation.ts';
-import { type Cause, externalCause } from './history-entry.ts';
+import { type Cause, externalCause, readLastEntryId } from './history-entry.ts';
 
 /** The content of a JOIN_TOKEN event. `lastEntryId` places it among the entries of the nodes' history. */
 export type TokenRotation = { role: TokenRole; clusterName: string; cause: Cause; lastEntryId: number };
@@ -49,8 +49,7 @@ export const recordTokenRotations = async (
       'INSERT INTO "Setting" ("key", "value") VALUES (?, ?) ON CONFLICT ("key") DO UPDATE SET "value" = "excluded"."value"',
       [toSettingKey(id, role), JSON.stringify(cause.actor)],
     );
-    const [last] = await sql.all<{ id: number }>('SELECT "id" FROM "NodeChange" ORDER BY "id" DESC LIMIT 1');
-    const rotation: TokenRotation = { role, clusterName, cause, lastEntryId: last?.id ?? 0 };
+    const rotation: TokenRotation = { role, clusterName, cause, lastEntryId: await readLastEntryId(sql) };
     await emit({
       topic: 'JOIN_TOKEN',
       kind: 'ADDED',
