@@ -1,7 +1,8 @@
 // A manager that leaves is a worker for a moment. A service that waits for a worker must not start there without its data.
 import type { Run } from '../../operations/action.ts';
-import { nodeSubject } from '../../platform/finding.ts';
-import { formatNextStep, nextStep } from '../../platform/next-step.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { nodeSubject, withMessage } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { setAvailability } from '../nodes/availability.ts';
 import type { NodeUpdater } from '../nodes/change.ts';
@@ -22,19 +23,16 @@ const wouldStartEmpty = async (deps: Deps, { clusterId, nodes, node }: LeavingNo
   );
 };
 
-const warnAboutPause = (run: Run, node: NodeObservation): void => {
-  const title = `${node.hostname} stays paused, so that no service starts there without its data`;
-  const step = nextStep('To keep the node, activate it', `skep node update --availability active ${node.id}`);
-  const message = `${title}. ${formatNextStep(step)}`;
-  run.warn({
+const warnAboutPause = (node: NodeObservation): Warning =>
+  withMessage({
     code: 'LOCAL_DATA',
-    message,
     target: node.id,
-    title,
+    title: `${node.hostname} stays paused, so that no service starts there without its data`,
     subjects: [nodeSubject(node)],
-    nextSteps: [step],
+    nextSteps: [
+      nextStep('To keep the node, activate it', `skep node update --availability active ${node.id}`),
+    ],
   });
-};
 
 /**
  * Runs `leave`, during which the node is paused if necessary. The node is active again once it is Down, because a
@@ -57,7 +55,7 @@ export const withLeavingManagerPaused = async (
   try {
     await leave();
   } catch (error) {
-    warnAboutPause(run, node);
+    run.warn(warnAboutPause(node));
     throw error;
   }
   await run.step('restore availability', node.id, () =>

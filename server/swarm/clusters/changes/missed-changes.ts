@@ -54,8 +54,7 @@ const recoverNode = (
   );
   if (!before) {
     // Without an entry for the join, the comparison records it with the settings that the node has now.
-    if (!creation || !isTraced || isExpected(joinedPath) || isExpected('added') || !isRemovalKnown)
-      return unexplained;
+    if (!creation || !isTraced || isExpected(joinedPath) || !isRemovalKnown) return unexplained;
     const initial = settingPaths.map((path, index) => [path, traces[index]?.[0]?.old ?? after?.[path]]);
     const details: JoinSettings = { ...Object.fromEntries(initial), labels: {} };
     changes.unshift({ node, at: getEventTime(creation), change: 'JOINED', details });
