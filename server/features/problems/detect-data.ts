@@ -100,11 +100,11 @@ const suggestWayBack = (
   const perSlot = leftBehind.find(({ mount }) => mount.includes('.Slot'));
   if (!only && perSlot) return suggestReplicaReturn(cluster, service, perSlot, tasks);
   const toRefs = (nodes: readonly NodeObservation[]): string =>
-    nodes.map((node) => sh`${toNodeReference(node, cluster.nodes.values())}`).join(' ');
+    nodes.map((node) => sh`${toNodeReference(node, cluster.nodes)}`).join(' ');
   const label = `data.${service.name}`;
   const constraint = !only
     ? `node.labels.${label}==true`
-    : toNodeReference(only, cluster.nodes.values()) === only.hostname
+    : toNodeReference(only, cluster.nodes) === only.hostname
       ? `node.hostname==${only.hostname}`
       : `node.id==${only.id}`;
   const conflicting = service.constraints.filter(

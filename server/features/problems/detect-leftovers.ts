@@ -25,14 +25,10 @@ const drainedGraceMs = 300_000;
 const leftoverGraceMs = 20_000;
 
 const activateStep = (text: string, cluster: Cluster, node: NodeObservation) =>
-  nextStep(
-    text,
-    sh`skep node update --availability active ${toNodeReference(node, cluster.nodes.values())}`,
-    {
-      name: 'setNodeAvailability',
-      input: { cluster: cluster.id, nodes: [node.id], availability: 'ACTIVE' },
-    },
-  );
+  nextStep(text, sh`skep node update --availability active ${toNodeReference(node, cluster.nodes)}`, {
+    name: 'setNodeAvailability',
+    input: { cluster: cluster.id, nodes: [node.id], availability: 'ACTIVE' },
+  });
 
 const describeDrain = (change: NodeChangeEntry | null): string => {
   if (!change) return 'it takes no tasks. Skep did not see who drained it';

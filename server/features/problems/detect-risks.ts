@@ -96,7 +96,7 @@ const detectLowCapacity = async (cluster: Cluster, state: ImpactState): Promise<
       cause: `without ${worst.hostname}, the reservations of ${formatNames(worst.waiting, 3)} do not fit on the other nodes${others.length > 0 ? `. Losing ${formatNames(others, 3)} would also leave tasks waiting` : ''}`,
       next: nextStep(
         'Add a node, or reserve less. See what would wait',
-        sh`skep cluster what-if --lose ${toNodeReference(worst, cluster.nodes.values())}`,
+        sh`skep cluster what-if --lose ${toNodeReference(worst, cluster.nodes)}`,
         stepView('NODE_WHAT_IF', worst.id),
       ),
       graceMs,

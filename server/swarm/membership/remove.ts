@@ -132,7 +132,7 @@ export const removeNodesAction = (
       throw new Failure(
         'NODE_IS_MANAGER',
         `node ${node.hostname} is a manager`,
-        `run: skep node demote ${toNodeReference(node, cluster?.nodes.values() ?? [])}`,
+        `run: skep node demote ${toNodeReference(node, cluster?.nodes ?? [])}`,
       );
     const host = hosts.findByMember(node.id);
     if (node.status.state !== 'DOWN' && !force && !findLeftNodeIds(hosts).has(node.id))
