@@ -118,8 +118,8 @@ const printLogUsage = (session: Session, logs: HostLogs | null | undefined, host
     );
 };
 
-const collectNames = (text: string, previous: string[] = []): string[] => [
-  ...previous,
+const collectNames = (text: string, previous: string[] | undefined): string[] => [
+  ...(previous ?? []),
   ...text.split(',').flatMap((name) => name.trim() || []),
 ];
 

@@ -57,6 +57,12 @@ describe('host prune, on simulated engines', () => {
   });
   afterAll(() => system?.stop());
 
+  it('takes --volumes more than once without a warning about that', async () => {
+    const { hostname } = at(system.members, 1).host;
+    const { code, err } = await skep(`host prune ${hostname} --volumes data --volumes old-data --dry-run`);
+    expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining('takes one value') });
+  });
+
   it('previews what would be removed, and changes nothing', async () => {
     const before = await names(1);
     const { code, err, out } = await skep(
