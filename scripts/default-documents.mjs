@@ -98,13 +98,8 @@ const createSelector = (entities) => {
   const select = (type, shouldExpand, depth) => {
     const selected = getFields(type).flatMap((field) => {
       const fieldType = getNamedType(field.type);
-      if (
-        field.args.length > 0 ||
-        // Programs written against earlier releases read these ids from the results.
-        (field.deprecationReason && field.name !== 'id') ||
-        excludedFields.has(`${type.name}.${field.name}`)
-      )
-        return [];
+      // Deprecated fields stay selected, because programs written against earlier releases read them.
+      if (field.args.length > 0 || excludedFields.has(`${type.name}.${field.name}`)) return [];
       if (isLeafType(fieldType)) return [field.name];
       if (!isObjectType(fieldType) || depth > maxDepth) return [];
       if (shouldExpand(field, fieldType)) return [`${field.name} ${spreadFragment(fieldType)}`];

@@ -24,6 +24,10 @@ describe('the predefined documents', () => {
     expect(ready.map(([name]) => name).sort()).toEqual(fields.sort());
   });
 
+  it('still select a field that was deprecated', () => {
+    expect(texts.get('auditLog')).toContain(' undoOperationId');
+  });
+
   it.each(ready)('%s is accepted by the server, with pages of a hundred', (_, text) => {
     const { document, errors } = read(text);
     expect(errors).toEqual([]);
