@@ -92,7 +92,7 @@ export const openSwarm = async ({
   const clusters = await createClusters({ db, events, audit, hosts, clock });
   // This comes before the watcher and the operations, so that it covers only the records of earlier versions.
   const membershipBackfill = await startMembershipBackfill({ db, clock, log });
-  const reconnects = createReconnects({ hosts, agentConnections, isTakeover, clock });
+  const reconnects = createReconnects({ hosts, isTakeover, clock });
   const managers = createManagers({ hosts, agentConnections, reconnects });
   const listCluster = createListCluster({ commands, agentConnections });
   const gapRecovery = createGapRecovery({
@@ -235,11 +235,14 @@ export const openSwarm = async ({
     notice,
     /**
      * Right after the server starts, waits briefly for the agents of the operation's targets and of a manager
-     * to reconnect.
+     * to reconnect. That includes other hosts with a target's node, because only connected hosts count as copies.
      */
     waitForAgents: async ({ clusterId, targets }: Operation): Promise<void> => {
+      const ids = new Set(
+        targets.flatMap(({ id }) => (id === null ? [] : [id, hosts.find(id)?.membership?.nodeId ?? id])),
+      );
       const isTarget = ({ id, membership }: Host): boolean =>
-        targets.some((target) => target.id === id || target.id === membership?.nodeId);
+        ids.has(id) || (membership !== null && ids.has(membership.nodeId));
       await reconnects.waitFor(isTarget);
       const cluster = clusterId === null ? null : clusters.find(clusterId);
       if (cluster) await managers.whenReconnected(cluster);

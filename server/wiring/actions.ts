@@ -113,7 +113,7 @@ import { unlockHostsAction } from '../swarm/membership/unlock.ts';
 import { createNetworkAction } from '../swarm/networks/create.ts';
 import { removeNetworkAction } from '../swarm/networks/remove.ts';
 import { setNodeAvailabilityAction } from '../swarm/nodes/availability.ts';
-import { withCopyCheck } from '../swarm/nodes/copied-nodes.ts';
+import { type CopyCheckDeps, withCopyCheck } from '../swarm/nodes/copied-nodes.ts';
 import type { DrainGuards } from '../swarm/nodes/drain-guards.ts';
 import { updateNodeLabelsAction } from '../swarm/nodes/labels.ts';
 import type { FindNodes } from '../swarm/nodes/reference.ts';
@@ -142,6 +142,7 @@ export type ActionDeps = AccountDeps &
   MemberLinkDeps &
   PublishedPortDeps &
   MembershipDeps &
+  CopyCheckDeps &
   ServicesDeps &
   StacksDeps &
   SilenceDeps &

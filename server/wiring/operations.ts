@@ -98,6 +98,7 @@ export const wireOperations = ({
     find: swarm.findNodes,
     change: swarm.change,
     settle: swarm.settle,
+    waitForAgents: swarm.waitForAgents,
     joinAddresses: swarm.joinAddresses,
     guards: swarm.guards,
     nodeChanges: swarm.nodeChanges,

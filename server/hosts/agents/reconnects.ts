@@ -3,7 +3,6 @@ import { heartbeatSeconds, maxReconnectDelayMs, maxSilentHeartbeats } from '../.
 import type { Clock } from '../../../shared/clock.ts';
 import type { Host } from '../host.ts';
 import type { Hosts } from '../registry.ts';
-import type { AgentConnections } from './agent-connections.ts';
 
 const attachMs = 2_000;
 /** A server that stops closes its connections, so agents notice at once. */
@@ -21,12 +20,10 @@ export type Reconnects = ReturnType<typeof createReconnects>;
 /** @param isTakeover this server was a standby before it became active. */
 export const createReconnects = ({
   hosts,
-  agentConnections,
   isTakeover,
   clock,
 }: {
   hosts: Hosts;
-  agentConnections: AgentConnections;
   isTakeover: boolean;
   clock: Clock;
 }) => {
@@ -46,8 +43,9 @@ export const createReconnects = ({
     wakeWaiters();
   };
   clock.after(isTakeover ? takeoverGraceMs : restartGraceMs, stop);
-  agentConnections.onOpen(({ hostId }) => {
-    if (pending.delete(hostId)) wakeWaiters(hosts.find(hostId));
+  // The status changes a moment after the connection has opened, and validations read both.
+  hosts.onChange((host) => {
+    if (host.status === 'CONNECTED' && pending.delete(host.id)) wakeWaiters(host);
   });
 
   const isPending = (isNeeded: (host: Host) => boolean): boolean => {

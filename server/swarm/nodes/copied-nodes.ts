@@ -7,7 +7,7 @@ import { isServingManager, listCopies } from '../../hosts/copies.ts';
 import type { Host } from '../../hosts/host.ts';
 import { toHostReference } from '../../hosts/host-reference.ts';
 import type { AnyAction } from '../../operations/action.ts';
-import type { Target } from '../../operations/operation.ts';
+import type { Operation, Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { hostSubject, type Subject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
@@ -16,6 +16,7 @@ import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 
 export type CopyDeps = Pick<ClusterDeps, 'clusters' | 'hosts'>;
+export type CopyCheckDeps = CopyDeps & { waitForAgents(operation: Operation): Promise<void> };
 
 type CopiedNode = {
   /** The host on which Skep saw the node first comes first. */
@@ -113,11 +114,14 @@ export const assertNotCopied = (
 };
 
 /** Refuses the action for a target that is a copied node, or one of its hosts. */
-export const withCopyCheck = (deps: CopyDeps, action: AnyAction): AnyAction => {
+export const withCopyCheck = (deps: CopyCheckDeps, action: AnyAction): AnyAction => {
   const getNodeId = ({ kind, id }: Target): string | null | undefined =>
     kind === 'NODE' ? id : deps.hosts.find(id ?? '')?.report?.swarm?.nodeId;
   const validate: AnyAction['validate'] = async (plan, operation, transient) => {
-    for (const target of operation.targets) assertNotCopied(deps, getNodeId(target) ?? '');
+    const nodeIds = operation.targets.flatMap((target) => getNodeId(target) ?? []);
+    // An operation that a restart has interrupted is validated as soon as a manager's agent is back.
+    if (nodeIds.some((id) => deps.hosts.listByNode(id).length > 1)) await deps.waitForAgents(operation);
+    for (const nodeId of nodeIds) assertNotCopied(deps, nodeId);
     return action.validate?.(plan, operation, transient);
   };
   return { ...action, validate } as AnyAction;

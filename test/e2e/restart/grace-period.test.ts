@@ -13,8 +13,7 @@ it.each([
   vi.useFakeTimers();
   const host = { id: 'absent', status: 'DISCONNECTED' };
   const reconnects = createReconnects({
-    hosts: { list: () => [host], find: () => host } as never,
-    agentConnections: { onOpen: () => undefined } as never,
+    hosts: { list: () => [host], find: () => host, onChange: () => undefined } as never,
     isTakeover,
     clock: createClock(),
   });
@@ -35,9 +34,14 @@ it('a demotion waits for the agent of a manager that remains', async () => {
   const all = [toManager('leaving', 'CONNECTED'), toManager('remaining', 'DISCONNECTED')];
   const find = (id: string) => all.find((host) => host.id === id);
   const deps = {
-    hosts: { list: () => all, listManagers: () => all, listByNode: () => [], find } as never,
+    hosts: {
+      list: () => all,
+      listManagers: () => all,
+      listByNode: () => [],
+      find,
+      onChange: () => undefined,
+    } as never,
     agentConnections: {
-      onOpen: () => undefined,
       get: (id: string) => (id === 'leaving' ? {} : null),
     } as never,
   };

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { engines } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
+import { until } from '../../support/until.ts';
 
 const env: NodeJS.ProcessEnv = {};
 let system: System;
@@ -57,4 +58,28 @@ it('wait for the agents that they need, and others do not wait', async () => {
   expect(await listed).toEqual({ services: { totalCount: 0 } });
   await newcomer.agent.start();
   expect(await joined).toMatchObject({ state: 'SUCCEEDED' });
+});
+
+it('wait for the original before its copy leaves', async () => {
+  const readHost = async ({ hostId }: Member) =>
+    (await system.graphql('query($id: ID!) { host(id: $id) { status swarm { nodeId } } }', { id: hostId }))
+      .host;
+  await perform('joinHosts', { cluster, hosts: [{ host: newcomer.hostId }], role: 'WORKER' });
+  const { nodeId } = (await readHost(newcomer)).swarm;
+  const copy = await system.enrol(await system.machines.addHost());
+  await copy.host.cloneFrom(newcomer.host);
+  await until(async () => (await readHost(copy)).swarm?.nodeId === nodeId, 'the copy reports the node');
+  for (const { agent } of [manager, newcomer, copy]) await agent.stop();
+  await system.server.stop();
+  env.SKEP_CLOCK_SPEED = '0.2';
+  await system.server.start();
+  await Promise.all([manager.agent.start(), copy.agent.start()]);
+  await until(async () => (await readHost(copy)).status === 'CONNECTED', 'the copy is back');
+  // This returns once a manager's agent is back too.
+  await system.graphql('query($cluster: ID!) { services(cluster: $cluster) { totalCount } }', { cluster });
+
+  const left = perform('leaveSwarm', { hosts: [copy.hostId], dryRun: true });
+  await perform('createApiKey', { name: 'a later request', role: 'VIEWER' });
+  await newcomer.agent.start();
+  expect(await left).toMatchObject({ state: 'SUCCEEDED', warnings: [{ code: 'NODE_COPIED' }] });
 });
