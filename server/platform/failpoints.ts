@@ -35,6 +35,7 @@ export const failpointNames = [
   'audit.outcomeWritten',
   'audit.afterOutcome',
   'webhook.eventsRead',
+  'webhook.changesRead',
   'webhook.beforeAlarm',
   'webhook.alarmWritten',
   'webhook.beforeSend',

@@ -259,7 +259,9 @@ describe('request bodies', () => {
     const others = Object.entries(engine).filter(([name]) => !(name in cases));
     for (const [name, method] of others) {
       const { signal } = new AbortController();
-      const args = { swarmEvents: [signal], logs: ['c', {}, signal] }[name] ?? ['x', 'y'];
+      const args = { swarmEvents: [signal], pastEvents: [new Date(), signal], logs: ['c', {}, signal] }[
+        name
+      ] ?? ['x', 'y'];
       const count = double.requests.length;
       await Reflect.apply(method, engine, args).catch(() => undefined);
       expect(double.requests.length, name).toBeGreaterThan(count);

@@ -64,12 +64,25 @@ describe('Apollo Client, on SIMULATED engines', () => {
     responses.flatMap(({ query, data }) =>
       isDeepStrictEqual(cache.readQuery({ query }), data) ? [] : print(query),
     );
+  /** Stops an engine or an agent until the list has a period, and then waits for the end of that period. */
+  const causePeriod = async (list: string, part: { stop(): unknown; start(): unknown }): Promise<void> => {
+    const isOngoing = async (): Promise<boolean> =>
+      (await system.graphql(`{ ${list} { edges { node { endedAt } } } }`))[list].edges.some(
+        ({ node }: any) => node.endedAt === null,
+      );
+    await part.stop();
+    await until(isOngoing, `${list} has a period`);
+    await part.start();
+    await until(async () => !(await isOngoing()), 'the period has ended');
+  };
 
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 2 });
     await system.formSwarm();
     perform = createPerform(system.server.url, system.server.adminKey);
     worker = at(system.members, 1).host.hostname;
+    await causePeriod('outages', at(system.members, 1).host);
+    await causePeriod('observationGaps', at(system.members, 0).agent);
     const receiver = await startReceiver();
     await receiver.close();
     const gitServer = await startGitServer();
@@ -189,16 +202,7 @@ describe('Apollo Client, on SIMULATED engines', () => {
 
 describe('the schema', () => {
   it('has an id only on types that it identifies, or deprecates it', () => {
-    const identified = [
-      ...entityTypes,
-      'Commit',
-      'Engine',
-      'FailedTask',
-      'FormerHost',
-      'ObservationGap',
-      'Outage',
-      'WebhookDelivery',
-    ];
+    const identified = [...entityTypes, 'Commit', 'Engine', 'FailedTask', 'FormerHost', 'WebhookDelivery'];
     const misnamed = typesWithId.filter(
       (type) => !identified.includes(type.name) && !type.getFields().id?.deprecationReason,
     );

@@ -103,7 +103,7 @@ export const createChangeFollower = async ({
         position = next;
         return;
       }
-      await failpoint('webhook.eventsRead');
+      await failpoint('webhook.changesRead');
       await store(changes, next);
     }
   };

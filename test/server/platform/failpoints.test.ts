@@ -118,7 +118,9 @@ describe('failpoints, on SIMULATED engines', () => {
           name: 'w',
           url: 'http://127.0.0.1:9/',
           alarms: ['OPERATION_FAILED'],
+          changes: ['LABEL'],
         });
+        await perform('updateNodeLabels', { cluster, nodes, set: [{ key: 'reported', value: 'yes' }] });
         // An operation that fails is an alarm that comes of an event.
         for (const engine of system.machines.world?.engines() ?? [])
           engine.fault({ match: 'POST /nodes/*/update', times: 1, kind: 'status', status: 500 });

@@ -92,7 +92,7 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     ),
   )('a server that is killed at %s delivers it with the same id', killedAt);
 
-  it.each(['webhook.eventsRead', 'webhook.answered'])(
+  it.each(['webhook.changesRead', 'webhook.answered'])(
     'a server that is killed at %s delivers a change with one id',
     async (place) => {
       const log = await startReceiver();
