@@ -125,11 +125,11 @@ export const withMachineLab = async <T>(
       model,
       skep: createAdminCli(system),
       getKey: async (permissions) => {
-        const name = `key-${[...permissions].sort().join('-').replaceAll(':', '.')}`.slice(0, 60);
+        const list = [...permissions].sort().join();
         const create = createPerform(server.url, server.adminKey);
-        const key =
-          keys.get(name) ?? (await create('createApiKey', { name, role: 'VIEWER', permissions })).payload.key;
-        keys.set(name, key);
+        const input = { name: `key-${keys.size + 1}`, role: 'VIEWER', permissions };
+        const key = keys.get(list) ?? (await create('createApiKey', input)).payload.key;
+        keys.set(list, key);
         return key;
       },
       settle: async () => {
