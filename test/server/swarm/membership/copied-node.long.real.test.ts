@@ -1,5 +1,5 @@
 // Renames, clones and replaces machines with real engines, and follows the steps that Skep prints for a copy.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
@@ -23,6 +23,18 @@ describe.skipIf(engines.kind !== 'real')(`copied machines (${enginesLabel})`, ()
   const read = ({ host }: Member, path: string) => createEngineApi(host).get(path);
   const countContainers = async (member: Member): Promise<number> =>
     (await read(member, '/containers/json')).length;
+  /** Each copy makes the task fail once, and several failures of one service are a crash loop. */
+  const startService = async (): Promise<void> => {
+    await createService(manager.host, {
+      name: 'mailer',
+      template: { Placement: { Constraints: [`node.id==${nodeId}`] } },
+    });
+    await until(async () => (await countContainers(original)) === 1, 'the task runs', 60_000);
+    onTestFinished(async () => {
+      await callDocker(manager.host, 'DELETE', '/services/mailer');
+      await until(async () => (await countContainers(original)) === 0, 'the task has ended', 60_000);
+    }, 120_000);
+  };
   const takeOutCopy = async (clonedAtMs: number): Promise<void> => {
     const { nextStep } = await problems.waitFor('NODE_COPIED', 120_000);
     expect(Date.now() - clonedAtMs).toBeLessThan(60_000);
@@ -57,15 +69,11 @@ describe.skipIf(engines.kind !== 'real')(`copied machines (${enginesLabel})`, ()
     copy = await system.enrol(await system.machines.addHost());
     await Promise.all([original.host.importImage?.(), copy.host.importImage?.()]);
     nodeId = (await read(original, '/info')).Swarm.NodeID;
-    await createService(manager.host, {
-      name: 'mailer',
-      template: { Placement: { Constraints: [`node.id==${nodeId}`] } },
-    });
-    await until(async () => (await countContainers(original)) === 1, 'the task runs', 60_000);
   }, 600_000);
   afterAll(() => system?.stop());
 
   it('reports a cloned worker, whose task runs twice, and keeps the original', async () => {
+    await startService();
     await copy.host.cloneFrom(original.host);
     const clonedAtMs = Date.now();
     await until(
@@ -77,6 +85,7 @@ describe.skipIf(engines.kind !== 'real')(`copied machines (${enginesLabel})`, ()
   }, 300_000);
 
   it('reports a cloned worker without an agent, until it has left', async () => {
+    await startService();
     await copy.agent.stop();
     await copy.host.cloneFrom(original.host);
     const { what, nextStep } = await problems.waitFor('NODE_COPIED', 120_000);
@@ -93,6 +102,7 @@ describe.skipIf(engines.kind !== 'real')(`copied machines (${enginesLabel})`, ()
   }, 400_000);
 
   it('reports a cloned manager, and keeps three managers', async () => {
+    await startService();
     const nodes = [nodeId, at(system.members, 1).host.hostname];
     expect(await perform('promoteNodes', { nodes, waitSeconds: 120 })).toMatchObject({ state: 'SUCCEEDED' });
     await copy.host.cloneFrom(original.host);
