@@ -153,7 +153,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       let filter: AuditFilter = { ...(summary ? toSummaryFilter(conditions) : conditions), machine };
       const printsSentences =
         summary && session.format !== 'json' && !session.quiet && session.template === undefined;
-      // Whoever asks about a machine or an action wants the steps themselves.
+      // With a filter for a machine or an action, the steps are listed separately.
       const foldsSteps = printsSentences && machine === undefined && action === undefined;
       const steps = createStepFolder();
       const includes = (record: AuditRecordFieldsFragment): boolean =>

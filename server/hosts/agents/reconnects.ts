@@ -6,7 +6,7 @@ import type { Hosts } from '../registry.ts';
 
 const attachMs = 2_000;
 /** A server that stops closes its connections, so agents notice at once. */
-const restartGraceMs = maxReconnectDelayMs + attachMs;
+export const restartGraceMs = maxReconnectDelayMs + attachMs;
 /** An agent checks for silence only at each heartbeat, so it can notice it one heartbeat late. */
 const heartbeatTimeoutMs = (maxSilentHeartbeats + 1) * heartbeatSeconds * 1_000;
 /**

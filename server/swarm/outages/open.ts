@@ -1,5 +1,5 @@
 // Runs the trackers of outages and gaps in a loop of their own, so that the watcher never waits for them.
-import type { Reconnects } from '../../hosts/agents/reconnects.ts';
+import { type Reconnects, restartGraceMs } from '../../hosts/agents/reconnects.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { readSetting, writeSetting } from '../../platform/database/metadata.ts';
@@ -20,7 +20,6 @@ const retentionIntervalMs = 3_600_000;
 const intervalMs = 1_000;
 /** A burst of changes causes at most four runs per second. */
 const minIntervalMs = 250;
-const reconnectMs = 12_000;
 
 export const openOutages = async ({
   reconnects,
@@ -84,7 +83,7 @@ export const openOutages = async ({
     },
     /** Call it once the open operations are recovered, and before agents can connect. */
     start: async (): Promise<void> => {
-      reconnectDeadlineMs = clock.monotonicMs() + clock.workTimeoutMs(reconnectMs);
+      reconnectDeadlineMs = clock.monotonicMs() + clock.workTimeoutMs(restartGraceMs);
       clusters.onChange((cluster) => {
         if (!loop.signal.aborted) gaps.update(cluster);
         loop.wake();

@@ -64,12 +64,12 @@ const recoverNode = (
   }
   if (!after && removal && isRemovalKnown)
     changes.push({ node, at: getEventTime(removal), change: 'REMOVED' });
-  const saysWhatChanged = ({ attributes }: NodeEvent): boolean =>
+  const hasChangedAttributes = ({ attributes }: NodeEvent): boolean =>
     Object.keys(attributes).some((key) => key !== 'name');
   return {
     changes,
     downPeriods: listDownPeriods(updates).map((period) => ({ node, ...period })),
-    isExplained: isTraced && isRemovalKnown && updates.every(saysWhatChanged),
+    isExplained: isTraced && isRemovalKnown && updates.every(hasChangedAttributes),
   };
 };
 

@@ -26,7 +26,7 @@ export const JoinTokenRef = builder.objectRef<{ cluster: Cluster; role: TokenRol
       nullable: true,
       ...withPermission(
         'audit:read',
-        'Who rotated it last, or the root CA. Its kind is EXTERNAL for a rotation with docker. Null: nobody, or unknown.',
+        'The actor of its last rotation, which can be a rotation of the root CA. Its kind is EXTERNAL for a rotation with docker. Null if the token was never rotated, or the actor is unknown.',
       ),
       extensions: { cost: 20 },
       resolve: ({ cluster, role }, _, { db }) => findTokenRotator(db.sql, cluster, role),
@@ -42,7 +42,7 @@ export const JoinTokenRef = builder.objectRef<{ cluster: Cluster; role: TokenRol
       nullable: true,
       ...withPermission(
         'audit:read',
-        'Who last read it with revealJoinToken. Skep cannot see who reads it with docker. Null: nobody, or the audit record was sealed.',
+        'The last actor that read it with revealJoinToken. Skep cannot see reads with docker. Null if the token was never revealed, or the audit record was sealed.',
       ),
       extensions: { cost: 20 },
       resolve: ({ cluster, role }, _, { db }) => findTokenRevealer(db.sql, cluster, role),

@@ -52,7 +52,7 @@ const NodeEvent = builder
         nullable: true,
         ...withPermission(
           'operation:read',
-          'Who made the change. Its kind is EXTERNAL for a change with docker. Null if nobody did, as for a new status, or if Skep does not know.',
+          'Who made the change. Its kind is EXTERNAL for a change with docker. Null if the change has no actor, such as a new status, or the actor is unknown.',
         ),
         resolve: findActor,
       }),
