@@ -6,19 +6,43 @@ import type { Reporter } from 'vitest/node';
 export const failureMark = '✗ ';
 
 const maxLinesPerError = 30;
+const maxLineLength = 1_000;
+const maxCauses = 3;
 
-type TestError = { message?: string; diff?: string; stacks?: { file: string; line: number }[] };
+type TestError = {
+  message?: string;
+  diff?: string;
+  stacks?: { file: string; line: number }[];
+  cause?: unknown;
+};
 
-const formatError = ({ message = '', diff = '', stacks = [] }: TestError): string[] => [
-  ...[message, diff].flatMap((text) => (text === '' ? [] : text.split('\n'))).slice(0, maxLinesPerError),
-  ...stacks.map(({ file, line }) => `at ${file}:${line}`).filter((frame) => !frame.includes('node_modules')),
-];
+const truncate = (line: string): string =>
+  line.length > maxLineLength ? `${line.slice(0, maxLineLength)}…` : line;
+
+/** Anything can be thrown, and so anything can be a cause. */
+const toTestError = (value: unknown): TestError =>
+  typeof (value as TestError | null)?.message === 'string'
+    ? (value as TestError)
+    : { message: JSON.stringify(value) };
+
+const formatError = (error: unknown, depth = 0): string[] => {
+  const { message = '', diff = '', stacks = [], cause } = toTestError(error);
+  return [
+    ...[depth === 0 ? message : `Caused by: ${message}`, diff]
+      .flatMap((text) => (text === '' ? [] : stripVTControlCharacters(text).split('\n')))
+      .slice(0, maxLinesPerError)
+      .map(truncate),
+    ...stacks
+      .map(({ file, line }) => `at ${file}:${line}`)
+      .filter((frame) => !frame.includes('node_modules')),
+    ...(cause && depth < maxCauses ? formatError(cause, depth + 1) : []),
+  ];
+};
 
 const printErrors = (title: string, errors: readonly unknown[] = []): void => {
   if (errors.length === 0) return;
-  const lines = (errors as readonly TestError[]).flatMap(formatError);
-  for (const line of [title, ...lines.map((text) => `    ${stripVTControlCharacters(text)}`)])
-    console.log(`${failureMark}${line}`);
+  const lines = errors.flatMap((error) => formatError(error));
+  for (const line of [title, ...lines.map((text) => `    ${text}`)]) console.log(`${failureMark}${line}`);
 };
 
 export const createFailureReporter = (): Reporter => ({

@@ -33,7 +33,11 @@ export const waitForOperation = (
   until(
     async () => {
       const operation = await readOperation(graphql, id);
-      return operation.endedAt === null ? null : operation;
+      if (operation.endedAt !== null) return operation;
+      const steps = operation.steps.filter(({ endedAt }: Record<string, any>) => endedAt === null);
+      throw new Error(
+        `${operation.action} is ${operation.state}, with the open steps ${JSON.stringify(steps)}`,
+      );
     },
     `operation ${id} ends`,
     timeoutMs,
@@ -62,12 +66,14 @@ export const waitForAgents = (graphql: GraphQLRequester): Promise<true> =>
   until(
     async () => {
       const { clusters, hosts } = await graphql(
-        '{ clusters { watcher { stale } } hosts { edges { node { status } } } }',
+        '{ clusters { name watcher { stale } } hosts { edges { node { name status } } } }',
       );
-      return (
-        clusters.every(({ watcher }: Record<string, any>) => !watcher.stale) &&
-        hosts.edges.every(({ node }: Record<string, any>) => node.status === 'CONNECTED')
-      );
+      const pending = [
+        ...clusters.filter(({ watcher }: Record<string, any>) => watcher.stale),
+        ...hosts.edges.filter(({ node }: Record<string, any>) => node.status !== 'CONNECTED'),
+      ];
+      if (pending.length > 0) throw new Error(JSON.stringify(pending));
+      return true as const;
     },
     'all agents are connected and the clusters are read',
     30_000,

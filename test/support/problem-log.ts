@@ -4,6 +4,7 @@ import { queryDatabase } from './database.ts';
 import type { CliRunner, CliRunResult } from './skep.ts';
 import type { System } from './system.ts';
 import { until } from './until.ts';
+import { failWithProblems } from './wait-for-problem.ts';
 
 type Step = { text: string; command: string | null };
 export type ListedProblem = {
@@ -64,9 +65,23 @@ export const createProblemLog = (system: System, skep: CliRunner) => {
         .map(({ subject }: any) => subject.name);
     },
     waitFor: (kind: string, timeoutMs = 60_000): Promise<ListedProblem> =>
-      until(() => find(kind), `${kind} is listed`, timeoutMs),
+      until(
+        async () => {
+          const problems = await list();
+          return problems.find((problem) => problem.kind === kind) ?? failWithProblems(problems);
+        },
+        `${kind} is listed`,
+        timeoutMs,
+      ),
     waitForNone: (timeoutMs = 60_000): Promise<unknown> =>
-      until(async () => expect(await list()).toEqual([]) ?? true, 'no problem is listed', timeoutMs),
+      until(
+        async () => {
+          const problems = await list();
+          return problems.length === 0 || failWithProblems(problems);
+        },
+        'no problem is listed',
+        timeoutMs,
+      ),
     history,
     /** Runs `skep` commands that are joined by `&&`, and returns the result of the last one that ran. */
     runStep: async ({ command }: Step): Promise<CliRunResult> => {
