@@ -102,6 +102,17 @@ describe(`changes while the server is down, on ${enginesLabel}`, () => {
     expect(entries.map((entry) => Date.parse(entry.at))).toEqual(times);
     const records = await readExternalChanges(system.graphql, head);
     expect(records.map(({ changes }) => changes[0]?.new)).toEqual(['DRAIN', 'ACTIVE']);
+    const { node } = await system.graphql(
+      'query($ref: NodeRef!) { node(ref: $ref) { events { actor { kind } node { availability } changes { path old new } } } }',
+      { ref: nodeId },
+    );
+    const externalEvents = node.events.filter(
+      ({ actor, changes }: any) => actor?.kind === 'EXTERNAL' && changes.length > 0,
+    );
+    expect(externalEvents.toReversed()).toMatchObject([
+      { node: { availability: 'DRAIN' }, changes: [{ path: 'availability', old: 'ACTIVE', new: 'DRAIN' }] },
+      { node: { availability: 'ACTIVE' }, changes: [{ path: 'availability', old: 'DRAIN', new: 'ACTIVE' }] },
+    ]);
     await until(async () => (await readLastGap()).isRecovered, 'the gap counts as recovered');
   });
 

@@ -62,7 +62,7 @@ const mergeObservation = (
   };
 };
 
-const diffNode = (old: ObservedNode | undefined, after: ObservedNode): NodeDifference[] => {
+export const diffNode = (old: ObservedNode | undefined, after: ObservedNode): NodeDifference[] => {
   if (!old) return [{ kind: 'ADDED', before: null, after, changes: [] }];
   const changes = diffValues(toComparable(old), toComparable(after));
   return changes.length > 0 ? [{ kind: 'UPDATED', before: old, after, changes }] : [];

@@ -7,10 +7,9 @@ import type { Change, Emit } from '../../../platform/events/event.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { Observation } from '../observe/observation.ts';
-import type { NodeDifference } from './compare.ts';
-import { externalCause, type NewEntry } from './history-entry.ts';
+import { externalCause } from './history-entry.ts';
 import { findMissedChanges, type MissedChange, type MissedChanges } from './missed-changes.ts';
-import { type AttributedChange, recordNodeChanges } from './node-changes.ts';
+import { recordNodeChanges } from './node-changes.ts';
 
 /** `hostId` is the host whose engine had the events. */
 export type GapFindings = MissedChanges & { clusterId: string; hostId: string; buffer: NodeEventBuffer };
@@ -78,23 +77,4 @@ export const createGapRecovery = ({
       if (findings) await onRecorded(findings);
     },
   };
-};
-
-const toKey = (change: NewEntry['change']): string => (typeof change === 'string' ? change : change.path);
-
-/** Removes from the entries and the audit record of a difference what the events have already told. */
-export const omitMissedChanges = <
-  Result extends { entries: readonly AttributedChange[]; external: readonly Change[] },
->(
-  result: Result,
-  { kind, after }: NodeDifference,
-  missed: MissedChanges | null,
-): Result => {
-  const recorded =
-    missed?.changes.flatMap(({ node, change }) => (node.id === after.id ? toKey(change) : [])) ?? [];
-  if (recorded.length === 0) return result;
-  const isNew = (change: NewEntry['change']): boolean => !recorded.includes(toKey(change));
-  const entries = result.entries.filter(({ change }) => isNew(change));
-  if (kind === 'UPDATED') return { ...result, entries, external: result.external.filter(isNew) };
-  return { ...result, entries, external: entries.length === 0 ? [] : result.external };
 };

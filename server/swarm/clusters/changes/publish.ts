@@ -25,10 +25,11 @@ import {
   isOrderedByVersion,
   type NodeDifference,
 } from './compare.ts';
-import { type GapRecovery, omitMissedChanges } from './gap-recovery.ts';
+import type { GapRecovery } from './gap-recovery.ts';
 import { externalCause } from './history-entry.ts';
 import { createNodeAttributor, listJoinChanges, type NodeAttribution } from './node-attribution.ts';
 import { describeJoin, recordDiscoveredNode, recordNodeChanges } from './node-changes.ts';
+import { replayMissedChanges } from './replay-changes.ts';
 import { updateSecretTimes } from './secret-times.ts';
 import { recordTokenRotations } from './token-actors.ts';
 
@@ -60,6 +61,8 @@ export type ClusterPublisher = {
 };
 
 const epoch = new Date(0);
+/** A change that was recovered after a gap is already in the history and the audit log. */
+const recorded: NodeAttribution = { operationId: null, undecided: false, external: [], entries: [] };
 /** How long a node without a hostname is hidden. */
 const hostnameGraceMs = 5_000;
 /** Bounds the caches of nodes that were observed without a hostname and may never appear again. */
@@ -254,17 +257,16 @@ export const createClusterPublisher = ({
     const attribution = await loadAttribution(tx, before.id, before.observedAt, snapshot);
     const interval = { observedBetween: { from: before.observedAt, to: ended } };
     const missed = acceptsOlder ? null : await gapRecovery.record(tx, emit, before, nodes, snapshot);
+    const { replayed, remaining } = replayMissedChanges(before.nodes, differences, missed?.changes ?? []);
 
-    for (const difference of differences) {
+    for (const difference of replayed)
+      await emitNodeDifference(tx, emit, before, difference, recorded, ended);
+    for (const difference of remaining) {
       if (difference.kind === 'ADDED' && !isFirstRead && awaitsJoinReport(difference.after, attribution)) {
         nodes.delete(difference.after.id);
         continue;
       }
-      const nodeAttribution = omitMissedChanges(
-        attributeNode(difference, attribution, before),
-        difference,
-        missed,
-      );
+      const nodeAttribution = attributeNode(difference, attribution, before);
       if (difference.kind === 'ADDED')
         nodes.set(difference.after.id, {
           ...difference.after,
