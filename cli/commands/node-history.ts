@@ -36,14 +36,15 @@ type HistoryOptions = {
 };
 
 type Period = { since: string | undefined; until: string | undefined };
-type MachineFilter = Period & { cluster: string | undefined; machine: string | undefined };
+type MachineFilter = Period & { cluster: string | undefined; machines: string[] | undefined };
 
-/** The changes or the outages. The API takes one machine, actor and label, so a list can need several queries. */
+/** The changes or the outages. */
 type Listing<Row> = {
   noun: string;
   columns: readonly Column<Row>[];
   getTime: (row: Row) => string;
-  queries: ((page: { first: number; after: string | null }) => Promise<Page<Row>>)[];
+  fetchPage: (page: { first: number; after: string | null }) => Promise<Page<Row>>;
+  matches?: (row: Row) => boolean;
 };
 
 const defaultCount = 50;
@@ -52,13 +53,17 @@ const settingValues: readonly string[] = ['active', 'pause', 'drain', 'manager',
 
 const listChanges = (
   session: Session,
-  filters: readonly MachineFilter[],
-  { kind: kinds, value: values, label: labels, actor: actors }: HistoryOptions,
+  machineFilter: MachineFilter,
+  { kind: kinds, value: values, label, actor: actors }: HistoryOptions,
 ): Listing<Entry> => {
-  const valueFilters = labels?.map((text) => {
+  const labels = label?.map((text) => {
     const { key, value } = parseLabel(text);
-    return { labelKey: key, newValues: text.includes('=') ? [...(values ?? []), value] : values };
-  }) ?? [{ newValues: values }];
+    return { key, values: text.includes('=') ? [...(values ?? []), value] : values };
+  });
+  const newValues = labels?.every(({ values }) => values)
+    ? [...new Set(labels.flatMap(({ values }) => values ?? []))]
+    : values;
+  const filter = { ...machineFilter, kinds, actors, labelKeys: labels?.map(({ key }) => key), newValues };
   return {
     noun: 'changes',
     columns: [
@@ -68,17 +73,19 @@ const listChanges = (
       ['REASON', ({ reason }) => reason ?? ''],
     ],
     getTime: ({ at }) => at,
-    queries: filters
-      .flatMap((filter) => valueFilters.map((other) => ({ ...filter, ...other, kinds })))
-      .flatMap((filter) => (actors ?? [undefined]).map((actor) => ({ ...filter, actor })))
-      .map(
-        (filter) => async (page) =>
-          (await session.request(NodeHistoryEntriesDocument, { filter, ...page })).nodeHistory,
-      ),
+    fetchPage: async (page) =>
+      (await session.request(NodeHistoryEntriesDocument, { filter, ...page })).nodeHistory,
+    // The server combines any of the keys with any of the values.
+    matches: (entry) =>
+      labels?.some(
+        ({ key, values }) =>
+          key === entry.labelKey &&
+          (values?.some((value) => value.toLowerCase() === entry.new?.toLowerCase()) ?? true),
+      ) ?? true,
   };
 };
 
-const listOutages = (session: Session, filters: readonly MachineFilter[]): Listing<Outage> => ({
+const listOutages = (session: Session, filter: MachineFilter): Listing<Outage> => ({
   noun: 'outages',
   columns: [
     ['STARTED', ({ startedAt }) => startedAt],
@@ -86,23 +93,8 @@ const listOutages = (session: Session, filters: readonly MachineFilter[]): Listi
     ['OUTAGE', ({ summary }) => summary],
   ],
   getTime: ({ startedAt }) => startedAt,
-  queries: filters.map(
-    (filter) => async (page) => (await session.request(NodeOutagesDocument, { filter, ...page })).outages,
-  ),
+  fetchPage: async (page) => (await session.request(NodeOutagesDocument, { filter, ...page })).outages,
 });
-
-/** Returns the newest `count` rows of all queries, oldest first. */
-const fetchRows = async <Row extends { id: string }>(
-  { queries, getTime }: Listing<Row>,
-  count: number,
-): Promise<{ rows: Row[]; hasOlder: boolean }> => {
-  const rowsById = new Map<string, Row>();
-  for (const query of queries)
-    for (const row of await fetchFirstNodes(count + 1, query)) rowsById.set(row.id, row);
-  const rows = [...rowsById.values()];
-  if (queries.length > 1) rows.sort((a, b) => Date.parse(getTime(b)) - Date.parse(getTime(a)));
-  return { rows: rows.slice(0, count).reverse(), hasOlder: rows.length > count };
-};
 
 /** @param clusterIds null for all clusters */
 const warnOfGaps = async (
@@ -140,12 +132,13 @@ const printHistory = async (session: Session, names: string[], options: HistoryO
   const cluster = await getSelectedClusterId(session);
   const refs = await resolveNodeRefs(session, names);
   const machines = await Promise.all(refs.map((ref) => resolveMachine(session, ref, cluster)));
-  const filters = (machines.length > 0 ? machines.map(({ machine }) => machine) : [undefined]).map(
-    (machine) => ({ cluster, machine, since, until }),
-  );
+  const ids = machines.map(({ machine }) => machine);
+  const filter = { cluster, machines: ids.length > 0 ? ids : undefined, since, until };
   const print = async <Row extends { id: string; clusterId: string }>(listing: Listing<Row>) => {
     const count = last ?? (since === undefined ? defaultCount : Number.POSITIVE_INFINITY);
-    const { rows, hasOlder } = await fetchRows(listing, count);
+    const newest = await fetchFirstNodes(count + 1, listing.fetchPage, listing.matches);
+    const rows = newest.slice(0, count).reverse();
+    const hasOlder = newest.length > count;
     const [oldest] = rows;
     if (oldest || session.format === 'json') printList(session, rows, listing.columns, ({ id }) => id);
     else if (!session.quiet) session.err(`No ${listing.noun} found.`);
@@ -165,8 +158,8 @@ const printHistory = async (session: Session, names: string[], options: HistoryO
     );
   };
   await (options.outages
-    ? print(listOutages(session, filters))
-    : print(listChanges(session, filters, options)));
+    ? print(listOutages(session, filter))
+    : print(listChanges(session, filter, options)));
 };
 
 export const addNodeHistory = (runtime: CliRuntime, node: Command): void => {

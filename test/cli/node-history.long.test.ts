@@ -61,6 +61,7 @@ it.each([
   ['--value Drain --value b', ['web-3 LABEL', 'web-3 AVAILABILITY']],
   ['--label zone', ['web-2 LABEL', 'web-3 LABEL']],
   ['--label zone=a,disk', ['web-2 LABEL']],
+  ['--label zone=b,disk=a', ['web-3 LABEL']],
   ['--actor alice,ci --kind label,removed', ['web-2 LABEL', 'web-3 REMOVED']],
   ['web-3 self web-3 --kind joined', ['web-1 JOINED', 'web-3 JOINED', 'web-3 JOINED']],
   ['web-3 web-2 -n 2', ['web-3 REMOVED', 'web-3 JOINED']],

@@ -18,12 +18,12 @@ export type HistoryPosition = { at: Date; id: number };
 /** All conditions that are set must match. */
 export type HistoryFilter = {
   clusterIds?: readonly string[] | null | undefined;
-  /** The ids of all hosts and nodes of a machine. */
+  /** The ids of all hosts and nodes of the machines. */
   machineIds?: readonly string[] | null | undefined;
   fields?: readonly HistoryField[] | null | undefined;
-  labelKey?: string | null | undefined;
+  labelKeys?: readonly string[] | null | undefined;
   newValues?: readonly string[] | null | undefined;
-  actorId?: string | null | undefined;
+  actorIds?: readonly string[] | null | undefined;
   /** Inclusive. */
   since?: Date | null | undefined;
   /** Exclusive. */
@@ -62,8 +62,8 @@ const listIndexedConditions = (filter: HistoryFilter): IndexedCondition[] =>
   Object.entries({
     nodeId: filter.machineIds,
     newValue: filter.newValues?.flatMap(expandValue),
-    labelKey: filter.labelKey == null ? null : [toIndexedText(filter.labelKey)],
-    actorId: filter.actorId == null ? null : [filter.actorId],
+    labelKey: filter.labelKeys?.map(toIndexedText),
+    actorId: filter.actorIds,
     field: filter.fields,
     clusterId: filter.clusterIds,
   }).flatMap(([column, values]) => (values ? { column, values: [...new Set(values)] } : []));
@@ -118,11 +118,9 @@ export const readHistoryRows = async (
 ): Promise<HistoryRow[]> => {
   const indexed = listIndexedConditions(filter);
   if (indexed.some(({ values }) => values.length === 0)) return [];
-  const times = listTimeConditions(filter, range);
-  const chosen = await chooseIndex(sql, indexed, times);
+  const chosen = await chooseIndex(sql, indexed, listTimeConditions(filter, range));
   const conditions: SqlCondition[] = [
     ['NOT "isInternal"'],
-    ...times,
     // The concatenation keeps the database from using the index of the column.
     ...indexed.flatMap((other) =>
       other === chosen ? [] : [oneOf(`("${other.column}" || '')`, other.values)],
@@ -134,13 +132,21 @@ export const readHistoryRows = async (
     conditions.push([`("field" <> 'LEFT' OR "hostId" IS NULL OR ${text})`, ...values]);
   }
   const { order, take } = range;
-  const { text, values } = toWhere(conditions);
-  const query = `SELECT * FROM "NodeChange" WHERE "${chosen.column}" = ? AND ${text} ORDER BY "at" ${order}, "id" ${order} LIMIT ?`;
-  // An index returns rows in order for one value only. With several, the database would sort all matches.
-  const rows: HistoryRow[] = [];
-  await mapInSlices(chosen.values, async (value) => {
-    rows.push(...(await sql.all<HistoryRow>(query, [value, ...values, take])));
-  });
   const sign = order === 'asc' ? 1 : -1;
-  return rows.sort((a, b) => sign * (a.at < b.at ? -1 : a.at > b.at ? 1 : a.id - b.id)).slice(0, take);
+  let rows: HistoryRow[] = [];
+  // An index returns rows in order for one value only. With several, the database would sort all matches.
+  await mapInSlices(chosen.values, async (value) => {
+    // Once the page is full, only rows that come before its last one can change it.
+    const last = rows[take - 1];
+    const bound = last && { [order === 'asc' ? 'below' : 'above']: { at: new Date(last.at), id: last.id } };
+    const { text, values } = toWhere([...conditions, ...listTimeConditions(filter, { ...range, ...bound })]);
+    const found = await sql.all<HistoryRow>(
+      `SELECT * FROM "NodeChange" WHERE "${chosen.column}" = ? AND ${text} ORDER BY "at" ${order}, "id" ${order} LIMIT ?`,
+      [value, ...values, take],
+    );
+    rows = [...rows, ...found]
+      .sort((a, b) => sign * (a.at < b.at ? -1 : a.at > b.at ? 1 : a.id - b.id))
+      .slice(0, take);
+  });
+  return rows;
 };

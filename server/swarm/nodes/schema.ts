@@ -8,6 +8,7 @@ import './schema/queries.ts';
 import './schema/backlinks.ts';
 import './schema/events.ts';
 import './schema/changes.ts';
+import './schema/find-machines.ts';
 import './schema/history.ts';
 import './schema/inputs.ts';
 import './schema/mutations.ts';

@@ -11,13 +11,13 @@ export const outageCauses = {
 } as const;
 export type OutageCause = keyof typeof outageCauses;
 
-export const outageEndings = {
+export const outageEndReasons = {
   RECOVERED: 'The node came back.',
   LEFT: 'Its host left the swarm.',
   REMOVED: 'The node was removed.',
   CLUSTER_GONE: 'Its cluster was dissolved or forgotten.',
 } as const;
-export type OutageEnding = keyof typeof outageEndings;
+export type OutageEndReason = keyof typeof outageEndReasons;
 
 export const gapCauses = {
   SERVER_DOWN: 'The server was not running, or its agents had not reconnected yet.',
@@ -26,9 +26,9 @@ export const gapCauses = {
 } as const;
 export type GapCause = keyof typeof gapCauses;
 
-export type Outage = Omit<OutageRow, 'cause' | 'ending'> & {
+export type Outage = Omit<OutageRow, 'cause' | 'endReason'> & {
   cause: OutageCause;
-  ending: OutageEnding | null;
+  endReason: OutageEndReason | null;
 };
 export type ObservationGap = Omit<GapRow, 'cause'> & { cause: GapCause };
 

@@ -66,7 +66,7 @@ export const createEventRecovery = ({
         isStartExact: true,
         endedAt,
         isEndExact: true,
-        ending: 'RECOVERED',
+        endReason: 'RECOVERED',
       });
     }
   };

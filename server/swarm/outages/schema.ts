@@ -1,6 +1,5 @@
 // GraphQL schema of outages and of gaps in what Skep could see.
 import './schema/periods.ts';
-import './schema/find-machine.ts';
 import './schema/outages.ts';
 import './schema/gaps.ts';
 import './schema/outage-events.ts';

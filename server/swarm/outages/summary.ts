@@ -8,7 +8,7 @@ import {
   type ObservationGap,
   type Outage,
   type OutageCause,
-  type OutageEnding,
+  type OutageEndReason,
 } from './period.ts';
 
 type Tenses = readonly [present: string, past: string];
@@ -28,7 +28,7 @@ const outageReasons: Readonly<Record<OutageCause, Tenses>> = {
   UNKNOWN: ['the managers do not hear from it', 'the managers did not hear from it'],
 };
 
-const endingClauses: Readonly<Record<OutageEnding, string>> = {
+const endClauses: Readonly<Record<OutageEndReason, string>> = {
   RECOVERED: '',
   LEFT: ', until it left the swarm',
   REMOVED: ', until it was removed',
@@ -51,13 +51,13 @@ const describeInexactTimes = ({ isStartExact, isEndExact }: Outage): string => {
 };
 
 export const summarizeOutage = (outage: Outage, now: Date): string => {
-  const { machineName, cause, ending } = outage;
+  const { machineName, cause, endReason } = outage;
   const note = describeInexactTimes(outage);
   const length = `${note ? 'about ' : ''}${formatLength(getDurationMs(outage, now))}`;
   const [present, past] = outageReasons[cause];
-  return ending === null
+  return endReason === null
     ? `${machineName} has been down for ${length}: ${present}.${note}`
-    : `${machineName} was down for ${length}${endingClauses[ending]}: ${past}.${note}`;
+    : `${machineName} was down for ${length}${endClauses[endReason]}: ${past}.${note}`;
 };
 
 const describeRecovery = (gap: ObservationGap): string => {

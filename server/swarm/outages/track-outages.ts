@@ -15,7 +15,7 @@ import {
   type Listing,
   updateListing,
 } from './outage-rules.ts';
-import { getElapsedMs, getLatest, type Moment, type Outage, type OutageEnding } from './period.ts';
+import { getElapsedMs, getLatest, type Moment, type Outage, type OutageEndReason } from './period.ts';
 import type { PeriodStore } from './store.ts';
 import type { AbsenceTracker } from './track-absences.ts';
 import type { GapTracker } from './track-gaps.ts';
@@ -70,8 +70,8 @@ export const createOutageTracker = async ({
     store.saveOutage(outage);
   };
 
-  const close = (outage: Outage, ending: OutageEnding, { at, isExact }: Moment): void =>
-    save({ ...outage, ending, endedAt: getLatest(at, outage.startedAt), isEndExact: isExact });
+  const close = (outage: Outage, endReason: OutageEndReason, { at, isExact }: Moment): void =>
+    save({ ...outage, endReason, endedAt: getLatest(at, outage.startedAt), isEndExact: isExact });
 
   /** For something that Skep learns of only now, and that may have happened in a gap. */
   const getCurrentMoment = (clusterId: string, nodeId: string): Moment => {
@@ -141,7 +141,7 @@ export const createOutageTracker = async ({
       isStartExact: start.isExact,
       endedAt: null,
       isEndExact: true,
-      ending: null,
+      endReason: null,
     });
   };
 

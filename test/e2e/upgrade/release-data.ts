@@ -179,7 +179,7 @@ export const testReleaseData = (
     };
     const { nodes } = await graphql('{ nodes { edges { node { id hostname } } } }');
     for (const { node } of nodes.edges)
-      expect((await readHistory({ machine: node.hostname })).at(-1)).toMatchObject({
+      expect((await readHistory({ machines: [node.hostname] })).at(-1)).toMatchObject({
         kind: 'JOINED',
         nodeId: node.id,
         hostId: expect.any(String),
@@ -189,9 +189,9 @@ export const testReleaseData = (
     expect(await readHistory({ kinds: ['LEFT'] })).toMatchObject([{ action: 'leaveSwarm', reason: 'sold' }]);
     const drains = await readHistory({ kinds: ['AVAILABILITY'], newValues: ['Drain'] });
     expect(drains.map(({ action }) => action)).toContain('rollMaintenance');
-    expect(await readHistory({ actor: drains[0]?.actor.id })).toContainEqual(drains[0]);
+    expect(await readHistory({ actors: [drains[0]?.actor.id] })).toContainEqual(drains[0]);
     for (const entry of await readHistory({ kinds: ['LABEL'] }))
-      expect(await readHistory({ labelKey: entry.labelKey })).toContainEqual(entry);
+      expect(await readHistory({ labelKeys: [entry.labelKey] })).toContainEqual(entry);
   });
 
   it('derives the memberships of its hosts', async () => {

@@ -83,7 +83,7 @@ it('shows a fleet document as one row, whose steps can be listed', async () => {
     { parentOperationId: null },
   ]);
   const { nodeHistory } = await system.graphql(
-    '{ nodeHistory(filter: { labelKey: "sly" }) { edges { node { summary reason parentOperationId } } } }',
+    '{ nodeHistory(filter: { labelKeys: ["sly"] }) { edges { node { summary reason parentOperationId } } } }',
   );
   expect(nodeHistory.edges).toEqual([
     {

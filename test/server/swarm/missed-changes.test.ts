@@ -156,7 +156,7 @@ describe(`changes while the server is down, on ${enginesLabel}`, () => {
       await waitForState('ready');
     });
     expect(entries).toEqual([]);
-    const query = `{ outages(filter: { machine: "${nodeId}" }) { edges { node { cause endedAt } } } }`;
+    const query = `{ outages(filter: { machines: ["${nodeId}"] }) { edges { node { cause endedAt } } } }`;
     const { edges } = await until(async () => {
       const { outages } = await system.graphql(query);
       return outages.edges.length > 0 && outages;

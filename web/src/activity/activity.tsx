@@ -122,7 +122,7 @@ export default () => {
   const { outages, hasMore: hasMoreOutages } = useOutages(
     {
       cluster: search.get('cluster'),
-      machine: search.get('machine'),
+      machines: search.has('machine') ? search.getAll('machine') : null,
       since: search.get('from'),
       until: search.get('to'),
       withGaps: group === outageGroup,

@@ -1,22 +1,19 @@
 // The nodeHistory query.
 
-import { redactText } from '../../../../shared/redact.ts';
 import { externalActor } from '../../../audit/actor.ts';
-import { readRecords } from '../../../audit/read-records.ts';
 import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { paginateByKeyset } from '../../../graphql/pagination.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { findVisibleOperation } from '../../../operations/schema/visible-operations.ts';
-import { Failure } from '../../../platform/failure.ts';
-import { remedies } from '../../../platform/remedies.ts';
 import type { HistoryEntry, HistoryKind } from '../history.ts';
 import type { HistoryFilter, HistoryPosition } from '../history-query.ts';
 import { AvailabilityEnum } from './enums.ts';
+import { assertMaxLength, listMachineIds, machinesDescription } from './find-machines.ts';
 import { LabelRef } from './node.ts';
 
-const maxNewValues = 20;
+const maxValues = 20;
 
 const NodeHistoryKindEnum = builder.enumType('NodeHistoryKind', {
   description: 'What happened to a node. More values may be added.',
@@ -35,16 +32,15 @@ const NodeHistoryFilter = builder.inputType('NodeHistoryFilter', {
     'All conditions must match. Names ignore case. NOT_FOUND: an unknown name or machine. AMBIGUOUS_REFERENCE: a name fits several objects.',
   fields: (t) => ({
     cluster: t.id(),
-    machine: t.string({
-      description:
-        'Id or name of a host or of one of its nodes, also if it is gone. It means all nodes that the host has been, and those of the hosts that it replaced. A name also finds the machines that had it before.',
-    }),
+    machines: t.stringList({ description: machinesDescription }),
     kinds: t.field({ type: [NodeHistoryKindEnum], description: 'Any of these kinds.' }),
-    labelKey: t.string({ description: 'Only changes of this label.' }),
+    labelKeys: t.stringList({ description: `Changes of any of these labels; at most ${maxValues}.` }),
     newValues: t.stringList({
-      description: `Any of these roles, availabilities or values of labels, in any letter case; at most ${maxNewValues}. \`["drain", "manager"]\` finds all drains and promotions, and the nodes that joined drained or as managers.`,
+      description: `Any of these roles, availabilities or values of labels, in any letter case; at most ${maxValues}. \`["drain", "manager"]\` finds all drains and promotions, and the nodes that joined drained or as managers.`,
     }),
-    actor: t.string({ description: 'Id or name of a key or user, or `external` for changes with docker.' }),
+    actors: t.stringList({
+      description: `Any of these keys or users, by id or name, or \`external\` for changes with docker; at most ${maxValues}.`,
+    }),
     since: t.field({ type: 'DateTime', description: 'At or after this time.' }),
     until: t.field({ type: 'DateTime', description: 'Before this time.' }),
   }),
@@ -139,48 +135,40 @@ const parseKey = (key: string | null): HistoryPosition | null => {
 
 type Scope = readonly string[] | null;
 
-/** The audit log accepts any id. An empty history would hide that it is wrong. */
-const assertKnownMachine = async (
-  { db, clusters, nodeHistory }: Context,
-  reference: string,
-  machineIds: readonly string[],
+const resolveActorIds = async (
+  context: Context,
+  actors: readonly string[],
   scope: Scope,
-): Promise<void> => {
-  const range = { above: null, below: null, order: 'desc', take: 1 } as const;
-  const visibleClusters = clusters.list().filter(({ id }) => scope?.includes(id) ?? true);
-  const isKnown =
-    visibleClusters.some(({ nodes }) => machineIds.some((id) => nodes.has(id))) ||
-    (await nodeHistory.list({ machineIds, clusterIds: scope }, range)).length > 0 ||
-    (await readRecords(db.sql, { filter: { target: machineIds }, scope, ...range })).length > 0;
-  if (!isKnown)
-    throw new Failure('NOT_FOUND', `no machine ${redactText(reference.slice(0, 255))}`, remedies.listHosts);
+): Promise<string[]> => {
+  const ids: string[] = [];
+  for (const actor of new Set(actors)) {
+    // A leave with docker has no audit record, so the audit log may not know this actor.
+    const isExternal = [externalActor.id, externalActor.name].some(
+      (name) => name.toLowerCase() === actor.toLowerCase(),
+    );
+    ids.push(isExternal ? externalActor.id : (await context.resolveAuditFilter({ actor }, scope)).actor);
+  }
+  return ids;
 };
 
 const resolveFilter = async (
   context: Context,
-  { cluster, machine, actor, kinds, ...rest }: typeof NodeHistoryFilter.$inferInput,
+  { cluster, machines, actors, kinds, ...rest }: typeof NodeHistoryFilter.$inferInput,
 ): Promise<HistoryFilter> => {
-  if ((rest.newValues?.length ?? 0) > maxNewValues)
-    throw new Failure(
-      'BAD_USER_INPUT',
-      `newValues has more than ${maxNewValues} values`,
-      'send several queries',
-    );
+  for (const [field, values] of Object.entries({
+    actors,
+    labelKeys: rest.labelKeys,
+    newValues: rest.newValues,
+  }))
+    assertMaxLength(field, values, maxValues);
   const scope = context.principals.getClusterScope(context.requester.actor, 'operation:read', false);
-  // A leave with docker has no audit record, so the audit log may not know this actor.
-  const isExternal = [externalActor.id, externalActor.name].some(
-    (name) => name.toLowerCase() === actor?.toLowerCase(),
-  );
-  const named = { cluster, machine, actor: isExternal ? null : actor };
-  const resolved = await context.resolveAuditFilter(named, scope);
-  const machineIds = machine == null ? null : [resolved.target ?? []].flat();
-  if (machine != null && machineIds) await assertKnownMachine(context, machine, machineIds, scope);
+  const { cluster: clusterId } = await context.resolveAuditFilter({ cluster }, scope);
+  const clusterIds = clusterId == null ? scope : [clusterId].filter((id) => scope?.includes(id) ?? true);
   return {
     ...rest,
-    clusterIds:
-      resolved.cluster == null ? scope : [resolved.cluster].filter((id) => scope?.includes(id) ?? true),
-    machineIds,
-    actorId: isExternal ? externalActor.id : resolved.actor,
+    clusterIds,
+    machineIds: machines && (await listMachineIds(context, machines, clusterIds)),
+    actorIds: actors && (await resolveActorIds(context, actors, scope)),
     fields: kinds?.map((kind) => (kind === 'LABEL' ? 'LABELS' : kind)),
   };
 };

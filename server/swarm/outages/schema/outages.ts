@@ -1,17 +1,17 @@
 // The query that lists the periods in which nodes were down.
 import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
-import { getDurationMs, type Outage, outageCauses, outageEndings } from '../period.ts';
+import { listMachineIds, machinesDescription } from '../../nodes/schema/find-machines.ts';
+import { getDurationMs, type Outage, outageCauses, outageEndReasons } from '../period.ts';
 import { summarizeOutage } from '../summary.ts';
-import { listMachineIds } from './find-machine.ts';
 import { listVisibleClusterIds, paginatePeriods, periodFilterDescriptions } from './periods.ts';
 
 const OutageCauseEnum = builder.enumType('OutageCause', {
   description: 'Why a node went down.',
   values: toEnumValues(outageCauses),
 });
-const OutageEndingEnum = builder.enumType('OutageEnding', {
+const OutageEndReasonEnum = builder.enumType('OutageEndReason', {
   description: 'How an outage ended.',
-  values: toEnumValues(outageEndings),
+  values: toEnumValues(outageEndReasons),
 });
 
 const OutageRef = builder.objectRef<Outage>('Outage').implement({
@@ -39,8 +39,8 @@ const OutageRef = builder.objectRef<Outage>('Outage').implement({
       description: 'False if it ended while Skep could not see the node. `endedAt` is an estimate then.',
     }),
     cause: t.expose('cause', { type: OutageCauseEnum }),
-    ending: t.expose('ending', {
-      type: OutageEndingEnum,
+    endReason: t.expose('endReason', {
+      type: OutageEndReasonEnum,
       nullable: true,
       description: 'Null while it lasts.',
     }),
@@ -56,10 +56,7 @@ const OutageFilter = builder.inputType('OutageFilter', {
   description: 'Selects outages. All fields must match.',
   fields: (t) => ({
     cluster: t.id({ description: periodFilterDescriptions.cluster }),
-    machine: t.string({
-      description:
-        'The name or id of a host or node, also of one that is gone or was replaced. It means all nodes that the machine has been. NOT_FOUND if it is unknown.',
-    }),
+    machines: t.stringList({ description: machinesDescription }),
     since: t.field({ type: 'DateTime', description: periodFilterDescriptions.since }),
     until: t.field({ type: 'DateTime', description: periodFilterDescriptions.until }),
     ongoing: t.boolean({ description: 'True for those that last, false for those that have ended.' }),
@@ -76,11 +73,9 @@ builder.queryField('outages', (t) =>
     extensions: { cost: 200 },
     args: { filter: t.arg({ type: OutageFilter }), ...keysetArgs(t.arg) },
     resolve: async (_, { filter, ...page }, context) => {
-      const { machine, ongoing, cluster } = filter ?? {};
+      const { machines, ongoing, cluster } = filter ?? {};
       const ids =
-        machine == null
-          ? null
-          : await listMachineIds(context, machine, listVisibleClusterIds(context, cluster));
+        machines && (await listMachineIds(context, machines, listVisibleClusterIds(context, cluster)));
       const conditions = {
         ...(ids && { nodeId: { in: ids } }),
         ...(ongoing != null && { endedAt: ongoing ? null : { not: null } }),

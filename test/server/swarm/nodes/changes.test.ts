@@ -40,7 +40,7 @@ describe(`who changed a node (${enginesLabel})`, () => {
       .toReversed();
   const waitForEntry = (kind: string, count: number) =>
     until(
-      async () => (await readHistory({ machine: node, kinds: [kind] })).length === count,
+      async () => (await readHistory({ machines: [node], kinds: [kind] })).length === count,
       `${kind} is listed`,
     );
 
@@ -106,7 +106,7 @@ describe(`who changed a node (${enginesLabel})`, () => {
       reason: 'kernel',
       operation: { id, state: 'RUNNING' },
     });
-    expect((await readLines({ machine: node })).at(-1)).toBe(
+    expect((await readLines({ machines: [node] })).at(-1)).toBe(
       'first admin drained n2 during a maintenance: kernel',
     );
     const cancel = await performAsBob('cancelOperation', { id, reason: 'not today' });
@@ -206,7 +206,7 @@ describe(`who changed a node (${enginesLabel})`, () => {
       return host.memberships.length === 3;
     }, 'the agent has reported its node');
 
-    expect(await readLines({ machine: id })).toEqual([
+    expect(await readLines({ machines: [id] })).toEqual([
       'first admin joined n2 to the swarm as a worker',
       'alice drained n2: new disk',
       'outside Skep activated n2',
@@ -226,7 +226,7 @@ describe(`who changed a node (${enginesLabel})`, () => {
       'bob removed n2 from the node list by force',
       'outside Skep joined n2 to the swarm as a drained worker',
     ]);
-    expect(await readHistory({ machine: node, kinds: ['JOINED'] })).toMatchObject([
+    expect(await readHistory({ machines: [node], kinds: ['JOINED'] })).toMatchObject([
       { hostId: member.hostId, new: 'WORKER', availability: 'DRAIN', operationId: null },
       { hostId: member.hostId, nodeId: id, labels: hosts[0]?.labels, operation: { id: join.id } },
       { machineName: node },
@@ -242,16 +242,26 @@ describe(`who changed a node (${enginesLabel})`, () => {
       'alice drained n2 during its decommission: old',
       'outside Skep joined n2 to the swarm as a drained worker',
     ]);
-    expect(await readLines({ labelKey: 'zone', newValues: ['a'] })).toEqual([
+    expect(await readLines({ labelKeys: ['zone'], newValues: ['a'] })).toEqual([
       'alice added the label zone=A to n2',
     ]);
-    expect(await readHistory({ actor: 'bob' })).toMatchObject([
+    expect(await readHistory({ actors: ['bob'] })).toMatchObject([
       { kind: 'REMOVED', forced: true },
       { new: 'ACTIVE' },
     ]);
-    expect(await readHistory({ actor: 'external', kinds: ['LEFT'] })).toMatchObject([{ forced: null }]);
+    expect(await readHistory({ actors: ['external'], kinds: ['LEFT'] })).toMatchObject([{ forced: null }]);
 
     const all = await readHistory({});
+    const machines = system.members.map(({ hostId }) => hostId);
+    expect(await readHistory({ machines })).toEqual(all);
+    expect(await readHistory({ actors: ['bob', 'external'] })).toEqual(
+      all.filter(({ actor }) => ['bob', 'outside Skep'].includes(actor.name)),
+    );
+    expect(await readLines({ labelKeys: ['zone', 'a.b'] })).toEqual([
+      'alice added the label a.b=c to n2',
+      'alice added the label zone=A to n2',
+    ]);
+    await expect(readHistory({ actors: Array(21).fill('bob') })).rejects.toThrow(/more than 20 values/);
     const [end, since] = [at(all, 3).at, at(all, 9).at];
     expect(await readHistory({ since, until: end })).toEqual(
       all.filter((entry) => entry.at >= since && entry.at < end),
@@ -275,7 +285,7 @@ describe(`who changed a node (${enginesLabel})`, () => {
       const { body } = await postGraphQL(
         url,
         adminKey,
-        `{ nodeHistory(filter: { machine: "${machine}" }) { edges { cursor } } }`,
+        `{ nodeHistory(filter: { machines: ["${machine}"] }) { edges { cursor } } }`,
       );
       expect(body.errors).toMatchObject([{ extensions: { code: 'NOT_FOUND', hint: expect.any(String) } }]);
     },
@@ -304,11 +314,11 @@ describe(`who changed a node (${enginesLabel})`, () => {
     const { hostId } = at(system.members, 0);
     const init = await admin('initCluster', { host: hostId, name: 'second' });
     const outsider = await createViewer('outsider', { clusters: [init.clusterId.id] });
-    for (const filter of [{}, { machine: hostId }])
+    for (const filter of [{}, { machines: [hostId] }])
       expect(await readHistory(filter, outsider)).toMatchObject([{ kind: 'JOINED', operationId: init.id }]);
-    for (const filter of [{ cluster }, { actor: 'external' }])
+    for (const filter of [{ cluster }, { actors: ['external'] }])
       expect(await readHistory(filter, outsider)).toEqual([]);
     for (const machine of [node, at(before, 0).nodeId, at(before, 0).hostId])
-      await expect(readHistory({ machine }, outsider)).rejects.toThrow(/NOT_FOUND/);
+      await expect(readHistory({ machines: [machine] }, outsider)).rejects.toThrow(/NOT_FOUND/);
   });
 });

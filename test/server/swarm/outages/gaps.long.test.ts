@@ -90,7 +90,7 @@ describe('outages and gaps of a cluster with one manager', () => {
     await lab.succeed('decommissionNodes', { nodes: [nodeId] });
     await join(worker);
     for (const machine of [worker.host.hostname, await lab.getNodeId(worker)])
-      expect(await lab.listOutages({ machine })).toMatchObject([
+      expect(await lab.listOutages({ machines: [machine] })).toMatchObject([
         {
           nodeId,
           cause: 'ENGINE_DOWN',
@@ -146,7 +146,7 @@ describe('outages and gaps of a cluster with one manager', () => {
     const outage = await lab.waitForOutage(manager, false, beforeMs);
     expect(outage.cause).toBe('HOST_UNREACHABLE');
     expect(toMs(outage.startedAt)).toBeGreaterThanOrEqual(beforeMs);
-    expect(await lab.listOutages({ machine: manager.hostId })).toEqual([outage]);
+    expect(await lab.listOutages({ machines: [manager.hostId] })).toEqual([outage]);
   });
 
   it('they outlive the events, and are deleted 13 months after their end', async () => {
@@ -194,7 +194,7 @@ describe('a cluster that has lost two of three machines', () => {
       reason: 'they are gone',
     });
     for (const member of lost) await lab.waitForOutage(member, false, beforeMs);
-    const ended = { cause: 'HOST_UNREACHABLE', ending: 'CLUSTER_GONE' };
+    const ended = { cause: 'HOST_UNREACHABLE', endReason: 'CLUSTER_GONE' };
     expect(await lab.listOutages()).toMatchObject([ended, ended]);
     await lab.waitForGap('NO_QUORUM', false, beforeMs);
   });

@@ -12,7 +12,7 @@ type Period = Record<string, any> & { id: string; startedAt: string; endedAt: st
 type Filter = Record<string, unknown>;
 
 export const outagesQuery = `query($filter: OutageFilter) { outages(filter: $filter) { edges { node {
-  id clusterId nodeId hostId machineName startedAt endedAt durationSeconds isStartExact isEndExact cause ending summary
+  id clusterId nodeId hostId machineName startedAt endedAt durationSeconds isStartExact isEndExact cause endReason summary
 } } } }`;
 export const gapsQuery = `query($filter: ObservationGapFilter) { observationGaps(filter: $filter) { edges { node {
   id clusterId startedAt endedAt durationSeconds cause summary
@@ -63,7 +63,7 @@ export const startOutageLab = async ({
     waitForOutage: ({ hostId }: Member, ongoing: boolean, sinceMs: number): Promise<Period> =>
       until(
         async () =>
-          (await listOutages({ machine: hostId, ongoing, since: new Date(sinceMs).toISOString() }))[0],
+          (await listOutages({ machines: [hostId], ongoing, since: new Date(sinceMs).toISOString() }))[0],
         `an outage has ${ongoing ? 'begun' : 'ended'}`,
         timeoutMs,
       ),
@@ -122,7 +122,9 @@ export const checkLeaderOutage = async (lab: OutageLab): Promise<void> => {
     await waitUntilHealthy(lab);
   });
   const outages = await lab.listOutages({ since: new Date(beforeMs).toISOString() });
-  expect(outages).toMatchObject([{ nodeId, cause: 'ENGINE_DOWN', ending: 'RECOVERED', isStartExact: true }]);
+  expect(outages).toMatchObject([
+    { nodeId, cause: 'ENGINE_DOWN', endReason: 'RECOVERED', isStartExact: true },
+  ]);
   const { startedAt, endedAt } = at(outages, 0);
   expect(toMs(startedAt)).toBeGreaterThanOrEqual(beforeMs);
   expect(toMs(startedAt)).toBeLessThan(restartedMs);

@@ -43,10 +43,10 @@ describe('outages', () => {
       nodeId: removedNodeId,
       hostId: dying.hostId,
       cause: 'HOST_UNREACHABLE',
-      ending: 'REMOVED',
+      endReason: 'REMOVED',
       summary: expect.stringContaining(', until it was removed: neither its agent nor its engine responded.'),
     });
-    expect(await lab.listOutages({ machine: leaving.host.hostname })).toEqual([]);
+    expect(await lab.listOutages({ machines: [leaving.host.hostname] })).toEqual([]);
   });
 
   it('are filtered by time, and paged in both directions', async () => {
@@ -79,7 +79,9 @@ describe('outages', () => {
       expect(await request(gapsQuery, { filter })).toEqual({ observationGaps: { edges: [] } });
     }
     for (const machine of [removedNodeId, lab.member(0).hostId, lab.member(4).host.hostname])
-      await expect(request(outagesQuery, { filter: { machine } })).rejects.toThrow('no host or node');
+      await expect(request(outagesQuery, { filter: { machines: [machine] } })).rejects.toThrow(
+        'no host or node',
+      );
   });
 
   it('are found after a dissolve, by the name and the ids of a machine that is gone', async () => {
@@ -87,9 +89,9 @@ describe('outages', () => {
     await lab.succeed('dissolveCluster', { cluster: lab.cluster, confirm: 'test' });
     const { hostId, host } = lab.member(4);
     for (const machine of [host.hostname, hostId, removedNodeId])
-      expect(await lab.listOutages({ cluster: 'test', machine })).toEqual(before.slice(0, 1));
+      expect(await lab.listOutages({ cluster: 'test', machines: [machine] })).toEqual(before.slice(0, 1));
     for (const machine of ['nosuch', unknownId])
-      await expect(lab.listOutages({ machine })).rejects.toThrow(`no host or node ${machine}`);
+      await expect(lab.listOutages({ machines: [machine] })).rejects.toThrow(`no host or node ${machine}`);
     expect(await lab.listOutages()).toEqual(before);
     const { outageEvents } = await lab.system.graphql(
       `{ outageEvents(cluster: "${lab.cluster}") { edges { node { hostname isDown } } } }`,

@@ -1,0 +1,2 @@
+-- AlterTable
+ALTER TABLE "Outage" RENAME COLUMN "ending" TO "endReason";
