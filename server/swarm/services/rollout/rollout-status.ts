@@ -19,6 +19,11 @@ export type RolloutStatus = {
   isReached: boolean;
   /** None of the missing tasks will be started any more. For a job, its last run has failed. */
   isOver: boolean;
+  /**
+   * The ended tasks on which `isOver` rests, because they have no successor. In a crash loop that is true of each
+   * task for a moment.
+   */
+  abandoned: string[];
 };
 
 type ServiceTasks = Pick<ServiceRead, 'service' | 'upToDate'> & { tasks: readonly Task[] };
@@ -131,15 +136,15 @@ const getJobStatus = ({ service, tasks, upToDate }: ServiceTasks): RolloutStatus
   const { condition, maxAttempts, windowSeconds } = service.restartPolicy ?? {};
   // Swarm refills the slot of a failed task whenever another task ends, whatever the restart policy says.
   const maxRestarts = condition === 'none' ? 0 : (!windowSeconds && maxAttempts) || Number.POSITIVE_INFINITY;
+  const isExhausted = open.some((slotTasks) => slotTasks.filter(hasFailed).length > maxRestarts);
+  const abandoned = isExhausted || current.some(isUnderway) ? [] : current.filter(hasFailed);
   return {
     running: current.filter(({ state }) => state === 'RUNNING').map(({ id }) => id),
     done,
     desired,
     isReached: done >= desired,
-    isOver:
-      done < desired &&
-      (open.some((slotTasks) => slotTasks.filter(hasFailed).length > maxRestarts) ||
-        (current.some(hasFailed) && !current.some(isUnderway))),
+    isOver: done < desired && (isExhausted || abandoned.length > 0),
+    abandoned: abandoned.map(({ id }) => id),
   };
 };
 
@@ -184,6 +189,7 @@ export const getRolloutStatus = (read: ServiceTasks): RolloutStatus => {
     isReached: isDone && !isUpdating(service),
     isOver:
       !isUpdating(service) && abandonedSlots.length > 0 && abandonedSlots.length + done.size === desired,
+    abandoned: abandonedSlots.flatMap(([, [newest]]) => newest?.id ?? []),
   };
 };
 

@@ -122,6 +122,7 @@ export const createRolloutEvaluator = (
   const timeEmpty = createConditionTimer(run);
   let rollbackReason: string | null = null;
   let initialTaskIds: ReadonlySet<string> | undefined;
+  let abandonedIds: ReadonlySet<string> = new Set();
 
   const isStartedByChange = ({ id, createdAt }: Task): boolean =>
     !unchanged &&
@@ -163,6 +164,14 @@ export const createRolloutEvaluator = (
         Date.parse(next.createdAt) + getRestartDelayMs(observed.read.service) > deadline.getTime(),
     );
 
+  /** Slow reads can each catch another task of a crash loop before its successor exists. */
+  const hasEndedForGood = (read: ServiceRead, hasRunFailed: boolean, willResume: boolean): boolean => {
+    const { isOver, abandoned } = getRolloutStatus(read);
+    if (!hasRunFailed && abandoned.some((id) => !abandonedIds.has(id))) timeEnded(false);
+    abandonedIds = new Set(abandoned);
+    return timeEnded(hasRunFailed || (isOver && !willResume)) >= orchestratorGraceMs;
+  };
+
   const findFailure = (evidence: Evidence, canResume: boolean): Failure | null => {
     const { read, tasks } = evidence;
     const { service } = read;
@@ -175,7 +184,7 @@ export const createRolloutEvaluator = (
     const hasRunFailed = !isUpdating(service) && isNextRunTooLate(evidence);
     // After a return to an earlier spec, a slot that the update has not reached has only ended tasks of that spec.
     const willResume = canResume && !isJob(service) && hasOutdatedTasks(read) && haveRunsSucceeded(evidence);
-    if (timeEnded(hasRunFailed || (getRolloutStatus(read).isOver && !willResume)) >= orchestratorGraceMs) {
+    if (hasEndedForGood(read, hasRunFailed, willResume)) {
       if (isJob(service)) return createJobFailure(evidence);
       const failure = hasRunFailed
         ? createRunFailure(withEarlierFailures(evidence))

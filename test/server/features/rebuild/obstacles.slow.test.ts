@@ -80,6 +80,9 @@ describe('the obstacles of a rebuild, on simulated engines', () => {
 
   it('continues after a restart of the engine, and prints why a service does not run', async () => {
     await getWorker().stop();
+    // Until the server knows of the outage, a dry run succeeds on the worker's earlier report.
+    const query = `{ host(id: "${at(system.members, 1).hostId}") { engine { id } } }`;
+    await until(async () => (await system.graphql(query)).host.engine === null, 'the outage is reported');
     await getWorker().start();
     await until(async () => (await skep(`${rebuild} --dry-run`)).code === 0, 'the worker is back');
     const child = skep.start(rebuild);

@@ -1,10 +1,23 @@
-// Which task histories of a periodic service let a change succeed.
+// Which task histories let a change succeed or fail.
 import { expect, it } from 'vitest';
+import type { Run } from '../../../../server/operations/action.ts';
 import type { ServiceRead } from '../../../../server/swarm/services/read.ts';
 import { isSettled, listRunWarnings } from '../../../../server/swarm/services/rollout/runs.ts';
-import { buildService, parseHistory, toDate } from '../../../support/task-history.ts';
+import { createRolloutEvaluator } from '../../../../server/swarm/services/rollout/verdict.ts';
+import { buildService, parseHistory, type ServiceOptions, toDate } from '../../../support/task-history.ts';
 
 const changedAt = toDate(10_000);
+
+const buildRead = (options: ServiceOptions, history: string): ServiceRead => {
+  const tasks = parseHistory(history);
+  return {
+    service: buildService(options),
+    stored: { spec: {}, previous: null, hostNetworks: [], isFromOlderAgent: false },
+    tasks,
+    upToDate: new Set(tasks.map(({ id }) => id)),
+    startedAt: changedAt,
+  };
+};
 
 it.each([
   ['waits after a successful run', 'ready 4 5, complete 0 4', []],
@@ -15,15 +28,30 @@ it.each([
   ['has never succeeded', 'ready 4 5, failed 0 4', null],
   ['failed in the run that the change started', 'ready 10004 10005, failed 10001 10004, complete 0 4', null],
 ])('a periodic service that %s', (_, history, warnings) => {
-  const tasks = parseHistory(history);
-  const read: ServiceRead = {
-    service: buildService({ delaySeconds: 3_600 }),
-    stored: { spec: {}, previous: null, hostNetworks: [], isFromOlderAgent: false },
-    tasks,
-    upToDate: new Set(tasks.map(({ id }) => id)),
-    startedAt: changedAt,
-  };
-  const started = tasks.filter(({ createdAt }) => new Date(createdAt) > changedAt);
+  const read = buildRead({ delaySeconds: 3_600 }, history);
+  const started = read.tasks.filter(({ createdAt }) => new Date(createdAt) > changedAt);
   const observed = { read, startedIds: new Set(started.map(({ id }) => id)) };
   expect(isSettled(observed) ? listRunWarnings([observed]).map(({ code }) => code) : null).toEqual(warnings);
+});
+
+const [crashed, crashedAgain] = ['failed 0 1', 'failed 1 4, failed 0 1'];
+const job = { mode: 'ReplicatedJob', condition: 'on-failure' };
+
+it.each([
+  ['waits for a service whose task was restarted in between', {}, crashedAgain, null],
+  ['gives up on a service whose task was not restarted', {}, crashed, 'NOT_CONVERGED'],
+  ['waits for a job whose task was restarted in between', job, crashedAgain, null],
+  ['gives up on a job whose task was not restarted', job, crashed, 'JOB_FAILED'],
+  ['gives up on a job that has no attempt left', { ...job, condition: 'none' }, crashedAgain, 'JOB_FAILED'],
+])('after two reads that find only ended tasks, a change %s', (_, options, laterHistory, code) => {
+  let nowMs = 0;
+  const run = { clock: { monotonicMs: () => nowMs }, resumed: false } as Run;
+  const evaluate = createRolloutEvaluator(
+    run,
+    { deadline: toDate(600), previousTaskIds: new Set() },
+    () => null,
+  );
+  expect(evaluate(buildRead(options, crashed), false).failure).toBeNull();
+  nowMs += 3_000;
+  expect(evaluate(buildRead(options, laterHistory), false).failure?.code ?? null).toBe(code);
 });
