@@ -73,6 +73,14 @@ export const createProblemLog = (system: System, skep: CliRunner) => {
         `${kind} is listed`,
         timeoutMs,
       ),
+    /** A problem can be listed without its alternative step at first, and another subject can have the same kind. */
+    waitForAlternative: (kind: string, subject: string): Promise<Step> =>
+      until(
+        async () => (await find(kind, subject))?.alternativeStep ?? failWithProblems(await list()),
+        `${kind} of ${subject} has an alternative step`,
+        60_000,
+      ),
+    /** The list can also be empty between two problems, so await those that are to come first. */
     waitForNone: (timeoutMs = 60_000): Promise<unknown> =>
       until(
         async () => {

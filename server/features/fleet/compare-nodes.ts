@@ -66,7 +66,8 @@ const compareHost = ({ host, entry }: DeclaredHost): Difference => ({
     availability: entry.availability,
     labels: Object.fromEntries(entry.labels.map(({ key, value }) => [key, value])),
   },
-  actual: getHostClusterId(host) === null ? null : { cluster: getHostClusterId(host) },
+  actual:
+    getHostClusterId(host) === null || isRetiredAndOffline(host) ? null : { cluster: getHostClusterId(host) },
   changeable: true,
   ...(entry.host === null && getUnreachableFailure(host, host.status === 'CONNECTED') && skipped),
 });

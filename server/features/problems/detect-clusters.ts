@@ -1,7 +1,9 @@
 // Detects problems of a cluster as a whole: its managers, its certificates and its fleet document.
 
 import { sh } from '../../../shared/shell-quote.ts';
+import { isRetiredAndOffline } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { type Cluster, getClusterQuorum, getClusterState } from '../../swarm/clusters/cluster.ts';
 import { getClusterAdvice } from '../../swarm/clusters/health/advice.ts';
@@ -89,6 +91,7 @@ const detectStateProblems = (
 
 const detectDrift = (
   { name }: Cluster,
+  hosts: Hosts,
   declaration: WatchedDeclaration | null,
   base: Pick<Finding, 'clusterId' | 'subject'>,
 ): Finding[] => {
@@ -98,6 +101,11 @@ const detectDrift = (
   const isOnlyAvailability = differences.every(
     ({ kind, path }) => kind === 'NODE' && path === 'availability',
   );
+  // An apply is refused while the document names one of these.
+  const retiredNames = differences.flatMap(({ kind, id }) => {
+    const host = kind === 'HOST' ? hosts.find(id ?? '') : null;
+    return host && isRetiredAndOffline(host) ? host.name : [];
+  });
   return count === 0
     ? []
     : [
@@ -109,7 +117,9 @@ const detectDrift = (
           since: declaration?.drift.since ?? null,
           cause: `${count === 1 ? 'one difference' : `${count} differences`}, such as in ${first?.kind.toLowerCase()} ${first?.name}`,
           next: nextStep(
-            'See the differences, then apply the document again',
+            retiredNames.length === 0
+              ? 'See the differences, then apply the document again'
+              : `Remove the retired ${retiredNames.length === 1 ? 'host' : 'hosts'} ${formatNames(retiredNames)} from the document, then apply it again. See the differences`,
             'skep fleet show',
             stepView('FLEET'),
           ),
@@ -146,7 +156,7 @@ export const detectClusterProblems = (
   );
   return [
     ...detectStateProblems(cluster, hosts, base, connectionGraceMs),
-    ...detectDrift(cluster, declaration, base),
+    ...detectDrift(cluster, hosts, declaration, base),
     ...reminders,
   ];
 };

@@ -227,8 +227,19 @@ describe(`the identity of a machine (${enginesLabel})`, () => {
   });
 
   it('retires a dead machine, whose silence is then no problem and no alert', async () => {
-    const { alternativeStep } = await problems.waitFor('NODE_DOWN');
-    expect(await problems.runStep(alternativeStep ?? { text: '', command: null })).toMatchObject({ code: 0 });
+    const removal = await problems.waitForAlternative('NODE_DOWN', nameOf(dead));
+    expect(await problems.runStep(removal)).toMatchObject({ code: 0 });
+    // The document of the previous test still names the host.
+    const text = expect.stringContaining(`Remove the retired host ${nameOf(dead)} from the document`);
+    await until(async () => {
+      expect(await problems.list()).toMatchObject([{ kind: 'FLEET_DRIFT', nextStep: { text } }]);
+      expect(
+        (await system.graphql('{ cluster(id: "test") { fleet { drift { name actual } } } }')).cluster.fleet
+          .drift,
+      ).toEqual([{ name: nameOf(dead), actual: null }]);
+      return true;
+    }, 'only the drift is listed');
+    await succeed('applyFleet', { document: toDocument() });
     await problems.waitForNone();
     const metrics = await scrape(system.server.url, system.server.adminKey);
     expect(metrics.filter('skep_host_connected', { host: dead.hostId })).toEqual([]);
@@ -254,8 +265,8 @@ describe(`the identity of a machine (${enginesLabel})`, () => {
     expect((await planFleet(document)).differences).toEqual([
       { name: nameOf(removed), path: '', isSkipped: true },
     ]);
-    const { alternativeStep } = await problems.waitFor('AGENT_SILENT');
-    expect(await problems.runStep(alternativeStep ?? { text: '', command: null })).toMatchObject({ code: 0 });
+    const forgetting = await problems.waitForAlternative('AGENT_SILENT', nameOf(removed));
+    expect(await problems.runStep(forgetting)).toMatchObject({ code: 0 });
     expect(await planFleet(document)).toMatchObject({ inSync: true });
     expect(
       (await readAudit(system.graphql, { machine: nameOf(removed) })).map(({ action }) => action),
