@@ -5,8 +5,11 @@ import type { Engine } from '../engine/engine.ts';
 import { eventSchema } from '../engine/engine-schemas.ts';
 import { readLines } from '../engine/read-lines.ts';
 
-/** The engine responds from memory, and the read of the cluster waits for this. */
-const timeoutMs = 1_000;
+/**
+ * The engine responds from memory, and the read of the cluster waits for this. A busy machine gets as long as for any
+ * other read, because the server asks only once after a gap.
+ */
+const timeoutMs = 5_000;
 
 /**
  * Events of all types share a buffer of 256 (moby daemon/events). Those that arrive during the read displace

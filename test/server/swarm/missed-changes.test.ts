@@ -52,11 +52,15 @@ describe(`changes while the server is down, on ${enginesLabel}`, () => {
       .edges[0].node;
 
   /** Returns the entries that the gap and the first read after it add. */
-  const whileServerDown = async (change: () => Promise<unknown>): Promise<Entry[]> => {
+  const whileServerDown = async (
+    change: () => Promise<unknown>,
+    afterStart = async (): Promise<void> => {},
+  ): Promise<Entry[]> => {
     const { length } = await readEntries();
     await system.server.stop();
     await change();
     await system.server.start();
+    await afterStart();
     await waitForAgents(system.graphql);
     await until(
       async () => !(await system.graphql('{ clusters { watcher { stale } } }')).clusters[0].watcher.stale,
@@ -196,4 +200,26 @@ describe(`changes while the server is down, on ${enginesLabel}`, () => {
     expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(toLines(entries)).toEqual(['API_KEY AVAILABILITY PAUSE']);
   });
+
+  it.skipIf(engines.kind === 'real')(
+    'records the changes although the first read is slow, and the node changes again during it',
+    async () => {
+      const engine = getEngine();
+      const entries = await whileServerDown(
+        async () => {
+          for (const availability of ['drain', 'pause'] as const) await setAvailability(availability);
+          engine.fault({ match: 'GET /events', times: 1, kind: 'delay', delayMs: 1_100 });
+        },
+        async () => {
+          await until(() => engine.faultsLeft() === 0, 'the agent has read the nodes');
+          await setAvailability('active');
+        },
+      );
+      expect(toLines(entries).slice(0, 2)).toEqual([
+        'EXTERNAL AVAILABILITY DRAIN',
+        'EXTERNAL AVAILABILITY PAUSE',
+      ]);
+      await until(async () => (await readEntries()).at(-1)?.new === 'ACTIVE', 'the later change is recorded');
+    },
+  );
 });

@@ -49,7 +49,7 @@ export type ClusterPublisher = {
   list(snapshot: ClusterSnapshot): Promise<void>;
   /**
    * Whether `nodes` can publish these nodes. It cannot if one is not cached yet or its raft membership
-   * changed.
+   * changed. Nor can it during a gap, whose changes are recovered from the nodes as they were before it.
    */
   canPublishNodes(clusterId: string, nodes: readonly NodeObservation[]): boolean;
   /**
@@ -171,7 +171,8 @@ export const createClusterPublisher = ({
 
   const canPublishNodes: ClusterPublisher['canPublishNodes'] = (clusterId, nodes) => {
     const cached = clusters.find(clusterId);
-    return cached?.dissolvedAt === null && nodes.every((node) => isOrderedByVersion(cached, node));
+    if (cached?.dissolvedAt !== null || cached.readError) return false;
+    return nodes.every((node) => isOrderedByVersion(cached, node));
   };
 
   const publishNodes: ClusterPublisher['nodes'] = async (clusterId, nodes) => {
