@@ -89,12 +89,16 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
   const isOutdated = (): boolean =>
     listedReplacements !== null && !loop.signal.aborted && listedReplacements !== formatReplacements();
 
-  /** A large cluster changes constantly, so refreshing is limited to a tenth of the time. */
+  /**
+   * A large cluster changes constantly, so refreshing is limited to a tenth of the time. The pause has a maximum,
+   * because a refresh is also slow when it waits for the database or the processor.
+   */
   const refreshAndPause = (): Promise<number> => {
     const startMs = clock.monotonicMs();
-    return refresh().finally(() =>
-      clock.delay(Math.max(minIntervalMs, 10 * (clock.monotonicMs() - startMs)), loop.signal),
-    );
+    return refresh().finally(() => {
+      const pauseMs = Math.max(minIntervalMs, 10 * (clock.monotonicMs() - startMs));
+      return clock.delay(Math.min(maxIntervalMs, pauseMs), loop.signal);
+    });
   };
 
   return {
