@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
+import { changeNode } from '../../support/docker.ts';
 import { createEngineApi, type EngineApi, readSwarmSettings } from '../../support/engine-api.ts';
 import { restartKilledServer } from '../../support/kill-at-failpoint.ts';
 import { startOperation, waitForOperation } from '../../support/operations.ts';
@@ -177,11 +178,7 @@ describe('new managers (SIMULATED engines)', () => {
       () => readFileSync(system.server.logPath, 'utf8').includes('"failpoint":"operation.judged"'),
       'the join is validated',
     );
-    const node = await leader.get(`/nodes/${(await readSwarmInfo(member)).NodeID}`);
-    await leader.post(`/nodes/${node.ID}/update?version=${node.Version.Index}`, {
-      ...node.Spec,
-      Role: 'worker',
-    });
+    await changeNode(getMember(0).host, (await readSwarmInfo(member)).NodeID, () => ({ Role: 'worker' }));
     await until(
       async () => (await createEngineApi(member.host).post('/swarm/leave')).status === 200,
       'it may leave',

@@ -210,6 +210,10 @@ describe('a node that two hosts report', () => {
     expect(await readHostname()).toBe('web-4');
     await original.host.heal();
     expect(await hostnameAtEnd).toBe('web-3');
+    await until(
+      async () => (await getManagerApi().get(`/nodes/${nodeId}`)).Status.State === 'ready',
+      'the node is Ready again',
+    );
     await problems.waitForNone();
   });
 
