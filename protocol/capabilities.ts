@@ -15,6 +15,8 @@ export const capabilities = {
   externalCas: 'external-cas',
   /** Time zone binds, restarts and temporary constraints need no host access. */
   hostAccessExemptions: 'host-access-exemptions',
+  /** UpdateNode takes `rewrite`. Older agents would write nothing. */
+  nodeRewrite: 'node-rewrite',
 } as const;
 
 export const capabilityNames: readonly string[] = Object.values(capabilities);

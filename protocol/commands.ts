@@ -289,6 +289,8 @@ export const commands = {
     availability: z.nullish(z.enum(['active', 'pause', 'drain'])),
     setLabels: labelsSchema,
     removeLabels: stringListSchema,
+    /** Writes the node even if nothing changes, which shows that the managers can commit a write. */
+    rewrite: z.nullish(booleanSchema),
   }),
   /**
    * `change` is a patch of the ServiceSpec: a list replaces the whole list, null removes a field, and omitted

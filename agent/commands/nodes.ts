@@ -75,6 +75,7 @@ function buildDesiredSpec({ Spec: spec }: EngineNode, body: CommandBodyOf<'Updat
   const sameLabels =
     labels.size === Object.keys(spec.Labels).length &&
     Object.entries(spec.Labels).every(([key, value]) => labels.get(key) === value);
-  if (sameLabels && role === spec.Role && availability === spec.Availability) return undefined;
+  const isSame = sameLabels && role === spec.Role && availability === spec.Availability;
+  if (isSame && !body.rewrite) return undefined;
   return { ...spec, Role: role, Availability: availability, Labels: Object.fromEntries(labels) };
 }

@@ -1,6 +1,7 @@
 // The check that precedes every cluster request: whether the engine is a manager, whether it has a leader,
 // and how long the request waits for one.
 import { ApiError, ERROR_MESSAGES, grpcError } from './api-error.ts';
+import { POLL_MS } from './hold.ts';
 import type { Cluster, Engine, World } from './model.ts';
 import { canReachLeader, STEP_DOWN_MS } from './quorum.ts';
 
@@ -54,8 +55,8 @@ export const accessCluster = async (
     const { cluster } = membership;
     const now = world.clock.nowMs();
     if (now < membership.handoverUntilMs) throw createClosedSocketError(engine);
-    const waitMs = access === 'write' ? cluster.writesWaitUntilMs - now : 0;
-    if (canReachLeader(world, cluster, engine) && waitMs <= 0) return cluster;
+    const isStalled = access === 'write' && cluster.isCatchingUp;
+    if (canReachLeader(world, cluster, engine) && !isStalled) return cluster;
     const lostForMs = now - (membership.leaderLostAtMs ?? now);
     const graceMs = membership.wasLeader ? STEP_DOWN_MS : 0;
     if (access === 'read' && lostForMs < graceMs) return cluster;
@@ -63,7 +64,7 @@ export const accessCluster = async (
     if (now >= deadlineMs) throw grpcError('DeadlineExceeded', 'context deadline exceeded');
     await waitForChange(
       world,
-      Math.max(1, Math.min(deadlineMs - now, waitMs > 0 ? waitMs : REQUEST_TIMEOUT_MS)),
+      Math.max(1, Math.min(deadlineMs - now, isStalled ? POLL_MS : REQUEST_TIMEOUT_MS)),
     );
   }
 };

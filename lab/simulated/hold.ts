@@ -2,7 +2,7 @@
 import type { Transition, World } from './model.ts';
 
 /** How often a postponed transition checks whether it was released, in model milliseconds. */
-const POLL_MS = 200;
+export const POLL_MS = 200;
 
 /** Like `world.clock.after`, but `action` also waits until no test holds `transition`. @returns a function that cancels it. */
 export const scheduleTransition = (

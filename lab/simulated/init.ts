@@ -108,8 +108,7 @@ const createCluster = (world: World, body: JsonObject): Cluster => {
     members: new Set(),
     leader: undefined,
     cancelElection: undefined,
-    writesWaitUntilMs: 0,
-    secondMemberAtMs: Number.NEGATIVE_INFINITY,
+    isCatchingUp: false,
     log: [],
     successor: undefined,
   };

@@ -6,7 +6,7 @@ import { generateId, parseJoinToken, toHexDigest } from './identifiers.ts';
 import { assertSwarmCompatible, createMembership, parseAvailability } from './init.ts';
 import { getString, getStrings, type JsonObject } from './json-fields.ts';
 import { type Availability, type Cluster, canReach, type Engine, type Role, type World } from './model.ts';
-import { addNode } from './nodes.ts';
+import { addNode, createNode } from './nodes.ts';
 import { canReachLeader } from './quorum.ts';
 import { joinRaft } from './roles.ts';
 
@@ -16,6 +16,8 @@ const MANAGER_JOIN_MS = 550;
 const REFUSAL_MS = 10_000;
 const RESPONSE_TIMEOUT_MS = 20_000;
 const RETRY_MS = 500;
+/** swarmkit sends up to five certificate requests, with this timeout and pause (ca/certificates.go). */
+const CERTIFICATE = { requests: 5, timeoutMs: 5_000, pauseMs: 2_000 };
 
 type JoinRequest = {
   readonly remote: string;
@@ -80,6 +82,18 @@ const findTokenError = (cluster: Cluster, token: JoinRequest['token']): ApiError
   return grpcError('InvalidArgument', 'A valid join token is necessary to join this cluster');
 };
 
+/** Waits until writes are committed, and returns how many certificate requests have timed out by then. */
+const waitForCommit = async (world: World, cluster: Cluster): Promise<number> => {
+  if (!cluster.isCatchingUp) return 0;
+  const { requests, timeoutMs, pauseMs } = CERTIFICATE;
+  const startMs = world.clock.nowMs();
+  while (cluster.isCatchingUp) await world.clock.wait(RETRY_MS);
+  return Math.min(
+    requests - 1,
+    Math.floor((world.clock.nowMs() - startMs + pauseMs) / (timeoutMs + pauseMs)),
+  );
+};
+
 const addToCluster = async (
   world: World,
   engine: Engine,
@@ -87,10 +101,12 @@ const addToCluster = async (
   request: JoinRequest,
 ): Promise<void> => {
   const role: Role = request.token?.secret === cluster.tokenSecrets.manager ? 'manager' : 'worker';
+  const spec = { Labels: {}, Role: role, Availability: request.availability };
+  for (let timedOut = await waitForCommit(world, cluster); timedOut > 0; timedOut -= 1)
+    createNode(world, cluster, engine, { id: generateId(), address: '', spec });
   await world.clock.wait(role === 'worker' ? WORKER_JOIN_MS : MANAGER_JOIN_MS);
   const membership = createMembership(cluster, generateId(), request.listenAddr);
   engine.membership = membership;
-  const spec = { Labels: {}, Role: role, Availability: request.availability };
   const node = addNode(world, cluster, engine, { id: membership.nodeId, address: request.address, spec });
   const source = { through: engine.hostname, cluster: cluster.id, subject: node.id };
   recordEffect(world, { ...source, path: 'joined', old: false, new: true });

@@ -153,9 +153,8 @@ export type Cluster = {
   /** Node id of the leader. */
   leader: string | undefined;
   cancelElection: (() => void) | undefined;
-  /** Writes block until this model time, while the second raft member catches up. */
-  writesWaitUntilMs: number;
-  secondMemberAtMs: number;
+  /** Writes block while the second raft member catches up. */
+  isCatchingUp: boolean;
   /** The latest events, which a new manager replays as the tail of the raft log. */
   readonly log: SwarmEvent[];
   /** The fork that superseded this state. */
@@ -307,5 +306,5 @@ export type Transition =
   | 'taskShutdown'
   | 'promotion'
   | 'demotion'
-  | 'secondManagerSettling'
+  | 'raftCatchUp'
   | 'caRotation';

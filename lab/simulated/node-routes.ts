@@ -6,7 +6,7 @@ import { getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import type { Availability, Cluster, Engine, NodeSpec, Role, SwarmNode, World } from './model.ts';
 import { removeNode, toNodeJson, writeNode } from './nodes.ts';
 import { type Filters, parseFilters, parseFlag, parseVersion } from './query.ts';
-import { assertDemotable, delayWriteIfSettling, demote, promote } from './roles.ts';
+import { assertDemotable, demote, promote } from './roles.ts';
 import { reschedule } from './schedule.ts';
 
 const LIST_FILTERS = ['id', 'name', 'role', 'membership', 'label', 'node.label'];
@@ -164,7 +164,6 @@ export const updateNode = async (
   const labels = parseLabels(engine, body);
   assertStringFields(engine, body);
   const version = parseVersion(query, 'node');
-  if (engine.membership) delayWriteIfSettling(world, engine.membership.cluster);
   const cluster = await accessCluster(world, engine, 'write');
   const spec = parseNodeSpec(labels, body);
   const node = findNode(cluster, ref);
@@ -195,7 +194,6 @@ export const deleteNode = async (
   ref: string,
   query: URLSearchParams,
 ): Promise<void> => {
-  if (engine.membership) delayWriteIfSettling(world, engine.membership.cluster);
   const cluster = await accessCluster(world, engine, 'write');
   const node = findNode(cluster, ref);
   if (node.spec.Role === 'manager' && cluster.members.has(node.id)) {

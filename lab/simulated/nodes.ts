@@ -59,12 +59,14 @@ export const setNodeState = (
   reschedule(world, cluster);
 };
 
-/** Adds a node for an engine. The events have the order of a real join, in which the name appears last. */
-export const addNode = (
+type NewNode = { id: string; address: string; spec: NodeSpec };
+
+/** Adds the node that a certificate request creates. It has no description until an engine connects as it. */
+export const createNode = (
   world: World,
   cluster: Cluster,
   engine: Engine,
-  { id, address, spec }: { id: string; address: string; spec: NodeSpec },
+  { id, address, spec }: NewNode,
 ): SwarmNode => {
   const nano = world.nano();
   const node: SwarmNode = {
@@ -88,7 +90,6 @@ export const addNode = (
     cancelRoleChange: undefined,
   };
   cluster.nodes.set(id, node);
-  world.enginesByNodeId.set(id, [engine]);
   publishSwarmEvent(world, cluster, {
     type: 'node',
     action: 'create',
@@ -96,6 +97,13 @@ export const addNode = (
     attributes: { name: '' },
     timeNano: nano,
   });
+  return node;
+};
+
+/** Adds a node for an engine. The events have the order of a real join, in which the name appears last. */
+export const addNode = (world: World, cluster: Cluster, engine: Engine, newNode: NewNode): SwarmNode => {
+  world.enginesByNodeId.set(newNode.id, [engine]);
+  const node = createNode(world, cluster, engine, newNode);
   for (let update = 0; update < 3; update += 1) writeNode(world, cluster, node);
   node.hostname = engine.hostname;
   setNodeState(world, cluster, node, 'ready');
@@ -168,7 +176,12 @@ export const toNodeJson = (world: World, cluster: Cluster, node: SwarmNode): Jso
       CertIssuerPublicKey: node.ca.issuerPublicKey,
     },
   },
-  Status: { State: node.state, ...(node.message ? { Message: node.message } : {}), Addr: node.address },
+  ...(node.hostname === '' && { Description: { Platform: {}, Resources: {}, Engine: {}, TLSInfo: {} } }),
+  Status: {
+    State: node.state,
+    ...(node.message ? { Message: node.message } : {}),
+    ...(node.address ? { Addr: node.address } : {}),
+  },
   ...(cluster.members.has(node.id)
     ? {
         ManagerStatus: {

@@ -32,9 +32,6 @@ const OLD_LEADER_FORWARDS_MS = 5_000;
  */
 const SLOW_WINDOW_MS = 8_000;
 const SLOW_PROMOTION_MS = 32_000;
-/** A write within this time after the second manager joined waits until the raft group of two has settled. */
-const SECOND_MEMBER_WINDOW_MS = 500;
-const SECOND_MEMBER_WAIT_MS = 5_000;
 
 /**
  * Opens the manager's control socket for cluster requests. Its event stream starts by replaying the raft log.
@@ -47,7 +44,12 @@ const openControlSocket = (cluster: Cluster, engine: Engine, membership: Members
 const addMember = (world: World, cluster: Cluster, node: SwarmNode, membership: Membership): void => {
   membership.role = 'manager';
   changeRaftMembership(world, cluster, node.id, 'enter');
-  if (cluster.members.size === 2) cluster.secondMemberAtMs = world.clock.nowMs();
+  // A majority of two needs the new member's copy of the log. A short log takes no time to copy.
+  if (cluster.members.size !== 2 || !world.held.has('raftCatchUp')) return;
+  cluster.isCatchingUp = true;
+  scheduleTransition(world, 'raftCatchUp', 0, () => {
+    cluster.isCatchingUp = false;
+  });
 };
 
 /** Adds a node that joined with the manager token to the raft group. Its control socket opens immediately. */
@@ -75,23 +77,6 @@ const enterRaft = (world: World, cluster: Cluster, node: SwarmNode): void => {
     if (engine?.membership === membership && membership.role === 'manager')
       openControlSocket(cluster, engine, membership);
   });
-};
-
-/**
- * Must be called before a write. The first write right after the second manager has joined blocks for several
- * seconds.
- */
-export const delayWriteIfSettling = (world: World, cluster: Cluster): void => {
-  const now = world.clock.nowMs();
-  if (now - cluster.secondMemberAtMs < SECOND_MEMBER_WINDOW_MS && cluster.writesWaitUntilMs < now) {
-    cluster.writesWaitUntilMs = cluster.secondMemberAtMs + SECOND_MEMBER_WAIT_MS;
-  } else if (
-    world.held.has('secondManagerSettling') &&
-    cluster.writesWaitUntilMs < cluster.secondMemberAtMs
-  ) {
-    // The test keeps this short window open until a write has hit it.
-    cluster.writesWaitUntilMs = now + SECOND_MEMBER_WAIT_MS;
-  }
 };
 
 const canJoinRaft = (cluster: Cluster, engine: Engine): boolean =>

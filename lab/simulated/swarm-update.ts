@@ -10,7 +10,6 @@ import { getNumber, getObject, type JsonObject } from './json-fields.ts';
 import { bumpVersion, type Cluster, type Engine, type World } from './model.ts';
 import { writeNode } from './nodes.ts';
 import { parseVersion } from './query.ts';
-import { delayWriteIfSettling } from './roles.ts';
 import { assertSwarmSpec, parseSwarmSpec } from './swarm-spec.ts';
 
 /**
@@ -88,7 +87,6 @@ export const updateSwarm = async (
     manager: parseStrictFlag(query, 'rotateManagerToken'),
     unlockKey: parseStrictFlag(query, 'rotateManagerUnlockKey'),
   };
-  if (engine.membership) delayWriteIfSettling(world, engine.membership.cluster);
   const cluster = await accessCluster(world, engine, 'write');
   assertSwarmSpec(body);
   if (version !== cluster.versionIndex) throw grpcError('Unknown', 'update out of sequence');

@@ -10,8 +10,14 @@ import type { Hosts } from '../../hosts/registry.ts';
 import { formatRejoinCommand } from '../../hosts/rejoin-command.ts';
 import { findLostNodeAddress } from '../../hosts/renames.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
-import { type Cluster, isFormerManager, type ObservedNode } from '../../swarm/clusters/cluster.ts';
+import {
+  type Cluster,
+  isFormerManager,
+  isUnfinishedJoin,
+  type ObservedNode,
+} from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
+import { removeUnfinishedJoins } from '../../swarm/membership/unfinished-joins.ts';
 import { findSuccessor } from '../../swarm/nodes/successor.ts';
 import type { HostUsage } from '../usage/usage.ts';
 import { type Finding, getProblemId } from './problem.ts';
@@ -107,6 +113,19 @@ export const detectNodeProblems = (
     since: node.downSince ? new Date(node.downSince) : null,
   };
   const host = hosts.findByMember(id);
+  if (!host && isUnfinishedJoin(node))
+    return [
+      {
+        ...base,
+        subject: { ...base.subject, name: id },
+        kind: 'NODE_DISCONNECTED',
+        severity: 'WARNING',
+        what: `node ${id} has never connected`,
+        cause: 'Docker added it for a join that was repeated or did not finish',
+        next: removeUnfinishedJoins(cluster.id, [id]),
+        graceMs: connectionGraceMs,
+      },
+    ];
   if (status.state !== 'DOWN') {
     // The host's own problem explains this state.
     if (host && (host.status !== 'CONNECTED' || !host.report?.swarm)) return [];

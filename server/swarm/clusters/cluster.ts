@@ -47,7 +47,7 @@ export type CaRotation = {
 
 /** A node as it was last observed. */
 export type ObservedNode = NodeObservation & {
-  /** The node appeared during an open join, and it is not yet known whether that join added it. */
+  /** The node's join is not recorded yet: an open join may have added it, or no engine has connected as it. */
   unexplained: boolean;
   /**
    * When the managers last updated the node as it became Down, or before it was first observed Down. Null if
@@ -192,6 +192,15 @@ export const isFormerManager = (
   { id, role, managerStatus, status }: NodeObservation,
 ): boolean =>
   role === 'MANAGER' && managerStatus === null && (status.state !== 'READY' || formerManagers.includes(id));
+
+/**
+ * Whether no engine has ever connected as this node. Docker lists a node from the certificate request of a join, so
+ * every node starts like this, and stays so if that request was repeated or the join was given up.
+ */
+export const isUnfinishedJoin = ({
+  hostname,
+  managerStatus,
+}: Pick<NodeObservation, 'hostname' | 'managerStatus'>): boolean => hostname === '' && managerStatus === null;
 
 export const findLeader = (cluster: Cluster): ObservedNode | null =>
   [...cluster.nodes.values()].find(({ managerStatus }) => managerStatus?.leader) ?? null;

@@ -3,7 +3,7 @@
 
 import { findHost } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
-import { defineAction, type Run } from '../../operations/action.ts';
+import { defineAction, type Run, type UpdateStep } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
 import { markUnchanged } from '../../operations/unchanged.ts';
@@ -16,13 +16,16 @@ import { readJoinToken } from '../clusters/actions/join-tokens.ts';
 import { anyValue, type ExpectationDetails, joinedPath } from '../clusters/changes/attribution.ts';
 import { correctJoinSettings, type JoinSettings } from '../clusters/changes/history-entry.ts';
 import { pickUserFields } from '../clusters/changes/node-changes.ts';
-import type { Availability } from '../clusters/observe/observation.ts';
+import { getCurrentQuorum } from '../clusters/health/quorum.ts';
+import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { setAvailability, toEngineAvailability } from '../nodes/availability.ts';
+import { confirmWrites } from '../nodes/confirm-writes.ts';
 import { updateLabels } from '../nodes/labels.ts';
-import { orderPromotions, sortTargets } from '../nodes/roles.ts';
+import { awaitWrites, orderPromotions, sortTargets } from '../nodes/roles.ts';
 import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
 import { listMembers, updateMember } from './repeated-join.ts';
 import { resolveJoin } from './resolve-join.ts';
+import { listUnfinishedJoins, warnAboutUnfinishedJoins } from './unfinished-joins.ts';
 import { type JoinDeps, validateJoin } from './validate-join.ts';
 
 /**
@@ -48,6 +51,26 @@ export const joinHostsMutation = defineMutation('joinHosts', 'host:join', joinIn
 export const joinHostsAction = (deps: JoinDeps) => {
   const { clusters, hosts, commands, read } = deps;
 
+  const writeChecks = new WeakMap<Run, Promise<void>>();
+  /**
+   * An engine repeats a certificate request that takes five seconds, and each request adds a node (swarmkit
+   * ca/certificates.go). So no host joins while writes are stalled. A single manager waits for no other.
+   */
+  const confirmWritesOnce = (
+    run: Run,
+    clusterId: string,
+    nodes: readonly NodeObservation[],
+    setDetail: UpdateStep,
+  ): Promise<void> | undefined => {
+    const leader = nodes.find(({ managerStatus }) => managerStatus?.leader);
+    if (leader && getCurrentQuorum(nodes).managers > 1 && !writeChecks.has(run))
+      writeChecks.set(
+        run,
+        confirmWrites(deps, run, { clusterId, nodeId: leader.id, stepKey: 'join' }, setDetail),
+      );
+    return writeChecks.get(run);
+  };
+
   /**
    * Makes the engine join.
    * @returns the new node's id.
@@ -57,6 +80,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
     plan: JoinPlan,
     requested: PlannedHost,
     availability: Availability,
+    setDetail: UpdateStep,
   ): Promise<string> => {
     const { host: hostId, labels } = requested;
     const details: ExpectationDetails = {
@@ -65,6 +89,8 @@ export const joinHostsAction = (deps: JoinDeps) => {
     };
     const { token } = await readJoinToken(deps, plan.cluster, plan.role);
     const { nodes } = await read.fresh(plan.cluster);
+    if (!(await commands.hasPrevious(run, toJoinStep(hostId))))
+      await confirmWritesOnce(run, plan.cluster, nodes, setDetail);
     const reachable = nodes.filter(({ managerStatus }) => managerStatus?.reachability === 'REACHABLE');
     const remoteAddrs = reachable
       .sort((a, b) => Number(b.managerStatus?.leader) - Number(a.managerStatus?.leader))
@@ -157,12 +183,13 @@ export const joinHostsAction = (deps: JoinDeps) => {
       (await run.step(
         'join',
         hostId,
-        () => join(run, plan, requested, availability),
+        (setDetail) => join(run, plan, requested, availability, setDetail),
         (id) => `node ${id}`,
       ));
     try {
       await run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, nodeId));
       await hosts.change(hostId, { membership: { nodeId, clusterId: plan.cluster } }, run.operation.id);
+      if (plan.role === 'MANAGER') await awaitWrites(deps, run, plan.cluster, nodeId, hostId);
       if (labels.length > 0) {
         await updateLabels(deps, run, plan.cluster, nodeId, { set: labels, remove: [] });
         await setAvailability(deps, run, plan.cluster, nodeId, availability);
@@ -189,6 +216,9 @@ export const joinHostsAction = (deps: JoinDeps) => {
     target.memberNodeId = nodeId;
     const isChanged = await updateMember(deps, run, plan, { host, requested, nodeId });
     await waitUntilReady(run, plan, host.id, nodeId);
+    // The promotion may have been interrupted after the node became a manager.
+    if (run.resumed && !isChanged && plan.role === 'MANAGER')
+      await awaitWrites(deps, run, plan.cluster, nodeId);
     if (!isChanged) markUnchanged(run, target);
   };
 
@@ -213,10 +243,15 @@ export const joinHostsAction = (deps: JoinDeps) => {
     validate: (plan, operation) => validateJoin(deps, plan, operation),
     execute: async (run, plan) => {
       if (plan.role === 'MANAGER') await sortPromotions(run, plan);
+      const earlier = run.resumed
+        ? []
+        : listUnfinishedJoins(clusters.find(plan.cluster)?.nodes.values() ?? []);
       // Managers join one at a time, because each of them changes the raft group.
       await run.forEachTarget((target) => joinTarget(run, plan, target), {
         parallel: plan.role === 'WORKER',
       });
+      if (run.operation.targets.some(({ state, memberNodeId }) => state === 'SUCCEEDED' && !memberNodeId))
+        await warnAboutUnfinishedJoins(deps, run, plan.cluster, earlier);
     },
   });
 };

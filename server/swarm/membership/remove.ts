@@ -15,7 +15,7 @@ import { Failure, remedy } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { ExpectationDetails } from '../clusters/changes/attribution.ts';
-import { isFormerManager } from '../clusters/cluster.ts';
+import { isFormerManager, isUnfinishedJoin } from '../clusters/cluster.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
@@ -124,6 +124,10 @@ export const removeNodesAction = (
 ) => {
   const { hosts, clusters, change } = deps;
 
+  /** Docker lists a node that has never connected as Unknown, and it does not become Down by itself. */
+  const isUp = (node: NodeObservation): boolean =>
+    node.status.state !== 'DOWN' && !(isUnfinishedJoin(node) && !hosts.findByMember(node.id));
+
   const checkNode = (node: NodeObservation, force: boolean): void => {
     const cluster = clusters.findByNode(node.id);
     // A manager from before a recovery is in no raft group and cannot be demoted.
@@ -135,7 +139,7 @@ export const removeNodesAction = (
         `run: skep node demote ${toNodeReference(node, cluster?.nodes ?? [])}`,
       );
     const host = hosts.findByMember(node.id);
-    if (node.status.state !== 'DOWN' && !force && !findLeftNodeIds(hosts).has(node.id))
+    if (isUp(node) && !force && !findLeftNodeIds(hosts).has(node.id))
       throw new Failure(
         'NODE_NOT_DOWN',
         `node ${node.hostname} is ${node.status.state}, not DOWN`,
@@ -159,6 +163,7 @@ export const removeNodesAction = (
         ({ id, status }) =>
           status.state === 'DOWN' && !hasLeft(deps, id) && findHostToLeave(deps, id) === null,
       )
+      .filter((node) => !isUnfinishedJoin(node))
       .map(mayStillRunWarning),
     guards: checkLastActiveNode(
       nodes,
@@ -208,7 +213,7 @@ export const removeNodesAction = (
         if (host && node.status.state === 'DOWN') await leavePartitionedHost(deps, run, host);
         else if (host && force && host.report?.swarm?.localState === 'ACTIVE')
           await leaveHost(deps, run, host.id, node.id);
-        if (!force && node.status.state !== 'DOWN') await awaitDown(deps, run, clusterId, node.id);
+        if (!force && isUp(node)) await awaitDown(deps, run, clusterId, node.id);
         await removeNode(deps, run, clusterId, node.id, force);
       }),
   });

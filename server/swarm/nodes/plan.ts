@@ -34,7 +34,7 @@ export const resolveNodes = <Extra extends object>(
   return {
     clusterId: found.cluster.id,
     plan: { clusterId: found.cluster.id, nodeIds: found.nodes.map(({ id }) => id), ...extra },
-    targets: found.nodes.map(({ id, hostname }) => ({ kind: 'NODE', id, name: hostname })),
+    targets: found.nodes.map(({ id, hostname }) => ({ kind: 'NODE', id, name: hostname || id })),
     locks: [...locks(found.cluster.id), ...found.nodes.map(({ id }) => `node:${id}`)],
   };
 };

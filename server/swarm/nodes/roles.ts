@@ -11,9 +11,11 @@ import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getCurrentQuorum, isReachable } from '../clusters/health/quorum.ts';
+import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { ClusterReader, FreshRead } from '../clusters/observe/read.ts';
 import type { NodeUpdater, ObserveHooks } from './change.ts';
+import { confirmWrites } from './confirm-writes.ts';
 import { planPromotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
 import { type NodeEffectDeps, predictNodeEffect, withRole } from './node-effect.ts';
 import { inRequestOrder, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
@@ -33,7 +35,7 @@ const slowMs = 5_000;
 /** A demotion takes 40 milliseconds (measured), so one that takes longer than this was deferred. */
 const deferredAfterMs = 2_000;
 
-export type RoleDeps = Pick<ClusterDeps, 'managers' | 'clusters' | 'hosts'> & {
+export type RoleDeps = Pick<ClusterDeps, 'managers' | 'clusters' | 'hosts' | 'commands'> & {
   find: FindNodes;
   change: NodeUpdater;
   settle: RoleSettler;
@@ -59,16 +61,29 @@ const isWorkingManager = (node: NodeObservation): boolean => node.role === 'MANA
 const isWorker = ({ role, managerStatus }: NodeObservation): boolean =>
   role === 'WORKER' && managerStatus === null;
 
+/** The last step of every way to add a manager. */
+export const awaitWrites = (
+  deps: ManagerDeps,
+  run: Run,
+  clusterId: string,
+  nodeId: string,
+  target = nodeId,
+): Promise<void> =>
+  run.step('confirm writes', target, (setDetail) =>
+    confirmWrites(deps, run, { clusterId, nodeId, stepKey: nodeId }, setDetail),
+  );
+
 /**
- * Promotes one node, and waits until it is a reachable member of the raft group and its own engine confirms
- * that.
+ * Promotes one node, and waits until it is a reachable member of the raft group, its own engine confirms
+ * that, and the managers commit writes.
  */
 const promoteNode = async (
-  { change, settle }: Omit<RoleDeps, 'find'>,
+  deps: Omit<RoleDeps, 'find'>,
   run: Run,
   clusterId: string,
   nodeId: string,
 ): Promise<void> => {
+  const { change, settle } = deps;
   await settle.waitForDemotion(run, nodeId);
   const startedMs = run.clock.monotonicMs();
   const hooks: ObserveHooks = {
@@ -104,6 +119,7 @@ const promoteNode = async (
         'the raft group was slow; this takes 30 seconds after a recent demotion, and on Engine 20.10 it can take a minute or more after going from one manager to two',
       target: nodeId,
     });
+  await awaitWrites(deps, run, clusterId, nodeId);
 };
 
 /**
@@ -121,6 +137,7 @@ export const ensureManager = async (
   const [node] = requireNodes(state, [nodeId]);
   if (node && isWorkingManager(node)) {
     run.observed(state.began);
+    if (run.resumed) await awaitWrites(deps, run, clusterId, nodeId);
     return false;
   }
   if (node?.role === 'WORKER') checkGuards(await validatePromotion(deps, state.nodes, [node]), run.operation);

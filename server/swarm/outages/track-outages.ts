@@ -2,7 +2,7 @@
 import type { Host } from '../../hosts/host.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { uuidv7 } from '../../platform/ids.ts';
-import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
+import { type Cluster, isUnfinishedJoin, type ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { findOutageManagerId, mapNodesInMaintenance } from '../nodes/in-maintenance.ts';
 import {
@@ -125,7 +125,7 @@ export const createOutageTracker = async ({
   const open = (evidence: Evidence, suspect: Suspect): void => {
     const { cluster, node, listing, host, absence, hasRestarted } = evidence;
     const start = findOutageStart(evidence) ?? suspect.pendingStart;
-    if (!start) return;
+    if (!start || isUnfinishedJoin(node)) return;
     const isWaiting = host !== null && isAwaited(host) && !listing.upSince;
     suspect.pendingStart = isWaiting ? start : undefined;
     if (isWaiting) return;

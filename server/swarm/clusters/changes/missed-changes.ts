@@ -96,6 +96,12 @@ export const findMissedChanges = async (
   for (const [id, events] of groupEventsByNode(buffered)) {
     const states = { before: cluster.nodes.get(id) ?? null, after: nodes.get(id) ?? null };
     const known = states.before ?? states.after;
+    const hostname =
+      (known?.hostname || states.after?.hostname) ??
+      events.findLast(({ attributes }) => attributes.name)?.attributes.name ??
+      '';
+    // No machine has ever connected as this node.
+    if (hostname === '') continue;
     // The buffer also has the nodes that were removed before the gap.
     const isFromEarlier = (event: NodeEvent): boolean => getEventTime(event) <= lastReadAt;
     const hasJoinedEarlier =
@@ -106,8 +112,7 @@ export const findMissedChanges = async (
     }
     const node: NodeIdentity = {
       id,
-      hostname:
-        known?.hostname ?? events.findLast(({ attributes }) => attributes.name)?.attributes.name ?? '',
+      hostname,
       hostId: known?.hostId ?? null,
       version: (states.after ?? known)?.version ?? 0,
     };

@@ -2,14 +2,14 @@
 import { LRUCache } from 'lru-cache';
 import { diffValues } from '../../../platform/changes.ts';
 import type { Change } from '../../../platform/events/event.ts';
-import type { Cluster, ObservedNode } from '../cluster.ts';
+import { type Cluster, isUnfinishedJoin, type ObservedNode } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { Attribution } from './attribution.ts';
 import { isUserChange, type NodeDifference } from './compare.ts';
 import { externalCause } from './history-entry.ts';
 import { type AttributedChange, describeJoin } from './node-changes.ts';
 
-/** Who caused a node's difference. `undecided` means that an open join may have caused it. */
+/** Who caused a node's difference. `undecided` means that a join is recorded later, if at all. */
 export type NodeAttribution = {
   operationId: string | null;
   undecided: boolean;
@@ -59,6 +59,7 @@ export const createNodeAttributor = ({
     const join = attribution.explainJoin(findHostId(node.id));
     if (join)
       return { ...unattributed, operationId: join.cause.operationId, entries: [describeJoin(node, join)] };
+    if (isUnfinishedJoin(node)) return { ...unattributed, undecided: true };
     if (wasOmittedFromFirstRead(node.id) || cluster.swarm === null)
       return { ...unattributed, isDiscovered: true };
     if (mayBelongToJoin(node.id, attribution)) return { ...unattributed, undecided: true };

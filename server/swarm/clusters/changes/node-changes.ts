@@ -38,6 +38,8 @@ export const recordNodeChanges = (
 ): void => {
   if (changes.length === 0) return;
   const host = hosts.find(node.hostId ?? '') ?? hosts.findByMember(node.id);
+  // No machine has ever connected as this node.
+  if (node.hostname === '' && !host && node.hostId === null) return;
   const machine = { hostId: host?.id ?? node.hostId, machineName: host?.name ?? (node.hostname || null) };
   for (const change of changes)
     insertHistoryEntry(sql, { ...change, ...machine, nodeId: node.id, clusterId, version: node.version, at });

@@ -11,6 +11,7 @@ import {
   type Cluster,
   hasLaterRead,
   isFormerManager,
+  isUnfinishedJoin,
   type ObservedNode,
 } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -158,7 +159,9 @@ export const createClusterPublisher = ({
       !isRestored(cached, observation, hostId) &&
       compareSwarm(cached.swarm, observation).length === 0 &&
       cached.swarm.version === observation.swarm.version &&
-      ![...cached.nodes.values()].some((node) => node.unexplained || isNewlyMatched(node));
+      ![...cached.nodes.values()].some(
+        (node) => (node.unexplained && !isUnfinishedJoin(node)) || isNewlyMatched(node),
+      );
     if (isUnchanged) {
       clusters.setLastRead(clusterId, { observedAt: began, watchedThrough: hostId });
       return;
@@ -278,7 +281,7 @@ export const createClusterPublisher = ({
     for (const node of nodes.values()) {
       if (!node.unexplained) continue;
       const join = attribution.explainJoin(findHostId(node.id));
-      if (!join && mayBelongToJoin(node.id, attribution)) continue;
+      if (!join && (isUnfinishedJoin(node) || mayBelongToJoin(node.id, attribution))) continue;
       nodes.set(node.id, { ...node, unexplained: false });
       recordNodeChanges(tx.$sql, hosts, { clusterId: before.id, node, at: clock.now() }, [
         describeJoin(node, join ?? { cause: externalCause }),

@@ -87,6 +87,7 @@ describe('a promotion without the manager through which its host joined, on SIMU
       'update',
       'observe',
       'await control',
+      'confirm writes',
     ]);
     expect(done.steps[0].detail).toMatch(/^it was demoted \d+ seconds ago; Skep waits until 15 have passed/);
     expect(done.steps[2].detail).toMatch(/^3 of 3 managers are reachable, .+ is the leader$/);

@@ -212,24 +212,21 @@ describe('the first write with two managers, on SIMULATED engines at real speed'
   it('takes seconds, and its step reports why', async () => {
     const cluster = await system.formSwarm();
     const names = system.members.map(({ host }) => host.hostname);
-    const perform = createPerform(system.server.url, system.server.adminKey);
-    const { promotion, slow } = await system.whileHolding('secondManagerSettling', async () => {
-      const promotion = await startOperation(system.graphql, 'promoteNodes', {
-        cluster,
-        nodes: [at(names, 1)],
-      });
-      // One of the writes meets the half second in which the raft group of two begins.
-      const slow = await until(async () => {
-        const done = await perform('updateNodeLabels', {
-          cluster,
-          nodes: [at(names, 2)],
-          set: [{ key: 'at', value: String(performance.now()) }],
-        });
-        expect(done).toMatchObject({ state: 'SUCCEEDED' });
-        return (done.steps as Step[]).find(({ name, detail }) => name === 'update' && detail !== null);
-      }, 'a write takes its time');
-      return { promotion, slow };
+    const promotion = await system.whileHolding('raftCatchUp', async () => {
+      const { id } = await startOperation(system.graphql, 'promoteNodes', { cluster, nodes: [at(names, 1)] });
+      await until(
+        async () =>
+          (await readOperation(system.graphql, id)).steps.some(
+            ({ name, detail }: Step) => name === 'confirm writes' && detail !== null,
+          ),
+        'the write takes its time',
+      );
+      await system.machines.clock.delay(1_000);
+      return id;
     });
+    const done = await waitForOperation(system.graphql, promotion);
+    expect(done).toMatchObject({ state: 'SUCCEEDED' });
+    const slow = done.steps.find(({ name }: Step) => name === 'confirm writes');
     const pattern =
       /^the engine took (\d+) seconds to answer; the first write after going from one manager to two/;
     expect(slow.detail).toMatch(pattern);
@@ -238,7 +235,6 @@ describe('the first write with two managers, on SIMULATED engines at real speed'
     expect(seconds).toBeLessThanOrEqual(
       Math.ceil((Date.parse(slow.endedAt) - Date.parse(slow.startedAt)) / 1_000),
     );
-    expect(await waitForOperation(system.graphql, promotion.id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('a node that its host has left is not counted as active until it is Down', async () => {
