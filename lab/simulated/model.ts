@@ -306,5 +306,6 @@ export type Transition =
   | 'taskShutdown'
   | 'promotion'
   | 'demotion'
+  | 'workerCertificate'
   | 'raftCatchUp'
   | 'caRotation';

@@ -147,6 +147,21 @@ export const becomeWorker = (world: World, cluster: Cluster, node: SwarmNode, af
   });
 };
 
+/**
+ * The first renewal ends with a manager's certificate, and the node opens a new session. A real engine repeats the
+ * renewal within ten seconds, and this one at once unless a test postpones it.
+ */
+const renewCertificate = (world: World, cluster: Cluster, node: SwarmNode): void => {
+  const writeTwice = (): void => {
+    writeNode(world, cluster, node);
+    writeNode(world, cluster, node);
+  };
+  writeTwice();
+  if (world.held.has('workerCertificate'))
+    node.cancelRoleChange = scheduleTransition(world, 'workerCertificate', 0, writeTwice);
+  else writeTwice();
+};
+
 /** Executes a demotion after the spec was updated. */
 export const demote = (world: World, cluster: Cluster, node: SwarmNode): void => {
   node.demotedAtMs = world.clock.nowMs();
@@ -165,5 +180,6 @@ export const demote = (world: World, cluster: Cluster, node: SwarmNode): void =>
     updateLeadership(world, cluster);
     node.observedRole = 'worker';
     writeNode(world, cluster, node, { 'role.new': 'worker', 'role.old': 'manager' });
+    if (engine && canReachLeader(world, cluster, engine)) renewCertificate(world, cluster, node);
   });
 };

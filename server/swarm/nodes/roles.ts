@@ -23,6 +23,7 @@ import type { FindNodes } from './reference.ts';
 import { sortForDemotion } from './role-rules.ts';
 import type { RoleSettler } from './settle.ts';
 import { isDemotionReachable, validateDemotion, validatePromotion } from './validate-roles.ts';
+import { waitForWorkerCertificate } from './worker-certificate.ts';
 
 /**
  * A node whose engine has not finished its demotion takes about 32 seconds to become a manager again
@@ -317,6 +318,7 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
         if (node && isWorker(node)) {
           reportAlreadyInRole(run, target, 'WORKER');
           run.observed(state.began);
+          if (run.resumed) await waitForWorkerCertificate(deps, run, clusterId, target.id);
           return;
         }
         if (!(await demoteNode(deps, run, clusterId, target.id)))
@@ -326,6 +328,7 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
               'the managers no longer list it, but its own engine still works as a manager; check the engine’s log',
             target: target.id,
           });
+        if (node && isReachable(node)) await waitForWorkerCertificate(deps, run, clusterId, target.id);
       });
     },
   });

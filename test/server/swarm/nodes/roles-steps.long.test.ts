@@ -142,6 +142,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
       'update',
       'observe',
       'await control given up',
+      'await worker certificate',
     ]);
     const moved = step(done, 'move the watcher').detail ?? '';
     expect(moved).toMatch(/^Skep now reads the cluster through /);

@@ -1,4 +1,5 @@
-// Tests promotions and joins while a second manager still copies the raft log, so that no write is committed.
+// Tests promotions and joins while a second manager still copies the raft log, so that no write is committed,
+// and the demotion that follows.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker, changeNode, listNodes, readNode } from '../../../support/docker.ts';
@@ -19,11 +20,11 @@ describe('stalled writes, on SIMULATED engines', () => {
     (await callDocker<{ Swarm: { NodeID: string } }>(host, 'GET', '/info')).Swarm.NodeID;
   const listUnnamed = async (): Promise<string[]> =>
     (await listNodes(first.host)).filter(({ Description }) => !Description.Hostname).map(({ ID }) => ID);
-  const waitForStalledStep = (id: string, name: string): Promise<unknown> =>
+  const waitForStep = (id: string, name: string, detail = 'has not answered yet'): Promise<unknown> =>
     until(async () => {
       const { steps } = await readOperation(system.graphql, id);
-      return steps.some((step: any) => step.name === name && step.detail?.includes('has not answered yet'));
-    }, `the step ${name} waits for a write`);
+      return steps.some((step: any) => step.name === name && step.detail?.includes(detail));
+    }, `the step ${name} waits`);
   const promoteWithDocker = async (member: Member): Promise<void> => {
     const id = await readNodeId(member);
     await changeNode(first.host, id, () => ({ Role: 'manager' }));
@@ -50,17 +51,33 @@ describe('stalled writes, on SIMULATED engines', () => {
       const { id } = await startOperation(system.graphql, 'promoteNodes', {
         nodes: [member(1).host.hostname],
       });
-      await waitForStalledStep(id, 'confirm writes');
+      await waitForStep(id, 'confirm writes');
       return id;
     });
     expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
-    await demoteWithDocker(member(1));
   });
 
-  it('so does the join of a manager', async () => {
+  it('a demotion succeeds only when the node has a worker’s certificate', async () => {
+    const input = { nodes: [member(1).host.hostname] };
+    const done = await system.withFrozenClock(async () => {
+      const id = await system.whileHolding('workerCertificate', async () => {
+        const { id } = await startOperation(system.graphql, 'demoteNodes', input);
+        await waitForStep(id, 'await worker certificate', 'do not restart');
+        // The step reads the events several times meanwhile.
+        await system.machines.clock.delay(1_000);
+        expect(await readOperation(system.graphql, id)).toMatchObject({ state: 'RUNNING' });
+        return id;
+      });
+      return waitForOperation(system.graphql, id);
+    });
+    expect(done.state).toBe('SUCCEEDED');
+    expect(done.steps.at(-1).detail).toBe('the node has renewed its certificate');
+  });
+
+  it('the join of a manager succeeds only when a write is committed', async () => {
     const id = await system.whileHolding('raftCatchUp', async () => {
       const { id } = await startJoin(member(3), 'MANAGER');
-      await waitForStalledStep(id, 'confirm writes');
+      await waitForStep(id, 'confirm writes');
       return id;
     });
     expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
@@ -71,7 +88,7 @@ describe('stalled writes, on SIMULATED engines', () => {
     const id = await system.whileHolding('raftCatchUp', async () => {
       await promoteWithDocker(member(2));
       const { id } = await startJoin(member(4));
-      await waitForStalledStep(id, 'join');
+      await waitForStep(id, 'join');
       expect(await callDocker(member(4).host, 'GET', '/info')).toMatchObject({
         Swarm: { LocalNodeState: 'inactive' },
       });

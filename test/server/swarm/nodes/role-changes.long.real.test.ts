@@ -1,0 +1,80 @@
+// Tests that role changes are complete when they succeed, and the nodes that a stalled join leaves, on real engines.
+import { X509Certificate } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { callDocker, changeNode, listNodes } from '../../../support/docker.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
+import { startOperation, waitForOperation } from '../../../support/operations.ts';
+import { createProblemLog } from '../../../support/problem-log.ts';
+import { createAdminCli } from '../../../support/skep.ts';
+import { type Member, type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+
+describe.skipIf(engines.kind !== 'real')(`role changes (${enginesLabel})`, () => {
+  let system: System;
+  let cluster: string;
+  let first: Member;
+  let second: Member;
+  let third: Member;
+
+  const perform = async (mutation: string, input: Record<string, unknown>): Promise<Record<string, any>> => {
+    const { id } = await startOperation(system.graphql, mutation, input);
+    const done = await waitForOperation(system.graphql, id, 240_000);
+    expect(done).toMatchObject({ state: 'SUCCEEDED' });
+    return done;
+  };
+
+  beforeAll(async () => {
+    system = await startSystem({ engines, hosts: 2 });
+    cluster = await system.formSwarm();
+    [first, second] = [at(system.members, 0), at(system.members, 1)];
+    third = await system.enrol(await system.machines.addHost());
+  }, 600_000);
+  afterAll(() => system?.stop());
+
+  it('a join right after a promotion adds one node, also with a long raft log', async () => {
+    const { ID } = at(await listNodes(first.host), 0);
+    // Engine 20.10 then commits nothing for about 20 seconds after the promotion.
+    for (let count = 0; count < 1_500; count += 1)
+      await changeNode(first.host, ID, () => ({ Labels: { count: String(count) } }));
+    await perform('promoteNodes', { nodes: [second.host.hostname] });
+    // This fails after 20 seconds if writes are stalled.
+    await changeNode(first.host, ID, () => ({ Labels: {} }));
+    await perform('joinHosts', { cluster, hosts: [{ host: third.hostId }] });
+    expect(await listNodes(first.host)).toHaveLength(3);
+  }, 400_000);
+
+  it('lists the node of a repeated certificate request as a problem, whose step removes it', async () => {
+    await perform('removeNodes', { nodes: [third.host.hostname], force: true });
+    const { JoinTokens } = await callDocker<{ JoinTokens: { Manager: string } }>(first.host, 'GET', '/swarm');
+    await second.host.pause();
+    const joined = callDocker(third.host, 'POST', '/swarm/join', {
+      ListenAddr: '0.0.0.0:2377',
+      RemoteAddrs: [`${first.host.address}:2377`],
+      JoinToken: JoinTokens.Manager,
+    });
+    // The request times out after five seconds, and the leader steps down after ten.
+    await delay(6_000);
+    await second.host.resume();
+    await joined;
+    const stray = (await listNodes(first.host)).find(
+      ({ Description, ManagerStatus }) => !Description.Hostname && !ManagerStatus,
+    );
+    const problems = createProblemLog(system, createAdminCli(system));
+    const { nextStep } = await until(
+      () => problems.find('NODE_DISCONNECTED', stray?.ID ?? ''),
+      'it is a problem',
+      120_000,
+    );
+    expect(await problems.runStep(nextStep)).toMatchObject({ code: 0 });
+    expect(await listNodes(first.host)).toHaveLength(3);
+  }, 300_000);
+
+  it('a demoted node has a worker’s certificate', async () => {
+    const input = { nodes: [second.host.hostname], override: ['NO_FAULT_TOLERANCE'], reason: 'a test' };
+    await perform('demoteNodes', input);
+    const pem = await second.host.exec?.(['cat', '/var/lib/docker/swarm/certificates/swarm-node.crt']);
+    expect(new X509Certificate(pem ?? '').subject).toContain('OU=swarm-worker');
+  }, 120_000);
+});
