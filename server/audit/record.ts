@@ -29,6 +29,7 @@ export type AuditTarget = {
   name: string;
   unchanged?: true;
   memberNodeId?: string;
+  isSuperseded?: true;
 };
 
 export type AuditEntry = {

@@ -147,6 +147,7 @@ export const openFeatures = async ({
     events,
     audit,
     identity,
+    hosts,
     clusters,
     nodeHistory: swarm.nodeHistory,
     settings: config,

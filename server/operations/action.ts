@@ -29,7 +29,7 @@ export type ResolvedAction<Plan, Transient = object> = {
    * and `validate` may add to it. After a restart, they receive an empty one.
    */
   transient?: Transient;
-  targets: readonly { kind: string; id: string | null; name: string }[];
+  targets: readonly Pick<Target, 'kind' | 'id' | 'name' | 'isSuperseded'>[];
   /** The locks to hold during validation and execution, for example `role:<cluster id>`. Defaults to none. */
   locks?: readonly string[];
 };

@@ -22,6 +22,8 @@ export type Target = {
   unchanged?: true;
   /** Set for a host that was asked to join, and was this node already. */
   memberNodeId?: string;
+  /** Set for a node whose machine had joined again as another node. */
+  isSuperseded?: true;
 };
 
 export type Step = {

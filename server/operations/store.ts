@@ -80,12 +80,13 @@ export const createOperationStore = ({
     actor: operation.actor,
     clusterId: operation.clusterId,
     stack: operation.stack,
-    targets: operation.targets.map(({ kind, id, name, unchanged, memberNodeId }) => ({
+    targets: operation.targets.map(({ kind, id, name, unchanged, memberNodeId, isSuperseded }) => ({
       kind,
       id,
       name,
       ...(unchanged && { unchanged }),
       ...(memberNodeId && { memberNodeId }),
+      ...(isSuperseded && { isSuperseded }),
     })),
     reason: operation.reason,
     requestId: operation.requestId,

@@ -6,6 +6,7 @@ import { openDataPathFaults } from '../hosts/preflight/data-path-faults.ts';
 import { createHosts } from '../hosts/registry.ts';
 import type { Log } from '../platform/log.ts';
 import { createLeaveRecorder } from '../swarm/clusters/changes/host-leaves.ts';
+import { withLeaveTime } from '../swarm/clusters/changes/leave-time.ts';
 import { backfillMemberships } from '../swarm/membership/backfill-memberships.ts';
 import type { AuditLog } from './audit.ts';
 import type { Storage } from './storage.ts';
@@ -24,7 +25,8 @@ export const wireInventory = async ({
   log: Log;
 }) => {
   await backfillMemberships(db, clock.now());
-  const hosts = await createHosts({ db, events, recordUpdate: createLeaveRecorder(clock), clock, log });
+  const recordUpdate = withLeaveTime(createLeaveRecorder(clock));
+  const hosts = await createHosts({ db, events, recordUpdate, clock, log });
   if (identity.isNew && hosts.list().length > 0)
     log.error(
       `${keyFile} was missing, so the server made a new key, and enrolled agents refuse it. Stop the server, put the old file back from a backup, and start it again. Without a backup, enrol all agents again`,

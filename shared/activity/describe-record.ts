@@ -1,7 +1,9 @@
 // Describes an audit record or an operation in one sentence. The server returns it as `summary`.
+import { formatTime } from '../format-time.ts';
 import { isOpen } from '../operation-states.ts';
 import type { Description } from './describe-changes.ts';
 import { describeAttempt, describeSuccess } from './describe-results.ts';
+import { getInputText } from './phrase.ts';
 import type { Verbosity } from './summarize-values.ts';
 import { type CompletedAction, sortChangesByTarget } from './target-changes.ts';
 import type { Change } from './value-changes.ts';
@@ -42,6 +44,20 @@ const recordsAllChanges =
 
 const withoutValues = (text: string): Description => ({ text, values: '' });
 
+/** Whether Skep may have found this change after a gap. Its input then has the time at which it happened. */
+export const mayBeRecovered = ({ action }: { action: string }): boolean =>
+  /^node(Added|Changed|Removed)$/.test(action);
+
+const withOccurrence = (record: DescribedRecord, { text, values }: Description): Description => {
+  const occurredAt = mayBeRecovered(record) && getInputText(record, 'occurredAt');
+  const note = occurredAt && `happened at ${formatTime(occurredAt)}, during a gap`;
+  return { text, values: [values, note].filter(Boolean).join('; ') };
+};
+
+/** An intent does not say whether the operation will be refused. `asked to` is for requests that changed nothing. */
+const describeIntent = (action: string, request: string): string =>
+  action === 'rollMaintenance' ? request.replace(/^run/, 'requested') : `sent a request to ${request}`;
+
 /** Returns the two parts of the sentence, such as `deployed shop` and `app shop:1 → shop:2`. */
 export const summarizeRecord = (record: DescribedRecord, verbosity: Verbosity = 'brief'): Description => {
   const { action, targets, outcome, phase } = record;
@@ -49,7 +65,7 @@ export const summarizeRecord = (record: DescribedRecord, verbosity: Verbosity = 
   const request = describeRequest(record, 'base');
   const changedTargets = targets.filter(({ unchanged }) => !unchanged);
   const isUnchanged = outcome === 'SUCCEEDED' && targets.length > 0 && changedTargets.length === 0;
-  if (phase === 'INTENT') return withoutValues(`asked to ${request}`);
+  if (phase === 'INTENT') return withoutValues(describeIntent(action, request));
   if (phase === 'DRY_RUN' && outcome !== 'SUCCEEDED') return withoutValues(`could not ${request}`);
   if (phase === 'DRY_RUN') return withoutValues(`would ${isUnchanged ? 'not need to ' : ''}${request}`);
   if (outcome === 'QUEUED') return withoutValues(`is waiting to ${request}`);
@@ -59,7 +75,7 @@ export const summarizeRecord = (record: DescribedRecord, verbosity: Verbosity = 
   if (isUnchanged) return withoutValues(`asked to ${request}, which changed nothing`);
   if (record.changes?.length === 0 && recordsAllChanges.test(action))
     return withoutValues(`asked to ${request}, but no change was recorded`);
-  return describeSuccess({ ...record, targets: changedTargets, changes }, verbosity);
+  return withOccurrence(record, describeSuccess({ ...record, targets: changedTargets, changes }, verbosity));
 };
 
 /** `tried to` alone means that it failed. */

@@ -8,6 +8,8 @@ export type Target = {
   unchanged?: boolean;
   /** Set for a host that was asked to join, and was this node already. */
   memberNodeId?: string;
+  /** Set for a node whose machine had joined again as another node. */
+  isSuperseded?: boolean;
 };
 
 /** What was asked for. Each optional field is missing if it is unknown, or if the reader may not see it. */
@@ -40,13 +42,17 @@ const hasName = ({ kind, id, name }: Target): boolean => {
   return kind !== 'OPERATION' && !(looksLikeId && (id == null || id === name));
 };
 
+export const formatOldNode = (name: string): string => `an old node of ${name}`;
+
 /** Lists the targets' names, or their count if there are many. It is empty if none has a name. */
 export const formatTargetNames = (targets: readonly Target[]): string => {
   const named = targets.filter(hasName);
   // Targets of other kinds, such as a host's enrolment, only add context to the first.
   const kind = named[0]?.kind ?? 'NODE';
   const distinct = new Map(
-    named.filter((target) => target.kind === kind).map(({ id, name }) => [id ?? name, name]),
+    named
+      .filter((target) => target.kind === kind)
+      .map(({ id, name, isSuperseded }) => [id ?? name, isSuperseded ? formatOldNode(name) : name]),
   );
   return formatNames([...distinct.values()], kind === 'API_KEY' ? 'key' : formatEnum(kind));
 };

@@ -200,7 +200,13 @@ describe('the sentence of a record', () => {
     expect(
       describeRecord(toRecord([], { phase: 'DENIED', outcome: null, action: 'readLogs', targets: [] })),
     ).toBe('tried to read the logs (denied)');
-    expect(describeRecord(toRecord([], { phase: 'INTENT', outcome: null }))).toBe('asked to deploy shop');
+    expect(describeRecord(toRecord([], { phase: 'INTENT', outcome: null }))).toBe(
+      'sent a request to deploy shop',
+    );
+    const targets = [{ kind: 'NODE', id: 'n', name: 'a' }];
+    expect(describeRecord({ action: 'rollMaintenance', phase: 'INTENT', outcome: null, targets })).toBe(
+      'requested maintenance on a',
+    );
   });
 });
 

@@ -3,6 +3,7 @@ import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import {
   type DescribedRecord,
   describeRecord,
+  mayBeRecovered,
   summarizeRecord,
 } from '../../../shared/activity/describe-record.ts';
 import { isId, type Request, type Target } from '../../../shared/activity/phrase.ts';
@@ -91,7 +92,10 @@ const toDescribedRecord = (row: Row, context: Context): Promise<DescribedRecord>
     changes: parseRedactedJson<DescribedRecord['changes']>(row.changesJson),
     // A sentence takes from the failure only whether a target was rolled back.
     failure: failureJson === null ? null : JSON.parse(failureJson),
-    input: phase === 'DENIED' || usesInput(action) ? getVisibleInput(context, row) : undefined,
+    input:
+      phase === 'DENIED' || usesInput(action) || mayBeRecovered(row)
+        ? getVisibleInput(context, row)
+        : undefined,
   };
   return completeRecord(context, record, row);
 };

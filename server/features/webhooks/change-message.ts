@@ -1,5 +1,10 @@
 // Builds the signed JSON that reports a change. Its format is documented in docs/change-webhooks.md.
+import { formatActor } from '../../../shared/activity/describe-record.ts';
+import { redact } from '../../../shared/redact.ts';
+import type { NodeSettings } from '../../hosts/host.ts';
+import type { Hosts } from '../../hosts/registry.ts';
 import type { TokenRotation } from '../../swarm/clusters/changes/token-actors.ts';
+import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { HistoryEntry } from '../../swarm/nodes/history.ts';
 import { type ChangeKind, changeMessages } from './change-kinds.ts';
 import type { FormattedMessage } from './deliveries.ts';
@@ -25,6 +30,31 @@ export type ReportedChange = Pick<
   nodeId: string | null;
   machineName: string | null;
   tokenRole?: TokenRotation['role'];
+  details?: HistoryEntry['details'];
+};
+
+type ReportedNode = {
+  role: NodeSettings['role'] | null;
+  labels: NodeSettings['labels'] | null;
+  isSuperseded: boolean;
+};
+
+/** A join has the settings of its entry, because Skep may still be applying them. */
+export const describeNode = (
+  { kind, clusterId, nodeId, hostId, details }: ReportedChange,
+  { clusters, hosts }: { clusters: Clusters; hosts: Hosts },
+): ReportedNode | null => {
+  if (nodeId === null) return null;
+  const settings =
+    kind === 'JOINED'
+      ? details
+      : (clusters.find(clusterId)?.nodes.get(nodeId) ??
+        hosts.find(hostId ?? '')?.memberships.find((membership) => membership.nodeId === nodeId)?.settings);
+  return redact({
+    role: settings?.role ?? null,
+    labels: settings?.labels ?? null,
+    isSuperseded: details?.isSuperseded === true,
+  });
 };
 
 /** @param seq the sequence number of the rotation's event. */
@@ -48,7 +78,12 @@ export const describeTokenRotation = (
  */
 export const formatChangeMessage = (
   change: ReportedChange,
-  { clusterName, consoleUrl, now }: { clusterName: string | null; consoleUrl: string | null; now: Date },
+  {
+    node,
+    clusterName,
+    consoleUrl,
+    now,
+  }: { node: ReportedNode | null; clusterName: string | null; consoleUrl: string | null; now: Date },
 ): FormattedMessage => {
   const { kind, clusterId, nodeId, actor, operationId } = change;
   const { type } = changeMessages[kind];
@@ -73,6 +108,8 @@ export const formatChangeMessage = (
       operationId,
       summary: change.summary,
     },
+    node,
+    text: `${formatActor(actor)} ${change.summary}`,
     url: consoleUrl && `${consoleUrl}${page}`,
   };
   return { type, clusterId, body: JSON.stringify({ type, timestamp: now.toISOString(), data }) };

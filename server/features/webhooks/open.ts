@@ -3,6 +3,7 @@
 
 import type { AuditDeps } from '../../audit/deps.ts';
 import type { ServerIdentity } from '../../hosts/agents/server-identity.ts';
+import type { Hosts } from '../../hosts/registry.ts';
 import { createSeal } from '../../platform/seal.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { NodeHistory } from '../../swarm/nodes/history.ts';
@@ -29,6 +30,7 @@ export const openWebhooks = async ({
   events,
   audit,
   identity,
+  hosts,
   clusters,
   nodeHistory,
   settings,
@@ -37,6 +39,7 @@ export const openWebhooks = async ({
   log,
 }: AuditDeps & {
   identity: ServerIdentity;
+  hosts: Hosts;
   clusters: Clusters;
   nodeHistory: NodeHistory;
   settings: WebhookSettings;
@@ -62,6 +65,7 @@ export const openWebhooks = async ({
   const changeFollower = await createChangeFollower({
     db,
     events,
+    hosts,
     clusters,
     nodeHistory,
     webhooks,

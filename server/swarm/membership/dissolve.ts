@@ -20,6 +20,7 @@ import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { assessDissolution } from '../nodes/impact/rollouts.ts';
 import type { NodeEffectDeps } from '../nodes/node-effect.ts';
 import { toQuorumImpact } from '../nodes/role-rules.ts';
+import { isSuperseded } from '../nodes/superseded.ts';
 import type { MembershipDeps } from './deps.ts';
 import { leaveHost } from './leave.ts';
 
@@ -46,9 +47,12 @@ export const markDissolved = (
     async (before, tx, emit) => {
       if (before.dissolvedAt) return null;
       for (const node of before.nodes.values()) {
-        recordNodeChanges(tx.$sql, hosts, { clusterId, node, at: clock.now() }, [
-          { change: 'REMOVED', cause: toCause(run.operation) },
-        ]);
+        recordNodeChanges(
+          tx.$sql,
+          hosts,
+          { clusterId, node, at: clock.now(), isSuperseded: isSuperseded(node, before.nodes) },
+          [{ change: 'REMOVED', cause: toCause(run.operation) }],
+        );
         await emit({
           topic: 'NODE',
           kind: 'REMOVED',

@@ -1,4 +1,5 @@
 // Describes an entry of the nodes' history in the past tense, without its actor.
+import { formatOldNode } from '../../../shared/activity/phrase.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { EntryDetails, HistoryField } from '../clusters/changes/history-entry.ts';
 
@@ -77,9 +78,12 @@ const describeChange = (entry: DescribedEntry): string => {
 
 /** @param parentAction the action of the operation that started the entry's operation as one of its steps. */
 export const summarizeHistoryEntry = (entry: DescribedEntry, parentAction: string | null): string => {
-  const { cancelledAction } = entry.details;
+  const { cancelledAction, isSuperseded } = entry.details;
+  const text = describeChange(
+    isSuperseded ? { ...entry, machineName: formatOldNode(entry.machineName) } : entry,
+  );
   const occasion = cancelledAction
     ? `by cancelling its ${cancelledNouns[cancelledAction] ?? 'drain'}`
     : occasions[parentAction ?? entry.action ?? ''];
-  return occasion ? `${describeChange(entry)} ${occasion}` : describeChange(entry);
+  return occasion ? `${text} ${occasion}` : text;
 };

@@ -142,6 +142,15 @@ export const createNodeHistory = ({
       await Promise.all(backfills.map((backfill) => backfill.waitUntilComplete()));
       return toEntries(await readHistoryRows(sql, filter, range));
     },
+    /** Returns the leaves of a host that came before its join, but were written after it. */
+    listLateLeaves: async ({ id, at, hostId }: HistoryEntry): Promise<HistoryEntry[]> =>
+      toEntries(
+        await sql.all<HistoryRow>(
+          // The concatenation keeps the database from reading all leaves through the index of that column.
+          `SELECT * FROM "NodeChange" WHERE "id" > ? AND ("field" || '') = 'LEFT' AND "hostId" = ? AND "at" < ? AND NOT "isInternal" ORDER BY "id"`,
+          [id, hostId, at],
+        ),
+      ),
     readLastId: (): Promise<number> => readLastEntryId(sql),
     /** Returns the entries that were written after this one, in that order. Ids are never used again. */
     listAfter: async (id: number, take: number): Promise<HistoryEntry[]> =>

@@ -9,6 +9,7 @@ import { remedies } from '../../platform/remedies.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
 import type { FindNodes } from './reference.ts';
+import { isSuperseded } from './superseded.ts';
 
 export const nodesInputSchema = z.object({
   nodes: z.array(z.string().trim().min(1)).min(1, 'must name at least one node').max(1_000),
@@ -34,7 +35,12 @@ export const resolveNodes = <Extra extends object>(
   return {
     clusterId: found.cluster.id,
     plan: { clusterId: found.cluster.id, nodeIds: found.nodes.map(({ id }) => id), ...extra },
-    targets: found.nodes.map(({ id, hostname }) => ({ kind: 'NODE', id, name: hostname || id })),
+    targets: found.nodes.map((node) => ({
+      kind: 'NODE',
+      id: node.id,
+      name: node.hostname || node.id,
+      ...(isSuperseded(node, found.cluster.nodes) && { isSuperseded: true }),
+    })),
     locks: [...locks(found.cluster.id), ...found.nodes.map(({ id }) => `node:${id}`)],
   };
 };

@@ -1,6 +1,7 @@
 // What happens while the server is down is recovered from the events that a manager's engine still has.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/host.ts';
+import { formatTime } from '../../../shared/format-time.ts';
 import { at } from '../../support/at.ts';
 import { readAuditHead, readExternalChanges } from '../../support/audit-log.ts';
 import { callDocker, changeNode, listNodes, readNode } from '../../support/docker.ts';
@@ -106,6 +107,12 @@ describe(`changes while the server is down, on ${enginesLabel}`, () => {
     expect(entries.map((entry) => Date.parse(entry.at))).toEqual(times);
     const records = await readExternalChanges(system.graphql, head);
     expect(records.map(({ changes }) => changes[0]?.new)).toEqual(['DRAIN', 'ACTIVE']);
+    const { auditLog } = await system.graphql(
+      '{ auditLog(filter: { action: "nodeChanged" }, first: 1) { edges { node { summary } } } }',
+    );
+    expect(auditLog.edges[0].node.summary).toContain(
+      `happened at ${formatTime(at(times, 1))}, during a gap)`,
+    );
     const { node } = await system.graphql(
       'query($ref: NodeRef!) { node(ref: $ref) { events { actor { kind } node { availability } changes { path old new } } } }',
       { ref: nodeId },

@@ -4,10 +4,12 @@ import { externalActor } from '../../../audit/actor.ts';
 import { diffValues } from '../../../platform/changes.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
+import { isSuperseded } from '../../nodes/superseded.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { Observation } from '../observe/observation.ts';
-import { externalCause } from './history-entry.ts';
+import { externalCause, toSetting } from './history-entry.ts';
+import { dateLeaveBeforeJoin } from './leave-time.ts';
 import { findMissedChanges, type MissedChange, type MissedChanges } from './missed-changes.ts';
 import { recordNodeChanges } from './node-changes.ts';
 
@@ -52,19 +54,24 @@ export const createGapRecovery = ({
       const missed = await findMissedChanges(tx.$sql, cluster, nodes, buffer.events, clock.now());
       for (const missedChange of missed.changes) {
         const { node, at, change, details } = missedChange;
-        recordNodeChanges(tx.$sql, hosts, { clusterId: cluster.id, node, at }, [
+        const cached = cluster.nodes.get(node.id);
+        const isOld = cached !== undefined && isSuperseded(cached, nodes, at);
+        recordNodeChanges(tx.$sql, hosts, { clusterId: cluster.id, node, at, isSuperseded: isOld }, [
           { change, details, cause: externalCause },
         ]);
+        const host = change === 'JOINED' && hosts.findByNode(node.id);
+        if (host) await dateLeaveBeforeJoin(tx.$sql, host);
         await audit.append(tx, emit, {
           ...toAuditContent(missedChange),
           phase: 'OBSERVED',
           actor: externalActor,
           clusterId: cluster.id,
-          targets: [{ kind: 'NODE', id: node.id, name: node.hostname }],
+          targets: [{ kind: 'NODE', id: node.id, name: node.hostname, ...(isOld && { isSuperseded: true }) }],
           input: {
             observedBetween: { from: cluster.observedAt, to: ended },
             versions: { from: cluster.nodes.get(node.id)?.version ?? null, to: node.version },
-            occurredAt: at,
+            // No event says when a label was set.
+            ...((typeof change === 'string' || toSetting(change) !== 'LABELS') && { occurredAt: at }),
           },
         });
       }

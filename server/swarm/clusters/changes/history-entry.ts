@@ -27,6 +27,8 @@ export type EntryDetails = JoinSettings & {
   /** The node was already a member when Skep first read its cluster, and has the settings of that time. */
   isDiscovered?: true;
   isForced?: boolean;
+  /** The machine had joined again as another node. */
+  isSuperseded?: true;
   /** The action of the operation whose change a cancellation reverted. */
   cancelledAction?: string;
 };

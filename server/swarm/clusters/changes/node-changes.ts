@@ -13,7 +13,7 @@ import {
 import { parseJoinedAt } from './removed-nodes.ts';
 
 export type AttributedChange = Pick<NewEntry, 'change' | 'cause' | 'details'>;
-type Subject<Node = ObservedNode> = { clusterId: string; node: Node; at: Date };
+type Subject<Node = ObservedNode> = { clusterId: string; node: Node; at: Date; isSuperseded?: boolean };
 /** What an entry says about its node. */
 export type NodeIdentity = Pick<ObservedNode, 'id' | 'hostname' | 'hostId' | 'version'>;
 type HostLookup = Pick<Hosts, 'find' | 'findByMember'>;
@@ -33,7 +33,7 @@ export const describeJoin = (
 export const recordNodeChanges = (
   sql: PreparedWrite,
   hosts: HostLookup,
-  { clusterId, node, at }: Subject<NodeIdentity>,
+  { clusterId, node, at, isSuperseded }: Subject<NodeIdentity>,
   changes: readonly AttributedChange[],
 ): void => {
   if (changes.length === 0) return;
@@ -41,8 +41,14 @@ export const recordNodeChanges = (
   // No machine has ever connected as this node.
   if (node.hostname === '' && !host && node.hostId === null) return;
   const machine = { hostId: host?.id ?? node.hostId, machineName: host?.name ?? (node.hostname || null) };
-  for (const change of changes)
-    insertHistoryEntry(sql, { ...change, ...machine, nodeId: node.id, clusterId, version: node.version, at });
+  const subject = { ...machine, nodeId: node.id, clusterId, version: node.version, at };
+  for (const { change, cause, details } of changes)
+    insertHistoryEntry(sql, {
+      ...subject,
+      change,
+      cause,
+      details: isSuperseded && change !== 'JOINED' ? { ...details, isSuperseded } : details,
+    });
 };
 
 /** Records a node that joined before Skep first read its cluster, with the time that Docker has for the join. */

@@ -3,9 +3,11 @@
 
 import { LRUCache } from 'lru-cache';
 import { externalActor, systemActor } from '../../../audit/actor.ts';
+import type { AuditTarget } from '../../../audit/record.ts';
 import { getHostNodeId } from '../../../hosts/host.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
+import { isSuperseded } from '../../nodes/superseded.ts';
 import {
   type CaRotation,
   type Cluster,
@@ -197,7 +199,7 @@ export const createClusterPublisher = ({
           before,
           difference,
           attributeNode(difference, attribution, before),
-          seenAt,
+          { nodes: compared.nodes, seenAt },
         );
       attribution.settle();
       for (const { after } of compared.differences) nodeReadTimes.set(after.id, seenAt);
@@ -213,7 +215,7 @@ export const createClusterPublisher = ({
     cluster: Cluster,
     difference: NodeDifference,
     { operationId, external: externalChanges, entries, isDiscovered }: NodeAttribution,
-    seenAt: Date,
+    { nodes, seenAt }: { nodes: Cluster['nodes']; seenAt: Date },
   ): Promise<void> {
     const { kind, before, after } = difference;
     await emit({
@@ -228,7 +230,8 @@ export const createClusterPublisher = ({
     });
     const subject = { clusterId: cluster.id, node: after, at: clock.now() };
     if (isDiscovered) await recordDiscoveredNode(tx.$sql, hosts, subject);
-    recordNodeChanges(tx.$sql, hosts, subject, entries);
+    const isOld = kind !== 'ADDED' && entries.length > 0 && isSuperseded(after, nodes);
+    recordNodeChanges(tx.$sql, hosts, { ...subject, isSuperseded: isOld }, entries);
     if (externalChanges.length === 0 || cluster.swarm === null) return;
     await auditExternalChange(
       tx,
@@ -236,7 +239,7 @@ export const createClusterPublisher = ({
       cluster,
       `node${kind === 'UPDATED' ? 'Changed' : kind === 'ADDED' ? 'Added' : 'Removed'}`,
       {
-        target: { kind: 'NODE', id: after.id, name: after.hostname },
+        target: { kind: 'NODE', id: after.id, name: after.hostname, ...(isOld && { isSuperseded: true }) },
         changes: kind === 'REMOVED' ? [] : externalChanges,
         input: {
           observedBetween: { from: cluster.observedAt, to: seenAt },
@@ -264,7 +267,7 @@ export const createClusterPublisher = ({
     const { replayed, remaining } = replayMissedChanges(before.nodes, differences, missed?.changes ?? []);
 
     for (const difference of replayed)
-      await emitNodeDifference(tx, emit, before, difference, recorded, ended);
+      await emitNodeDifference(tx, emit, before, difference, recorded, { nodes, seenAt: ended });
     for (const difference of remaining) {
       if (difference.kind === 'ADDED' && !isFirstRead && awaitsJoinReport(difference.after, attribution)) {
         nodes.delete(difference.after.id);
@@ -276,7 +279,7 @@ export const createClusterPublisher = ({
           ...difference.after,
           unexplained: nodeAttribution.undecided,
         });
-      await emitNodeDifference(tx, emit, before, difference, nodeAttribution, ended);
+      await emitNodeDifference(tx, emit, before, difference, nodeAttribution, { nodes, seenAt: ended });
     }
     for (const node of nodes.values()) {
       if (!node.unexplained) continue;
@@ -369,11 +372,7 @@ export const createClusterPublisher = ({
     emit: Emit,
     cluster: Cluster,
     action: string,
-    {
-      target,
-      changes,
-      input,
-    }: { target: { kind: string; id: string; name: string }; changes: readonly Change[]; input: unknown },
+    { target, changes, input }: { target: AuditTarget; changes: readonly Change[]; input: unknown },
   ): Promise<void> {
     await audit.append(tx, emit, {
       phase: 'OBSERVED',

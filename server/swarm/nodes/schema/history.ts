@@ -53,7 +53,7 @@ const NodeHistoryEntryRef = builder.objectRef<HistoryEntry>('NodeHistoryEntry').
     at: t.expose('at', {
       type: 'DateTime',
       description:
-        'When Skep saw the change. For a node that joined before Skep knew its cluster, when it joined. For a change during a gap, Docker’s time if it still had the event.',
+        'When Skep saw the change. For a node that joined before Skep knew its cluster, when it joined. For a change during a gap, Docker’s time if it still had the event. A leave that Skep learned of late has the time just before the host’s next join.',
     }),
     kind: t.expose('kind', { type: NodeHistoryKindEnum }),
     clusterId: t.exposeID('clusterId'),
@@ -90,6 +90,11 @@ const NodeHistoryEntryRef = builder.objectRef<HistoryEntry>('NodeHistoryEntry').
       nullable: true,
       description: 'For LEFT and REMOVED, whether Skep used force. Null if that is unknown, as with docker.',
       resolve: ({ details }) => details.isForced,
+    }),
+    isSuperseded: t.boolean({
+      description:
+        'Whether this was an old node: its machine had already joined the cluster again as another one.',
+      resolve: ({ details }) => details.isSuperseded === true,
     }),
     actor: t.expose('actor', {
       type: ActorRef,

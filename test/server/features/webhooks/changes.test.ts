@@ -1,11 +1,12 @@
 // Webhooks for changes: they agree with the nodes' history, keep their order, and go only to those who ask.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { callDocker, changeNode } from '../../../support/docker.ts';
+import { callDocker, changeNode, readNode } from '../../../support/docker.ts';
 import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { readSnippets } from '../../../support/snippets.ts';
-import { type System, startSystem } from '../../../support/system.ts';
+import { type Member, type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
 import { type ReceivedWebhook, type Receiver, startReceiver, verifyWebhook } from './receiver.ts';
 
 const changes = ['JOINED', 'LEFT', 'REMOVED', 'ROLE', 'AVAILABILITY', 'LABEL', 'TOKEN_ROTATED'];
@@ -67,6 +68,7 @@ describe('webhooks for changes, on simulated engines', () => {
       operationId: operation.id,
       summary: expect.stringMatching(/^paused /),
     });
+    expect(data.text).toBe(`${data.change.actor.name} ${data.change.summary}`);
     const example = readSnippets('docs/change-webhooks.md').find(({ language }) => language === 'json');
     const shown = JSON.parse(example?.text ?? '').data;
     expect([shown, shown.change].map(Object.keys)).toEqual([data, data.change].map(Object.keys));
@@ -151,8 +153,12 @@ describe('webhooks for changes, on simulated engines', () => {
     await changeNode(manager.host, nodeId, () => ({ Availability: 'active' }));
     await receiver.waitFor('node.availability_changed', ({ change }) => change.actor.kind === 'EXTERNAL');
     await succeed('decommissionNodes', { cluster, nodes: [nodeId], reason: 'old', waitSeconds: 120 });
-    await receiver.waitFor('node.left');
-    await receiver.waitFor('node.removed');
+    for (const type of ['node.left', 'node.removed'])
+      expect((await receiver.waitFor(type)).body.data.node).toEqual({
+        role: 'WORKER',
+        labels: { step: 'enabled' },
+        isSuperseded: false,
+      });
     await succeed('joinHosts', { cluster, hosts: [{ host: worker.hostId }], waitSeconds: 120 });
     const { change } = (await receiver.waitFor('node.joined')).body.data;
     await changeNode(manager.host, change.nodeId, () => ({ Role: 'manager' }));
@@ -164,5 +170,100 @@ describe('webhooks for changes, on simulated engines', () => {
     );
     const entries = nodeHistory.edges.map(({ node }: any) => node);
     expect(sent).toEqual(entries.toSorted((a: any, b: any) => a.id - b.id));
+  });
+
+  describe('after a rejoin while the server is down', () => {
+    const oldNodeIds: string[] = [];
+    const readHistory = async (): Promise<Record<string, any>[]> =>
+      (
+        await system.graphql(
+          `{ nodeHistory(first: 2, filter: { kinds: [JOINED, LEFT] }) { edges { node { ${entryFields} } } } }`,
+        )
+      ).nodeHistory.edges.map(({ node }: any) => node);
+    const readNodeId = async ({ host }: Member): Promise<string> =>
+      (await callDocker<Record<string, any>>(host, 'GET', '/info')).Swarm.NodeID;
+
+    beforeAll(async () => {
+      const id = await readNodeId(at(system.members, 1));
+      await until(async () => {
+        const { node } = await system.graphql(
+          'query($ref: NodeRef!) { node(ref: $ref) { managerStatus { reachability } } }',
+          { ref: id },
+        );
+        return node.managerStatus?.reachability === 'REACHABLE';
+      }, 'the promotion is complete');
+      await succeed('demoteNodes', { cluster, nodes: [id], waitSeconds: 120 });
+    });
+
+    it.each([
+      ['the agent', 1],
+      ['the manager', 0],
+    ])('reports the leave before the join if %s is late', async (_, lateIndex) => {
+      const [manager, worker] = [at(system.members, 0), at(system.members, 1)];
+      const { agent } = at(system.members, lateIndex);
+      const oldId = await readNodeId(worker);
+      oldNodeIds.push(oldId);
+      await until(async () => {
+        const query = 'query($id: ID!) { host(id: $id) { memberships { nodeId } } }';
+        return (await system.graphql(query, { id: worker.hostId })).host.memberships[0].nodeId === oldId;
+      }, 'the membership is stored');
+      await agent.stop();
+      await system.server.stop();
+      await callDocker(worker.host, 'POST', '/swarm/leave?force=1');
+      const { JoinTokens } = await callDocker<Record<string, any>>(manager.host, 'GET', '/swarm');
+      await callDocker(worker.host, 'POST', '/swarm/join', {
+        ListenAddr: '0.0.0.0:2377',
+        RemoteAddrs: [`${manager.host.address}:2377`],
+        JoinToken: JoinTokens.Worker,
+      });
+      const newId = await readNodeId(worker);
+      await until(
+        async () => (await readNode(manager.host, newId)).Description?.Hostname,
+        'the node has its hostname',
+      );
+      await system.server.start();
+      const first = lateIndex === 1 ? `JOINED ${newId}` : `LEFT ${oldId}`;
+      await until(
+        async () => (await readHistory()).some(({ kind, nodeId: id }) => `${kind} ${id}` === first),
+        'the first report is recorded',
+      );
+      await agent.start();
+      const left = await receiver.waitFor('node.left', ({ change }) => change.nodeId === oldId);
+      const joined = await receiver.waitFor('node.joined', ({ change }) => change.nodeId === newId);
+      expect(receiver.received.indexOf(left)).toBeLessThan(receiver.received.indexOf(joined));
+      expect(joined.body.data).toMatchObject({
+        change: { hostId: worker.hostId },
+        text: `Someone outside Skep joined ${worker.host.hostname} to the swarm as a worker`,
+      });
+      expect([joined, left].map(({ body }) => body.data.change)).toMatchObject(await readHistory());
+    });
+
+    it('tells the removal of an old node from that of its machine, and has sent each leave once', async () => {
+      const [first, second] = [at(oldNodeIds, 0), at(oldNodeIds, 1)];
+      const name = `an old node of ${at(system.members, 1).host.hostname}`;
+      await waitForAgents(system.graphql);
+      await succeed('decommissionNodes', { cluster, nodes: [first], waitSeconds: 120 });
+      await callDocker(at(system.members, 0).host, 'DELETE', `/nodes/${second}?force=1`);
+      for (const id of oldNodeIds) {
+        const { body } = await receiver.waitFor('node.removed', ({ change }) => change.nodeId === id);
+        expect(body.data.node.isSuperseded).toBe(true);
+        expect(body.data.change.summary).toContain(`removed ${name} from the node list`);
+        const leaves = receiver.received.filter(
+          (message) => message.body.type === 'node.left' && message.body.data.change.nodeId === id,
+        );
+        expect(new Set(leaves.map((message) => message.id)).size).toBe(1);
+      }
+      const { auditLog, nodeHistory } = await system.graphql(`{
+        auditLog(first: 2, filter: { actions: [decommissionNodes, nodeRemoved], phase: [OUTCOME, OBSERVED] }) {
+          edges { node { summaryParts { text } } }
+        }
+        nodeHistory(filter: { kinds: [REMOVED] }) { edges { node { isSuperseded } } }
+      }`);
+      expect(auditLog.edges.map(({ node }: any) => node.summaryParts.text)).toEqual([
+        `removed ${name} from the swarm`,
+        `decommissioned ${name}`,
+      ]);
+      expect(nodeHistory.edges.map(({ node }: any) => node.isSuperseded)).toEqual([true, true, false]);
+    });
   });
 });
