@@ -5,6 +5,7 @@ import { plural } from '../../shared/wording.ts';
 import { CliError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, listOption, parsedOption } from '../command.ts';
 import {
+  ClusterStalenessDocument,
   NodeDetailsDocument,
   NodeHistoryEntriesDocument,
   type NodeHistoryEntriesQuery,
@@ -96,17 +97,34 @@ const listOutages = (session: Session, filter: MachineFilter): Listing<Outage> =
   fetchPage: async (page) => (await session.request(NodeOutagesDocument, { filter, ...page })).outages,
 });
 
+/** The server records a gap only once an election can no longer explain that a cluster is unreadable. */
+const warnOfUnreadableClusters = async (
+  session: Session,
+  isRelevant: (id: string) => boolean,
+): Promise<void> => {
+  const { clusters } = await session.request(ClusterStalenessDocument, {});
+  for (const { id, name, state, staleSince } of clusters)
+    if (staleSince && state !== 'DISSOLVED' && isRelevant(id))
+      session.err(
+        `Warning: The list may be incomplete, because Skep has not seen ${name} since ${staleSince}.`,
+      );
+};
+
 /** @param clusterIds null for all clusters */
 const warnOfGaps = async (
   session: Session,
   filter: Period & { cluster: string | undefined },
   clusterIds: ReadonlySet<string> | null,
 ): Promise<void> => {
+  const isSelected = (id: string): boolean => (filter.cluster ?? id) === id && (clusterIds?.has(id) ?? true);
   const gaps = await fetchFirstNodes(
     Number.POSITIVE_INFINITY,
     async (page) => (await session.request(ObservationGapsDocument, { filter, ...page })).observationGaps,
-    ({ clusterId }) => clusterIds?.has(clusterId) ?? true,
+    ({ clusterId }) => isSelected(clusterId),
   );
+  const hasOngoingGap = (id: string): boolean => gaps.some((gap) => gap.clusterId === id && !gap.endedAt);
+  if (filter.until === undefined)
+    await warnOfUnreadableClusters(session, (id) => isSelected(id) && !hasOngoingGap(id));
   if (gaps.length === 0) return;
   const count = plural(gaps.length, 'gap');
   session.err(

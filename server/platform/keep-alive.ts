@@ -16,6 +16,7 @@ export const createKeepAlive = (intervalMs: number) => {
       },
   );
   const awaitingPong = new WeakSet<WebSocket>();
+  const timedOut = new WeakSet<WebSocket>();
   let nextBucket = 0;
   let lastAssignedBucket = 0;
   function onPong(this: WebSocket): void {
@@ -23,8 +24,10 @@ export const createKeepAlive = (intervalMs: number) => {
   }
   const tick = (): void => {
     for (const socket of buckets[nextBucket] ?? []) {
-      if (awaitingPong.has(socket)) socket.terminate();
-      else if (socket.readyState === socket.OPEN) {
+      if (awaitingPong.has(socket)) {
+        timedOut.add(socket);
+        socket.terminate();
+      } else if (socket.readyState === socket.OPEN) {
         awaitingPong.add(socket);
         socket.ping();
       }
@@ -40,6 +43,8 @@ export const createKeepAlive = (intervalMs: number) => {
       buckets[lastAssignedBucket]?.add(socket);
       socket.on('pong', onPong).on('close', closeListeners[lastAssignedBucket] ?? onPong);
     },
+    /** Whether the socket was terminated because its peer did not respond. */
+    hasTimedOut: (socket: WebSocket): boolean => timedOut.has(socket),
     stop: (): void => clearInterval(timer),
   };
 };

@@ -52,6 +52,7 @@ export const wireAgentEndpoint = ({
     witnesses,
     identityRule: createIdentityRule({ db, events, audit, hosts, agentConnections, commands, clock, log }),
     recordReport: createRecordReport({ hosts, audit, onStored: swarm.outages.noteReport, clock }),
+    onTimeout: swarm.outages.noteTimeout,
     denials,
     restoreDetector: createRestoreDetector({
       db,

@@ -74,7 +74,7 @@ export type AgentSession = {
    */
   receive(message: ChannelMessage, size: number): void;
   /** Called when the socket has closed. */
-  end(): Promise<void>;
+  end(options: { hasTimedOut: boolean }): Promise<void>;
 };
 
 export type OpenAgentSession = (
@@ -95,6 +95,8 @@ export type AgentSessionDeps = {
   witnesses: Witnesses;
   identityRule: IdentityRule;
   recordReport: RecordReport;
+  /** Called before the disconnect of an agent that has stopped responding is stored. */
+  onTimeout: (hostId: string) => void;
   denials: Denials;
   restoreDetector: RestoreDetector;
   notice: (hostId: string, notice: Notice) => Promise<void>;
@@ -124,6 +126,7 @@ export const createAgentSessionFactory = ({
   witnesses,
   identityRule,
   recordReport,
+  onTimeout,
   denials,
   restoreDetector,
   notice,
@@ -139,8 +142,9 @@ export const createAgentSessionFactory = ({
   const logAttached = createConnectionLog(log, 'agent attached', 'agents attached');
   const logDisconnected = createConnectionLog(log, 'agent gone', 'agents gone');
 
-  const handleDisconnect = async (connection: AgentConnection): Promise<void> => {
+  const handleDisconnect = async (connection: AgentConnection, hasTimedOut = false): Promise<void> => {
     if (!agentConnections.remove(connection)) return;
+    if (hasTimedOut) onTimeout(connection.hostId);
     const host = hosts.find(connection.hostId);
     logDisconnected({ host: connection.hostId, name: host?.name ?? connection.hostId });
     if (host && !host.revokedAt)
@@ -308,9 +312,9 @@ export const createAgentSessionFactory = ({
       commands: () => requireAttached().commands(),
       heads: () => witnesses.notices(requireAttached()),
       receive: (message, size) => channels.receive(requireAttached(), message, size),
-      end: async () => {
+      end: async ({ hasTimedOut }) => {
         connection?.end();
-        if (connection) await handleDisconnect(connection);
+        if (connection) await handleDisconnect(connection, hasTimedOut);
       },
     };
   };

@@ -119,7 +119,7 @@ export const createAgentEndpoint = ({
     const endSession = (): void => {
       onClose?.();
       session
-        .end()
+        .end({ hasTimedOut: keepAlive.hasTimedOut(socket) })
         .catch((error: unknown) => log.warn({ err: error }, 'could not handle an agent’s disconnect'));
     };
     // A network failure closes thousands of sockets at once. At shutdown, there are no requests to yield to.

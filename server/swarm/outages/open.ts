@@ -13,6 +13,8 @@ import { createAbsenceTracker } from './track-absences.ts';
 import { createGapTracker } from './track-gaps.ts';
 import { createOutageTracker } from './track-outages.ts';
 
+export type Outages = Awaited<ReturnType<typeof openOutages>>;
+
 const lastAliveKey = 'lastAliveAt';
 /** The gap of a server that is killed starts up to this much too early. Each write costs one fsync. */
 const aliveIntervalMs = 30_000;
@@ -45,7 +47,7 @@ export const openOutages = async ({
   const lastAliveAt = hosts
     .list()
     .reduce((latest, { lastSeenAt }) => getLatest(latest, lastSeenAt), new Date(stored ?? 0));
-  const gaps = await createGapTracker({ ...deps, store, lastAliveAt, isAwaited });
+  const gaps = await createGapTracker({ ...deps, store, absences, lastAliveAt, isAwaited });
   const outages = await createOutageTracker({ ...deps, store, absences, gaps, isAwaited });
 
   const eventRecovery = createEventRecovery({ ...deps, store, gaps, absences });
@@ -75,6 +77,8 @@ export const openOutages = async ({
     /** Call it once the first read after a gap is stored. Never rejects. */
     noteGapFindings: (findings: GapFindings): Promise<void> =>
       eventRecovery.noteFindings(findings).catch(logError),
+    findOngoing: outages.findOngoing,
+    noteTimeout: absences.noteTimeout,
     /** Call it after each report of an agent is stored. */
     noteReport: (hostId: string): void => {
       absences.noteReport(hostId);

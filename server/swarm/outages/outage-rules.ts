@@ -27,6 +27,8 @@ export type Evidence = {
   /** Whether its agent says that the engine is a working member. */
   isHostUp: boolean;
   lastGaps: GapSeries | null;
+  /** Whether a gap without a quorum is ongoing. */
+  isQuorumMissing: boolean;
   /** The node was already Down when the server started. */
   wasDownAtStart: boolean;
   now: Date;
@@ -66,13 +68,19 @@ export const isAbsenceDisproved = ({ cluster, listing: { upSince }, absence }: E
   cluster.observedAt !== null &&
   getElapsedMs(getLatest(upSince, absence?.start.at), cluster.observedAt) > getDetectionMs(cluster);
 
-const isAbsenceConfirmed = ({ cluster, node, host, absence, hasRestarted, now }: Evidence): boolean => {
+const isAbsenceConfirmed = (evidence: Evidence): boolean => {
+  const { cluster, node, host, absence, hasRestarted, isQuorumMissing, now } = evidence;
   if (!absence || !host) return false;
   if (hasRestarted) return true;
   if (absence.end) return false;
   const { readError } = cluster;
-  // A majority of managers whose agents vanished together with the quorum is down.
-  if (host.status !== 'CONNECTED') return readError?.quorumLost === true && node.managerStatus !== null;
+  // A manager whose agent vanished together with the quorum is down. While an election may still be running, there
+  // must also be a sign that more than its agent has stopped.
+  if (host.status !== 'CONNECTED')
+    return (
+      node.managerStatus !== null &&
+      (readError?.quorumLost === true || (isQuorumMissing && (absence.hasTimedOut || isUnreachable(node))))
+    );
   if (getElapsedMs(absence.start.at, now) < engineGraceMs) return false;
   const localState = host.report?.swarm?.localState;
   if (localState === 'LOCKED' || localState === 'ERROR') return true;
@@ -80,28 +88,30 @@ const isAbsenceConfirmed = ({ cluster, node, host, absence, hasRestarted, now }:
   return isEngineUnreachable(host) && (readError !== null || !isListedUp(node));
 };
 
-/** Docker dates the change to Down itself, which helps if Skep did not see it. */
-const findListedStart = (evidence: Evidence): Moment | null => {
+/** Docker dates the change to Down itself, which helps if Skep did not observe it. */
+const findListedStart = (evidence: Evidence): { at: Date; isObserved: boolean } | null => {
   const { cluster, node, listing, lastGaps, wasDownAtStart, now } = evidence;
   const { missingSince } = listing;
   if (!missingSince || (node.downSince === null && getElapsedMs(missingSince, now) < reachabilityGraceMs))
     return null;
   const downSince = getEarliest(new Date(node.downSince ?? missingSince), missingSince);
-  if (wasDownAtStart || downSince < cluster.createdAt) return { at: downSince, isExact: false };
+  if (wasDownAtStart || downSince < cluster.createdAt) return { at: downSince, isObserved: false };
   if (!lastGaps || getElapsedMs(lastGaps.to, missingSince) > getDetectionMs(cluster))
-    return { at: missingSince, isExact: true };
-  return { at: getLatest(getEarliest(downSince, lastGaps.to), lastGaps.from), isExact: false };
+    return { at: missingSince, isObserved: true };
+  return { at: getLatest(getEarliest(downSince, lastGaps.to), lastGaps.from), isObserved: false };
 };
 
-/** Returns null unless the node is known to be down. */
+/** Returns null unless the node is known to be down. Only an agent can tell the exact time: the managers are late. */
 export const findOutageStart = (evidence: Evidence): Moment | null => {
   const { absence } = evidence;
   const isConfirmed = isAbsenceConfirmed(evidence);
   const listed = findListedStart(evidence);
-  if (!absence || (!isConfirmed && (!listed || absence.end))) return listed;
-  // The agent of a machine without power or network is missed later than its node.
-  const isListedBetter = listed && listed.at < absence.start.at && (listed.isExact || !absence.start.isExact);
-  return isListedBetter ? listed : absence.start;
+  const estimate = listed && { at: listed.at, isExact: false };
+  if (!absence || (!isConfirmed && (!listed || absence.end))) return estimate;
+  // The agent of a machine without power or network can be missed later than its node.
+  const isListedBetter =
+    listed && listed.at < absence.start.at && (listed.isObserved || !absence.start.isExact);
+  return isListedBetter ? estimate : absence.start;
 };
 
 /** Returns null unless the node is known to be back. */

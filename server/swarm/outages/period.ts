@@ -3,7 +3,8 @@ import type { ObservationGap as GapRow, Outage as OutageRow } from '../../../pri
 
 export const outageCauses = {
   ENGINE_DOWN: 'Its agent was connected, but its engine was stopped or did not respond.',
-  HOST_UNREACHABLE: 'Neither its agent nor its engine responded: the machine was off or had no network.',
+  HOST_UNREACHABLE:
+    'Its agent was not connected either. The machine may have been off or without a network, or Docker may have stopped together with an agent in a container.',
   NO_HEARTBEAT: 'Its engine ran, but the managers did not hear from it.',
   SWARM_LOCKED: 'Its engine waited for the unlock key.',
   SWARM_ERROR: 'Its engine ran, but could not start its node, as with an expired certificate.',

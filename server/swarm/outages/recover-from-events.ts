@@ -63,9 +63,10 @@ export const createEventRecovery = ({
         machineName: node.hostname || (host?.name ?? node.id),
         cause: 'UNKNOWN',
         startedAt,
-        isStartExact: true,
+        // The times are those at which the managers noticed, by their own clocks.
+        isStartExact: false,
         endedAt,
-        isEndExact: true,
+        isEndExact: false,
         endReason: 'RECOVERED',
       });
     }

@@ -1,5 +1,5 @@
 // Writes the sentences for outages and gaps.
-import { formatTimeSpan } from '../../../shared/time-span.ts';
+import { plural } from '../../../shared/wording.ts';
 import {
   type GapCause,
   getDurationMs,
@@ -41,14 +41,21 @@ const gapReasons: Readonly<Record<GapCause, Tenses>> = {
   NO_QUORUM: ['its managers have no quorum', 'its managers had no quorum'],
 };
 
-/** A period is never said to last 0 s. */
-const formatLength = (ms: number): string => formatTimeSpan(Math.max(1_000, ms));
-
-const describeInexactTimes = ({ isStartExact, isEndExact }: Outage): string => {
-  if (isStartExact && isEndExact) return '';
-  const times = isStartExact ? 'end is' : isEndExact ? 'start is' : 'start and end are';
-  return ` The ${times} not exact, because Skep could not see the cluster then.`;
+/** Returns text such as `40 s`, `1 min 4 s`, `3 h` or `2 days 5 h`. A period is never said to last 0 s. */
+const formatLength = (ms: number): string => {
+  const seconds = Math.max(1, Math.round(ms / 1_000));
+  const [minutes, hours] = [Math.floor(seconds / 60), Math.floor(seconds / 3_600)];
+  const withRest = (text: string, rest: number, unit: string): string =>
+    rest > 0 ? `${text} ${rest} ${unit}` : text;
+  if (minutes === 0) return `${seconds} s`;
+  if (hours === 0) return withRest(`${minutes} min`, seconds % 60, 's');
+  if (hours < 24) return withRest(`${hours} h`, minutes % 60, 'min');
+  return withRest(plural(Math.floor(hours / 24), 'day'), hours % 24, 'h');
 };
+
+const describeInexactTimes = ({ isStartExact, isEndExact }: Outage): string =>
+  (isStartExact ? '' : ' It may have begun earlier.') +
+  (isEndExact ? '' : ' The end is not exact, because Skep could not see the cluster then.');
 
 export const summarizeOutage = (outage: Outage, now: Date): string => {
   const { machineName, cause, endReason } = outage;

@@ -4,10 +4,12 @@ import type { Operation } from '../../operations/operation.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { type Cluster, getClusterState, maxElectionMs } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
-import { listManagers } from '../clusters/health/manager-states.ts';
-import { computeQuorum } from '../clusters/health/quorum.ts';
+import { findOfflineMajority, listManagers } from '../clusters/health/manager-states.ts';
+import { computeQuorum, findQuorumLossTime } from '../clusters/health/quorum.ts';
+import { reportsNoLeader } from '../clusters/health/read-errors.ts';
 import { type GapCause, getEarliest, getElapsedMs, getLatest, type ObservationGap } from './period.ts';
 import type { PeriodStore } from './store.ts';
+import { type AbsenceTracker, getLastPresentAt } from './track-absences.ts';
 
 export type GapTracker = Awaited<ReturnType<typeof createGapTracker>>;
 
@@ -27,12 +29,14 @@ export const createGapTracker = async ({
   hosts,
   managers,
   store,
+  absences,
   lastAliveAt,
   isAwaited,
   openOperations,
   clock,
 }: Pick<ClusterDeps, 'db' | 'clusters' | 'hosts' | 'managers' | 'clock'> & {
   store: PeriodStore;
+  absences: AbsenceTracker;
   lastAliveAt: Date;
   isAwaited: (host: Host) => boolean;
   openOperations: () => readonly Operation[];
@@ -88,9 +92,26 @@ export const createGapTracker = async ({
       return code === 'SWARM_LOCKED' ? 'NO_QUORUM' : 'NO_MANAGER';
     const running = states.filter(({ state }) => state !== 'ENGINE_DOWN');
     if (states.length > 0 && computeQuorum(states.length, running.length).tolerates < 0) return 'NO_QUORUM';
+    // Missing agents alone prove nothing, because it may be the server that is cut off.
+    const isLeaderless = states.some(({ state, host }) => state === 'UP' && host && reportsNoLeader(host));
+    if (isLeaderless && findOfflineMajority(states).length > 0) return 'NO_QUORUM';
     const isOngoing = (ongoing.get(cluster.id)?.at(-1)?.cause ?? 'SERVER_DOWN') !== 'SERVER_DOWN';
     if (isOngoing || getElapsedMs(since, clock.now()) <= maxElectionMs) return null;
     return leaderlessSince ? 'NO_QUORUM' : 'NO_MANAGER';
+  };
+
+  /** A leader that has lost its majority responds to reads until it steps down, but cannot record anything. */
+  const findLastSeenAt = (cluster: Cluster, cause: GapCause, observedAt: Date): Date => {
+    if (cause !== 'NO_QUORUM') return observedAt;
+    const lostAt = findQuorumLossTime(
+      listManagers(cluster, hosts).map(({ host }) => {
+        const absence = host && absences.list().get(host.id);
+        return absence && !absence.end ? getLastPresentAt(absence) : null;
+      }),
+    );
+    return lostAt && getElapsedMs(lostAt, observedAt) <= maxElectionMs
+      ? getEarliest(lostAt, observedAt)
+      : observedAt;
   };
 
   const isDissolving = ({ id }: Cluster): boolean =>
@@ -104,7 +125,7 @@ export const createGapTracker = async ({
     const current = ongoing.get(id)?.at(-1);
     if (cause === null || cause === current?.cause || isDissolving(cluster)) return;
     if (current) begin(cluster, cause, current.cause === 'SERVER_DOWN' ? serverStartedAt : clock.now());
-    else begin(cluster, cause, getLatest(observedAt, lastEnded.get(id)?.to));
+    else begin(cluster, cause, getLatest(findLastSeenAt(cluster, cause, observedAt), lastEnded.get(id)?.to));
   };
 
   for (const row of await db.read.observationGap.findMany({ where: { endedAt: null } }))
@@ -126,9 +147,7 @@ export const createGapTracker = async ({
         lastEnded.delete(id);
       }
     },
-    /** Whether the first read since the start of the server is still expected. */
-    isAwaitingFirstRead: (clusterId: string): boolean =>
-      ongoing.get(clusterId)?.at(-1)?.cause === 'SERVER_DOWN',
+    findOngoingCause: (clusterId: string): GapCause | null => ongoing.get(clusterId)?.at(-1)?.cause ?? null,
     /** Returns the latest gaps of the cluster that ended in this process. */
     findLastEnded: (clusterId: string): GapSeries | null => lastEnded.get(clusterId) ?? null,
     /**

@@ -109,6 +109,7 @@ export const createOutageTracker = async ({
       hasRestarted: host !== null && absence !== null && absences.hasRestarted(host, absence),
       isHostUp: host !== null && absences.isReporting(host) && host.report?.swarm?.localState === 'ACTIVE',
       lastGaps: gaps.findLastEnded(cluster.id),
+      isQuorumMissing: gaps.findOngoingCause(cluster.id) === 'NO_QUORUM',
       wasDownAtStart: suspect.wasDownAtStart,
       now,
     };
@@ -130,6 +131,7 @@ export const createOutageTracker = async ({
     suspect.pendingStart = isWaiting ? start : undefined;
     if (isWaiting) return;
     const isAbsent = absence !== null && (hasRestarted || !absence.end);
+    const startedAt = getLatest(start.at, suspect.plannedUntil);
     save({
       id: uuidv7(),
       clusterId: cluster.id,
@@ -137,8 +139,9 @@ export const createOutageTracker = async ({
       hostId: host?.id ?? node.hostId,
       machineName: node.hostname || (host?.name ?? node.id),
       cause: isAbsent ? absence.cause : absences.diagnose(host),
-      startedAt: getLatest(start.at, suspect.plannedUntil),
-      isStartExact: start.isExact,
+      startedAt,
+      // The end of a maintenance is known exactly.
+      isStartExact: start.isExact || startedAt > start.at,
       endedAt: null,
       isEndExact: true,
       endReason: null,
@@ -167,7 +170,8 @@ export const createOutageTracker = async ({
   };
 
   const updateCluster = async (cluster: Cluster, absentNodeIds: ReadonlySet<string>): Promise<void> => {
-    if (gaps.isAwaitingFirstRead(cluster.id)) return;
+    // The first read since the start of the server is still expected.
+    if (gaps.findOngoingCause(cluster.id) === 'SERVER_DOWN') return;
     const nodes: ObservedNode[] = [];
     for (const node of cluster.nodes.values())
       if (!isListedUp(node) || suspects.has(node.id) || ongoing.has(node.id) || absentNodeIds.has(node.id))
@@ -195,6 +199,7 @@ export const createOutageTracker = async ({
   };
 
   return {
+    findOngoing: (nodeId: string): Outage | null => ongoing.get(nodeId) ?? null,
     /** Looks only at the state of each node, unless the node is a suspect. */
     updateAll: async (): Promise<void> => {
       const absentNodeIds = new Set([...absences.list().values()].map(({ nodeId }) => nodeId));

@@ -167,12 +167,12 @@ describe(`changes while the server is down, on ${enginesLabel}`, () => {
       await waitForState('ready');
     });
     expect(entries).toEqual([]);
-    const query = `{ outages(filter: { machines: ["${nodeId}"] }) { edges { node { cause endedAt } } } }`;
+    const query = `{ outages(filter: { machines: ["${nodeId}"] }) { edges { node { cause endedAt isStartExact } } } }`;
     const { edges } = await until(async () => {
       const { outages } = await system.graphql(query);
       return outages.edges.length > 0 && outages;
     }, 'the outage is recorded');
-    expect(edges).toEqual([{ node: { cause: 'UNKNOWN', endedAt: expect.any(String) } }]);
+    expect(edges).toEqual([{ node: { cause: 'UNKNOWN', endedAt: expect.any(String), isStartExact: false } }]);
   });
 
   it.skipIf(engines.kind === 'real')(

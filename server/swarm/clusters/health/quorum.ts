@@ -38,6 +38,17 @@ export const getCurrentQuorum = (nodes: readonly QuorumMember[]): Quorum => {
   return computeQuorum(members.length, members.filter(isReachable).length);
 };
 
+/**
+ * Returns since when too few managers have been left for a quorum, or null if there are enough.
+ * @param missingSince for each manager, since when it has been missing, or null if it is not.
+ */
+export const findQuorumLossTime = (missingSince: readonly (Date | null)[]): Date | null => {
+  const { tolerates } = computeQuorum(missingSince.length, missingSince.length);
+  return (
+    missingSince.filter((at) => at !== null).sort((a, b) => a.getTime() - b.getTime())[tolerates] ?? null
+  );
+};
+
 /** Returns the quorum after these managers have become workers. */
 export const getQuorumAfterDemotion = (nodes: readonly QuorumMember[], ids: ReadonlySet<string>): Quorum =>
   getCurrentQuorum(nodes.filter(({ id }) => !ids.has(id)));

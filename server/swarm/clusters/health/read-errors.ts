@@ -1,6 +1,7 @@
 // Records why a cluster cannot be read, based on failed reads and on managers that report having no leader.
 
 import type { HostReport } from '../../../../protocol/report.ts';
+import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { type Cluster, hasLaterRead, nextReadError } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -52,6 +53,9 @@ export const explainLeaderless = (cluster: Cluster, error: unknown): unknown => 
  */
 const noLeaderPattern = /does not have a leader/;
 
+export const reportsNoLeader = ({ report }: Host): boolean =>
+  noLeaderPattern.test(report?.swarm?.error ?? '');
+
 /** Records a lost leader as soon as every connected manager reports it. */
 export const trackLeaderlessReports = ({
   hosts,
@@ -70,12 +74,11 @@ export const trackLeaderlessReports = ({
     const cluster = membership && clusters.find(membership.clusterId);
     if (!cluster || cluster.dissolvedAt || cluster.readError) return;
     const connected = managers.listConnected(cluster);
-    const errors = connected.map(({ report }) => report?.swarm?.error ?? '');
-    const [first] = errors;
-    if (first === undefined || !errors.every((error) => noLeaderPattern.test(error))) return;
+    const message = connected[0]?.report?.swarm?.error;
+    if (!message || !connected.every(reportsNoLeader)) return;
     // A manager that answered a read after its last report has a leader again.
     const readerReport = connected.find(({ id }) => id === cluster.watchedThrough)?.report;
     const began = (readerReport && receivedAt.get(readerReport)) ?? clock.now();
-    void recordReadError(cluster.id, { code: 'NO_LEADER', message: first }, began);
+    void recordReadError(cluster.id, { code: 'NO_LEADER', message }, began);
   });
 };

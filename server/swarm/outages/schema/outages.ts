@@ -33,7 +33,8 @@ const OutageRef = builder.objectRef<Outage>('Outage').implement({
       resolve: (outage, _, { clock }) => Math.round(getDurationMs(outage, clock.now()) / 1_000),
     }),
     isStartExact: t.exposeBoolean('isStartExact', {
-      description: 'False if it began while Skep could not see the node. `startedAt` is an estimate then.',
+      description:
+        'False unless its agent reported the moment. It may have begun before `startedAt` then, as when only missing heartbeats revealed it.',
     }),
     isEndExact: t.exposeBoolean('isEndExact', {
       description: 'False if it ended while Skep could not see the node. `endedAt` is an estimate then.',

@@ -1,11 +1,15 @@
 // Tests planned departures, the causes of outages, and the gaps that a stopped server or manager leaves.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { at } from '../../../support/at.ts';
 import { queryDatabase } from '../../../support/database.ts';
 import { callDocker, readNode } from '../../../support/docker.ts';
-import { engines } from '../../../support/engines.ts';
+import { engines, enginesInRealTime } from '../../../support/engines.ts';
 import { startOperation, waitForAgents, waitForOperation } from '../../../support/operations.ts';
+import { type Relay, startRelay } from '../../../support/relay.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
+import { startReceiver } from '../../features/webhooks/receiver.ts';
 import { type OutageLab, startOutageLab, toMs } from './outage-lab.ts';
 
 describe('outages and gaps of a cluster with one manager', () => {
@@ -67,7 +71,7 @@ describe('outages and gaps of a cluster with one manager', () => {
     await worker.agent.start();
     await lab.waitForOutage(other, false, beforeMs);
     expect(await lab.listOutages()).toMatchObject([
-      { hostId: other.hostId, cause: 'NO_HEARTBEAT', isStartExact: true, isEndExact: true },
+      { hostId: other.hostId, cause: 'NO_HEARTBEAT', isStartExact: false, isEndExact: true },
     ]);
     expect(await lab.listGaps()).toEqual([]);
   });
@@ -94,7 +98,7 @@ describe('outages and gaps of a cluster with one manager', () => {
         {
           nodeId,
           cause: 'ENGINE_DOWN',
-          summary: expect.stringMatching(/ was down for \d+ s: its engine did not respond\.$/),
+          summary: expect.stringMatching(/ was down for [\w ]+: its engine did not respond\.$/),
         },
         { nodeId, cause: 'NO_HEARTBEAT' },
       ]);
@@ -111,7 +115,7 @@ describe('outages and gaps of a cluster with one manager', () => {
       restartedMs = lab.nowMs();
     });
     const gap = await lab.waitForGap('SERVER_DOWN', false, restartedMs);
-    expect(gap.summary).toMatch(/^Skep could not see test for \d+ \w+: the server was down\./);
+    expect(gap.summary).toMatch(/^Skep could not see test for [\w ]+: the server was down\./);
     expect(toMs(gap.startedAt)).toBeLessThan(restartedMs - 10_000);
     const outage = await lab.waitForOutage(worker, true, beforeMs);
     expect(outage).toMatchObject({ cause: 'ENGINE_DOWN', isStartExact: false });
@@ -125,7 +129,7 @@ describe('outages and gaps of a cluster with one manager', () => {
     expect(await lab.waitForOutage(worker, false, beforeMs)).toMatchObject({
       id: outage.id,
       isEndExact: false,
-      summary: expect.stringMatching(/ for about .* The start and end are not exact, /),
+      summary: expect.stringMatching(/ for about .* It may have begun earlier\. The end is not exact, /),
     });
   });
 
@@ -197,5 +201,59 @@ describe('a cluster that has lost two of three machines', () => {
     const ended = { cause: 'HOST_UNREACHABLE', endReason: 'CLUSTER_GONE' };
     expect(await lab.listOutages()).toMatchObject([ended, ended]);
     await lab.waitForGap('NO_QUORUM', false, beforeMs);
+  });
+});
+
+// The timeout of an agent's connection does not follow a fast clock.
+describe.skipIf(engines.kind === 'real')('a cluster whose two followers lose their network', () => {
+  const relays: Relay[] = [];
+  let lab: OutageLab;
+
+  beforeAll(async () => {
+    lab = await startOutageLab({
+      engines: enginesInRealTime,
+      managers: 3,
+      resolveAgentUrl: async (agentUrl) => {
+        const url = new URL(agentUrl);
+        const relay = await startRelay(Number(url.port));
+        relays.push(relay);
+        url.port = String(relay.port);
+        return url.href;
+      },
+    });
+  });
+  afterAll(async () => {
+    await Promise.all(relays.map((relay) => relay.close()));
+    await lab?.system.stop();
+  });
+
+  it('has a gap and their outages before its state is QUORUM_LOST', { timeout: 180_000 }, async () => {
+    const receiver = await startReceiver();
+    onTestFinished(receiver.close);
+    await lab.succeed('createWebhook', { name: 'pager', url: receiver.url, alarms: ['QUORUM_LOST'] });
+    const readState = async (): Promise<string> =>
+      (await lab.system.graphql('{ clusters { state } }')).clusters[0].state;
+    await until(async () => (await readState()) === 'HEALTHY', 'the cluster is healthy');
+    const lost = [lab.member(1), lab.member(2)];
+    const beforeMs = lab.nowMs();
+    for (const relay of relays.slice(1)) relay.silence();
+    await Promise.all(lost.map(({ host }) => host.cut()));
+    const cutMs = lab.nowMs();
+
+    await until(async () => (await readState()) === 'NO_LEADER', 'there is no leader', 60_000);
+    const { err } = await createAdminCli(lab.system)('node history --outages');
+    expect(err).toContain('Warning: The list may be incomplete');
+    const gap = await lab.waitForGap('NO_QUORUM', true, beforeMs);
+    // A timer that fires late dates the last ping too late.
+    expect(toMs(gap.startedAt)).toBeLessThan(cutMs + 3_000);
+    for (const member of lost)
+      expect(await lab.waitForOutage(member, true, beforeMs)).toMatchObject({
+        cause: 'HOST_UNREACHABLE',
+        isStartExact: false,
+        summary: expect.stringContaining('It may have begun earlier.'),
+      });
+    expect(await readState()).toBe('NO_LEADER');
+    await until(() => receiver.received.length > 0, 'the alarm is sent', 60_000);
+    expect(at(receiver.received, 0).body).toMatchObject({ type: 'quorum.lost', data: { to: 'QUORUM_LOST' } });
   });
 });

@@ -139,7 +139,7 @@ export const checkQuorumLoss = async (lab: OutageLab): Promise<void> => {
   await Promise.all(stopped.map(({ host }) => host.stop()));
   const begun = await Promise.all(stopped.map((member) => lab.waitForOutage(member, true, beforeMs)));
   const gap = await lab.waitForGap('NO_QUORUM', true, beforeMs);
-  expect(gap.summary).toMatch(/^Skep has not seen test for \d+ \w+: its managers have no quorum\.$/);
+  expect(gap.summary).toMatch(/^Skep has not seen test for [\w ]+: its managers have no quorum\.$/);
   const restartedMs = lab.nowMs();
   await Promise.all(stopped.map(({ host }) => host.start()));
   await waitUntilHealthy(lab);
