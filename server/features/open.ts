@@ -295,11 +295,12 @@ export const openFeatures = async ({
       repositories.start();
       backups.start();
       problems.start(operations.listOpen);
-      await watchAlarms({ hosts, clusters, declarations, problems });
+      await watchAlarms({ hosts, clusters, declarations, problems, outages: swarm.outages });
       const notifier = await startNotifier({
         ...webhooks,
         db,
         problems,
+        outages: swarm.outages,
         clusters,
         hosts,
         state,

@@ -31,7 +31,7 @@ const recoveryMs = 120_000;
 
 /** @param isTransient whether the problem is expected to end by itself, so that this time does not count. */
 export const updateExposure = (
-  before: Exposure | undefined,
+  before: Exposure,
   problem: Problem,
   isTransient: boolean,
   nowMs: number,
@@ -44,7 +44,7 @@ export const updateExposure = (
       lastSeenMs: nowMs,
       isCounting: false,
     };
-  const totalMs = (before?.totalMs ?? 0) + (before?.isCounting ? nowMs - before.lastSeenMs : 0);
+  const totalMs = before.totalMs + (before.isCounting ? nowMs - before.lastSeenMs : 0);
   return { totalMs, lastSeenMs: nowMs, isCounting: !isTransient };
 };
 

@@ -9,6 +9,8 @@ import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
+import type { Outages } from '../../swarm/outages/open.ts';
+import { getElapsedMs, getLatest } from '../../swarm/outages/period.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { Repositories } from '../git/repository/repository.ts';
 import type { Problem, ProblemKind } from '../problems/problem.ts';
@@ -60,6 +62,7 @@ export const startNotifier = async ({
   clock,
   log,
   problems,
+  outages,
   clusters,
   hosts,
   state,
@@ -71,6 +74,7 @@ export const startNotifier = async ({
   consoleUrl,
 }: Pick<Platform, 'db' | 'clock' | 'log'> & {
   problems: Problems;
+  outages: Pick<Outages, 'findOngoing'>;
   clusters: Clusters;
   hosts: Hosts;
   state: SwarmState;
@@ -86,6 +90,7 @@ export const startNotifier = async ({
   const exposures = new Map<string, Exposure>();
   /** When this process first missed the problem of an incident. The time that the server was down does not count. */
   const missingSinceMs = new Map<string, number>();
+  const startedAt = clock.now();
   const reconnectedAtMs = clock.monotonicMs() + clock.workTimeoutMs(reconnectMs);
   /** A busy server refreshes the problems rarely. Time counts only up to then, so that an old list proves nothing. */
   let refreshedAtMs = clock.monotonicMs();
@@ -114,6 +119,13 @@ export const startNotifier = async ({
     const host = subject.kind === 'HOST' ? hosts.find(subject.id) : null;
     if (!host || host.status === 'REVOKED' || host.retiredAt) return false;
     return host.status !== 'CONNECTED' || !host.report?.swarm;
+  };
+
+  /** A node's outage begins up to 45 seconds before its problem is listed. The time that the server was down does not count. */
+  const createExposure = ({ kind, subject }: Problem, nowMs: number): Exposure => {
+    const outage = kind === 'NODE_DOWN' ? outages.findOngoing(subject.id) : null;
+    const totalMs = outage ? getElapsedMs(getLatest(outage.startedAt, startedAt), clock.now()) : 0;
+    return { totalMs: Math.max(0, totalMs), lastSeenMs: nowMs, isCounting: false };
   };
 
   const format = ({ id, clearedAt }: Incident, due: readonly DueMessage[]): Change['messages'] =>
@@ -174,7 +186,8 @@ export const startNotifier = async ({
       const isTransient = problems.isTransient(id) || (nowMs < reconnectedAtMs && connectionKinds.has(kind));
       // A database that blocks writes also stalls the refreshes.
       const seenAtMs = kind === 'AUDIT_UNAVAILABLE' ? clock.monotonicMs() : nowMs;
-      exposures.set(id, updateExposure(exposures.get(id), problem, isTransient, seenAtMs));
+      const before = exposures.get(id) ?? createExposure(problem, seenAtMs);
+      exposures.set(id, updateExposure(before, problem, isTransient, seenAtMs));
       missingSinceMs.delete(id);
     }
     for (const [id, exposure] of exposures) {

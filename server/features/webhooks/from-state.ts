@@ -3,11 +3,14 @@
 import { isRetiredAndOffline } from '../../hosts/host.ts';
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
-import { toClusterScalars } from '../../swarm/clusters/cluster.ts';
+import { maxElectionMs, toClusterScalars } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import { findQuorumLossTime } from '../../swarm/clusters/health/quorum.ts';
 import { findOverdueTokens } from '../../swarm/clusters/health/reminders.ts';
+import type { Outages } from '../../swarm/outages/open.ts';
+import { getEarliest, getElapsedMs, getLatest } from '../../swarm/outages/period.ts';
 import type { Declarations } from '../fleet/declarations.ts';
-import type { ProblemKind } from '../problems/problem.ts';
+import type { Problem, ProblemKind } from '../problems/problem.ts';
 import type { Problems } from '../problems/watch.ts';
 import type { AlarmKind } from './alarms.ts';
 import {
@@ -22,14 +25,14 @@ import type { AlarmPayload } from './message.ts';
 export type AlarmStateDeps = Pick<ClusterDeps, 'hosts' | 'clusters'> & {
   declarations: Declarations;
   problems: Pick<Problems, 'listAll' | 'onChange'>;
+  outages: Pick<Outages, 'findOngoing'>;
   names: NameResolver;
   sql: PreparedRead;
 };
 
-/** The alarm for each problem kind. A stale node is also Down. */
+/** The alarm for each problem kind. */
 const alarmByProblem = {
   NODE_DOWN: 'NODE_DOWN',
-  NODE_STALE: 'NODE_DOWN',
   AGENT_SILENT: 'AGENT_SILENT',
   QUORUM_AT_RISK: 'QUORUM_AT_RISK',
   QUORUM_LOST: 'QUORUM_LOST',
@@ -107,7 +110,8 @@ const buildPayload = async (
   return {
     cluster,
     from: await readPreviousState(sql, 'CLUSTER', subjectId),
-    to: state,
+    // The alarm can start before the state says so.
+    to: isStart && kind === 'QUORUM_LOST' ? kind : state,
     detail: { managers, reachable, tolerates },
     page: '/',
   };
@@ -129,26 +133,63 @@ const mayStillHold = (
   return !readableStates.has(state) || (kind === 'QUORUM_AT_RISK' && tolerates <= 0);
 };
 
-/** Lists the problems that raise alarms. */
-export const listProblemAlarms = ({ problems }: Pick<AlarmStateDeps, 'problems'>) =>
-  problems.listAll().flatMap(({ kind, subject, clusterId, since }) => {
-    const alarm = Object.hasOwn(alarmByProblem, kind)
-      ? alarmByProblem[kind as keyof typeof alarmByProblem]
-      : null;
-    return alarm === null ? [] : [{ kind: alarm, subjectId: subject.id, clusterId, since }];
+type ProblemSources = Pick<AlarmStateDeps, 'problems' | 'outages' | 'clusters'>;
+
+type ProblemAlarm = Pick<AlarmCondition, 'subjectId' | 'clusterId' | 'since'> & {
+  kind: ProblemAlarmKind;
+  isPlanned: boolean;
+};
+
+/**
+ * Returns since when most managers have been down, if that is longer than an election. The cluster's state follows
+ * later, because a leader responds to reads for a while after it has lost its majority.
+ */
+const findEarlyQuorumLoss = (
+  { kind, severity, subject }: Problem,
+  { clusters, outages }: ProblemSources,
+  now: Date,
+  startedAt: Date,
+): Date | null => {
+  if (kind !== 'QUORUM_AT_RISK' || severity !== 'ERROR') return null;
+  const managers = [...(clusters.find(subject.id)?.nodes.values() ?? [])].filter(
+    (node) => node.managerStatus,
+  );
+  const lostAt = findQuorumLossTime(managers.map(({ id }) => outages.findOngoing(id)?.startedAt ?? null));
+  return lostAt && getElapsedMs(getLatest(lostAt, startedAt), now) > maxElectionMs ? lostAt : null;
+};
+
+/**
+ * Lists the alarms that follow from the problems.
+ * @param startedAt the server's start. An outage from before it may have ended.
+ */
+export const listProblemAlarms = (sources: ProblemSources, now: Date, startedAt: Date): ProblemAlarm[] =>
+  sources.problems.listAll().flatMap((problem): ProblemAlarm[] => {
+    const { subject, clusterId, isPlanned = false } = problem;
+    if (!Object.hasOwn(alarmByProblem, problem.kind)) return [];
+    const kind = alarmByProblem[problem.kind as keyof typeof alarmByProblem];
+    // Docker marks a node as Down 15 seconds into its outage, and a leader only after 40.
+    const outage = kind === 'NODE_DOWN' ? sources.outages.findOngoing(subject.id) : null;
+    const since = getEarliest(problem.since, outage?.startedAt ?? problem.since);
+    const alarm = { kind, subjectId: subject.id, clusterId, since, isPlanned };
+    const lostAt = findEarlyQuorumLoss(problem, sources, now, startedAt);
+    return lostAt ? [alarm, { ...alarm, kind: 'QUORUM_LOST', since: lostAt }] : [alarm];
   });
 
 const getProblemTransitions = async (
   conditions: AlarmConditions,
+  listed: readonly ProblemAlarm[],
   deps: AlarmStateDeps,
   mayEnd: (key: string) => boolean,
 ): Promise<AlarmTransition[]> => {
-  const listed = listProblemAlarms(deps);
   const keys = new Set(listed.map(getConditionKey));
   const steps: AlarmTransition[] = [];
-  for (const alarm of listed) {
-    if (conditions.has(getConditionKey(alarm))) continue;
+  for (const { isPlanned, ...alarm } of listed) {
     const { kind, subjectId, clusterId } = alarm;
+    const condition = conditions.get(getConditionKey(alarm));
+    // An alarm that was sent before the maintenance still gets its end message.
+    if (isPlanned && condition?.toldAt === null)
+      steps.push({ do: 'drop', kind, subjectId, reason: 'PLANNED' });
+    if (isPlanned || condition) continue;
     steps.push({
       do: 'begin',
       ...alarm,
@@ -224,6 +265,7 @@ const getRoleDetail = ({ payload }: AlarmCondition): AlarmPayload['detail'] => (
 const getWithdrawalReason = (
   { kind, subjectId, clusterId }: AlarmCondition,
   { hosts, clusters, declarations }: AlarmStateDeps,
+  staleNodeIds: ReadonlySet<string>,
 ): string | null => {
   if (kind === 'AUDIT_UNAVAILABLE') return null;
   if (kind === 'AGENT_SILENT') {
@@ -236,6 +278,7 @@ const getWithdrawalReason = (
   if (!cluster) return 'CLUSTER_REMOVED';
   if (cluster.dissolvedAt) return 'CLUSTER_DISSOLVED';
   if (kind === 'NODE_DOWN' && !cluster.nodes.has(subjectId)) return 'NODE_REMOVED';
+  if (kind === 'NODE_DOWN' && staleNodeIds.has(subjectId)) return 'HOST_REJOINED';
   return kind === 'FLEET_DRIFT' && !declarations.find(cluster.id) ? 'FLEET_FORGOTTEN' : null;
 };
 
@@ -245,17 +288,21 @@ const getWithdrawalReason = (
  */
 export const getStateTransitions = async (
   conditions: AlarmConditions,
+  listed: readonly ProblemAlarm[],
   deps: AlarmStateDeps,
   now: Date,
   mayEnd: (key: string) => boolean,
 ): Promise<AlarmTransition[]> => {
+  const staleNodeIds = new Set(
+    deps.problems.listAll().flatMap(({ kind, subject }) => (kind === 'NODE_STALE' ? subject.id : [])),
+  );
   const withdrawals = [...conditions.values()].flatMap((condition): AlarmTransition[] => {
-    const reason = getWithdrawalReason(condition, deps);
+    const reason = getWithdrawalReason(condition, deps, staleNodeIds);
     return reason === null ? [] : [{ do: 'drop', ...toSubject(condition), reason }];
   });
   return [
     ...withdrawals,
-    ...(await getProblemTransitions(conditions, deps, mayEnd)),
+    ...(await getProblemTransitions(conditions, listed, deps, mayEnd)),
     ...getTokenTransitions(conditions, deps, now),
   ];
 };

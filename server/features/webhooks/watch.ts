@@ -175,12 +175,24 @@ export const createAlarmWatcher = async ({
    * time has passed.
    */
   const observedKeys = new Set<string>();
+  /** The alarms that a maintenance explained at the last check. Their grace period starts when it ends. */
+  let plannedKeys: ReadonlySet<string> = new Set();
   const readStateTransitions = async (): Promise<AlarmTransition[]> => {
     const now = clock.now();
     const isSettled = now.getTime() - startedAt.getTime() > settleMs;
-    for (const alarm of listProblemAlarms(sources)) observedKeys.add(getConditionKey(alarm));
+    const listed = listProblemAlarms(sources, now, startedAt).map((alarm) =>
+      plannedKeys.has(getConditionKey(alarm)) ? { ...alarm, since: now } : alarm,
+    );
+    plannedKeys = new Set(listed.filter(({ isPlanned }) => isPlanned).map(getConditionKey));
+    for (const alarm of listed) observedKeys.add(getConditionKey(alarm));
     const mayEnd = (key: string): boolean => isSettled || observedKeys.has(key);
-    const steps = await getStateTransitions(conditions, { ...sources, names, sql: db.sql }, now, mayEnd);
+    const steps = await getStateTransitions(
+      conditions,
+      listed,
+      { ...sources, names, sql: db.sql },
+      now,
+      mayEnd,
+    );
     for (const step of steps) if (step.do === 'end') observedKeys.delete(getConditionKey(step));
     return steps;
   };

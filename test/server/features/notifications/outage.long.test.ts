@@ -10,7 +10,7 @@ import { type Member, type System, startSystem } from '../../../support/system.t
 import { until } from '../../../support/until.ts';
 import { type Receiver, startReceiver } from '../webhooks/receiver.ts';
 
-const [delayMs, resolveMs, timeoutMs] = [30_000, 60_000, 300_000];
+const [delayMs, resolveMs, timeoutMs] = [50_000, 60_000, 300_000];
 
 describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () => {
   let system: System;
@@ -21,7 +21,13 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
   let victim: Member;
 
   beforeAll(async () => {
-    system = await startSystem({ engines, env: { SKEP_NOTIFY_RESOLVE_SECONDS: String(resolveMs / 1_000) } });
+    system = await startSystem({
+      engines,
+      env: {
+        SKEP_NOTIFY_DELAY_SECONDS: String(delayMs / 1_000),
+        SKEP_NOTIFY_RESOLVE_SECONDS: String(resolveMs / 1_000),
+      },
+    });
     await Promise.all(system.members.map(({ host }) => host.importImage?.()));
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm({ managers: 3 });
@@ -162,6 +168,9 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
 
     await powerOff();
     await until(() => receiver.received.length > 0, 'the start is sent', timeoutMs);
+    // The delay counts from the start of the outage, not from the later problem.
+    const { timestamp, data } = at(receiver.received, 0).body;
+    expect(Date.parse(timestamp) - Date.parse(data.problem.since)).toBeLessThan(delayMs);
     const { problem } = at(receiver.received, 0).body.data;
     expect(problem).toMatchObject({ kind: 'NODE_DOWN', nextStep: { command: `ping -c 3 ${address}` } });
     expect(problem.alternativeStep.command).toContain('skep decommission');

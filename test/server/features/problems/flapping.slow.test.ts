@@ -13,7 +13,12 @@ let system: System;
 let channel: Receiver;
 
 beforeAll(async () => {
-  system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 2 });
+  system = await startSystem({
+    engines: { kind: 'simulated', version: '28.5', speed: 10 },
+    hosts: 2,
+    // The delay counts from the start of an outage, 20 seconds before its problem. The first two must stay below it.
+    env: { SKEP_NOTIFY_DELAY_SECONDS: '60' },
+  });
   await system.formSwarm();
   channel = await startReceiver();
   const perform = createPerform(system.server.url, system.server.adminKey);

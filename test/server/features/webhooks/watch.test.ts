@@ -52,7 +52,16 @@ const declared = {
 };
 
 const hosts = new Map<string, object>();
-type Listed = { kind: string; subject: { id: string }; clusterId: string; since: Date };
+type Listed = {
+  kind: string;
+  subject: { id: string };
+  clusterId: string;
+  since: Date;
+  severity?: string;
+  isPlanned?: boolean;
+};
+/** The start of each ongoing outage, by node id. */
+const outageStarts = new Map<string, Date>();
 let problems: Listed[] = [];
 const listeners = new Set<() => void>();
 const list = (...found: Listed[]): void => {
@@ -67,6 +76,9 @@ const problem = (kind: string, id: string, since = new Date()): Listed => ({
 });
 const services = {
   problems: { listAll: () => problems, onChange: (listener: () => void) => void listeners.add(listener) },
+  outages: {
+    findOngoing: (id: string) => (outageStarts.has(id) ? { startedAt: outageStarts.get(id) } : null),
+  },
   hosts: {
     findByMember: () => null,
     find: (id: string) => hosts.get(id) ?? null,
@@ -79,6 +91,7 @@ const services = {
 const opened = async () => {
   problems = [];
   listeners.clear();
+  outageStarts.clear();
   const { db } = await createTemporaryDatabase();
   let offsetMs = 0;
   const clock = { ...createClock(), now: () => new Date(Date.now() + offsetMs) };
@@ -148,7 +161,7 @@ it('reports the current state when the events were deleted before they were read
   events.reader.setFloor(4);
   list(
     problem('NODE_DOWN', 'm3'),
-    problem('NODE_STALE', 'w1'),
+    problem('NODE_DOWN', 'w1'),
     problem('QUORUM_AT_RISK', 'c'),
     problem('FLEET_DRIFT', 'c'),
     // No alarm of its own.
@@ -159,6 +172,40 @@ it('reports the current state when the events were deleted before they were read
   expect(typesOf(payload)).toEqual(['fleet.drift c', 'node.down m3', 'node.down w1', 'quorum.at_risk c']);
   const readPosition = () => db.read.setting.findUniqueOrThrow({ where: { key: 'webhooks.position' } });
   await until(async () => (await readPosition()).value === '5', 'the new position is committed');
+});
+
+it('raises no alarm for a maintenance or an old node, and withdraws that of a host that joined again', async () => {
+  const { clock, payload, watch } = await opened();
+  const hourAgo = new Date(Date.now() - hourMs);
+  const planned = { ...problem('NODE_DOWN', 'm3', hourAgo), isPlanned: true };
+  list(planned, problem('NODE_STALE', 'w2', hourAgo), problem('NODE_DOWN', 'w1'));
+  await watch();
+  await until(() => payload.length > 0, 'the failure is reported');
+  expect(typesOf(payload)).toEqual(['node.down w1']);
+
+  const endedAt = clock.now();
+  list({ ...planned, isPlanned: false }, problem('NODE_STALE', 'w1'));
+  await until(() => payload.length >= 3, 'the node that outlasts its maintenance is reported');
+  expect(payload.slice(1)).toMatchObject([
+    { type: 'alarm.withdrawn', reason: 'HOST_REJOINED', payload: { node: { id: 'w1' } } },
+    { type: 'node.down', payload: { node: { id: 'm3' } } },
+  ]);
+  expect(payload[2]?.alarm?.since.getTime()).toBeGreaterThanOrEqual(endedAt.getTime());
+});
+
+it('dates alarms from the outages of a node and of most managers', async () => {
+  const { payload, watch, setBack } = await opened();
+  await watch();
+  // The server has run for longer than an election takes.
+  setBack(-hourMs);
+  const [first, second] = [new Date(Date.now() - 2 * hourMs), new Date(Date.now() - hourMs)];
+  outageStarts.set('m3', first).set('m2', second);
+  list(problem('NODE_DOWN', 'm3'), { ...problem('QUORUM_AT_RISK', 'c'), severity: 'ERROR' });
+  await until(() => payload.length >= 3, 'all is reported');
+  expect(Object.fromEntries(payload.map(({ type, alarm }) => [type, alarm?.since]))).toMatchObject({
+    'node.down': first,
+    'quorum.lost': second,
+  });
 });
 
 it('skips an event that cannot be parsed, and reports the next', async () => {
