@@ -15,7 +15,7 @@ let manager: string;
 let worker: string;
 
 beforeAll(async () => {
-  system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 100 }, hosts: 2 });
+  system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 2 });
   cluster = await system.formSwarm({ managers: 1 });
   perform = createPerform(system.server.url, system.server.adminKey);
   skep = createAdminCli(system);
