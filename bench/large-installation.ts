@@ -6,8 +6,10 @@ import { fileURLToPath } from 'node:url';
 import { startServer } from '../lab/processes.ts';
 import { openSqlite } from '../server/platform/database/open-sqlite.ts';
 import { formatTimestamp } from '../server/platform/database/sqlite-queries.ts';
+import type { Change } from '../server/platform/events/event.ts';
+import { uuidv7 } from '../server/platform/ids.ts';
 import type { ObservedNode } from '../server/swarm/clusters/cluster.ts';
-import { writeAuditLog } from '../test/server/audit/write-audit-log.ts';
+import { type CreateChange, writeAuditLog } from '../test/server/audit/write-audit-log.ts';
 import { type FleetHost, seedFleet } from '../test/support/fleet.ts';
 import { until } from '../test/support/until.ts';
 import type { MeasureContext } from './measure.ts';
@@ -20,6 +22,26 @@ export const clusterId = 'c'.repeat(25);
 
 const listNodeIds = (count: number): string[] =>
   Array.from({ length: count }, (_, index) => `node${String(index).padStart(21, '0')}`);
+
+/** The log also has this many nodes that are gone. They are numbered after the current ones. */
+const formerNodeCount = 10;
+
+/**
+ * Each successful operation changes its nodes, so a million records yield about 740,000 entries of their history.
+ * The busiest key, `somebody 0`, only sets labels. The label `owner` and paused nodes are rare.
+ */
+const createChange: CreateChange = ({ action, actor, seq }) => {
+  const isRare = seq % 2_000 === 1;
+  const key = isRare ? 'owner' : seq % 3 === 0 ? 'rack' : 'zone';
+  const label = { path: `labels.${key}`, old: null, new: `${key[0]}${seq % 7}` };
+  const settings: Readonly<Record<string, Change>> = {
+    drainNodes: { path: 'availability', old: 'ACTIVE', new: 'DRAIN' },
+    setNodeAvailability: { path: 'availability', old: 'DRAIN', new: isRare ? 'PAUSE' : 'ACTIVE' },
+    promoteNodes: { path: 'role', old: 'WORKER', new: 'MANAGER' },
+    demoteNodes: { path: 'role', old: 'MANAGER', new: 'WORKER' },
+  };
+  return actor === 0 ? label : (settings[action ?? ''] ?? label);
+};
 
 /** @returns a folder with `data` and `admin-key`. */
 const getCachedAuditLog = async (
@@ -36,7 +58,8 @@ const getCachedAuditLog = async (
     if (name.startsWith(prefix)) rmSync(join(cacheFolder, name), { recursive: true });
   mkdirSync(join(dir, 'data'), { recursive: true, mode: 0o700 });
   log(`writing ${records} audit records into ${dir}, once`);
-  await writeAuditLog(join(dir, 'data'), records, { nodes: listNodeIds(hosts), clusters: [clusterId] });
+  const nodes = listNodeIds(hosts + formerNodeCount);
+  await writeAuditLog(join(dir, 'data'), records, { nodes, clusters: [clusterId], createChange });
   const server = await startServer({ dir });
   try {
     const startedAt = performance.now();
@@ -103,6 +126,29 @@ export const seedWorkers = (file: string, count: number): FleetHost[] => {
   database.exec('COMMIT');
   database.close();
   return hosts;
+};
+
+const outagesPerNode = 20;
+const dayMs = 86_400_000;
+
+/** Adds a year of outages to the database of a stopped server. The last one ended yesterday. */
+export const seedOutages = (file: string, hosts: number): void => {
+  const nodeIds = listNodeIds(hosts + formerNodeCount);
+  const count = nodeIds.length * outagesPerNode;
+  const database = openSqlite(file);
+  const insertOutage = database.prepare(
+    `INSERT INTO Outage (id, clusterId, nodeId, machineName, startedAt, endedAt, cause, isStartExact, isEndExact, ending) VALUES (?, ?, ?, ?, ?, ?, 'HOST_UNREACHABLE', 1, 1, 'RECOVERED')`,
+  );
+  const firstMs = Date.now() - 366 * dayMs;
+  database.exec('BEGIN');
+  for (let index = 0; index < count; index += 1) {
+    const node = index % nodeIds.length;
+    const startMs = firstMs + (index * 365 * dayMs) / count;
+    const times = [startMs, startMs + 60_000].map((ms) => formatTimestamp(new Date(ms)));
+    insertOutage.run(uuidv7(), clusterId, nodeIds[node] ?? '', `worker-${node}`, ...times);
+  }
+  database.exec('COMMIT');
+  database.close();
 };
 
 /** Writes the data folder into `dir`. */

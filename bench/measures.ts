@@ -8,6 +8,7 @@ import { deathToProblem } from './measures/death-to-problem.ts';
 import { engineToSubscriber } from './measures/engine-to-subscriber.ts';
 import { fanOut } from './measures/fan-out.ts';
 import { gitSync } from './measures/git-sync.ts';
+import { history } from './measures/history.ts';
 import { hostLimit } from './measures/host-limit.ts';
 import { idleMemory } from './measures/idle-memory.ts';
 import { largeFleet } from './measures/large-fleet.ts';
@@ -30,7 +31,7 @@ export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
   Deployments: [stackDeploy, pipelineWait, gitSync],
   Patching: [patching],
   Monitoring: [serviceLogs, deathToProblem, usageHistory],
-  'Many hosts': [largeFleet, storm, hostLimit, usageFleet, whatIf],
+  'Many hosts': [largeFleet, storm, hostLimit, history, usageFleet, whatIf],
   'Many services and large stacks': [services, stackLimits, concurrentDeployments],
   Console: [consoleFilter],
 };

@@ -42,7 +42,8 @@ export const printResults = (results: readonly RowResult[], print: (line: string
 
 const formatMarkdownRow = (result: RowResult): string => {
   const { what, ours, reference, compared, spread, goal, holds } = toCells(result);
-  return `| ${[what, ours, reference, compared, spread, goal, holds].join(' | ')} |`;
+  const title = result.at ? `${what} (separate run, ${result.at.slice(0, 10)})` : what;
+  return `| ${[title, ours, reference, compared, spread, goal, holds].join(' | ')} |`;
 };
 
 export const formatMarkdownTable = (results: readonly RowResult[]): string =>

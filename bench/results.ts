@@ -7,7 +7,7 @@ import type { RowResult } from './rounds.ts';
 
 /** The latest results, as stored in results.json. */
 export type BenchResults = {
-  /** The time of the last run, in ISO 8601. */
+  /** The time of the last full run, in ISO 8601. */
   at: string;
   /** The Node.js version. */
   node: string;
@@ -27,16 +27,23 @@ export const readResults = (): BenchResults | null =>
  * Replaces the stored rows that have the same id as a new result, and keeps the others.
  * @param ids the ids of all existing rows, in order. Rows with other ids are dropped.
  */
-export const writeResults = (newResults: readonly RowResult[], ids: readonly string[]): BenchResults => {
-  const resultsById = new Map(
-    [...(readResults()?.measures ?? []), ...newResults].map((result) => [result.id, result]),
-  );
-  const results = {
-    at: new Date().toISOString(),
-    node: process.version,
-    cpus: availableParallelism(),
-    measures: ids.flatMap((id) => resultsById.get(id) ?? []),
+export const mergeResults = (
+  stored: BenchResults | null,
+  run: BenchResults,
+  ids: readonly string[],
+): BenchResults => {
+  const newResults = new Map(run.measures.map((result) => [result.id, result]));
+  if (!stored || ids.every((id) => newResults.has(id))) return run;
+  const findResult = (id: string): RowResult | undefined => {
+    const result = newResults.get(id);
+    return result ? { ...result, at: run.at } : stored.measures.find((other) => other.id === id);
   };
+  return { ...stored, measures: ids.flatMap((id) => findResult(id) ?? []) };
+};
+
+export const writeResults = (measures: readonly RowResult[], ids: readonly string[]): BenchResults => {
+  const run = { at: new Date().toISOString(), node: process.version, cpus: availableParallelism(), measures };
+  const results = mergeResults(readResults(), run, ids);
   writeFileSync(resultsPath, `${JSON.stringify(results, null, 2)}\n`);
   return results;
 };

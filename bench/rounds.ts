@@ -19,6 +19,8 @@ export type RowResult = {
   holds: boolean;
   unit: string;
   compare: MeasureRow['compare'];
+  /** The time of its run, in ISO 8601, unless that is the last full run. */
+  at?: string;
 };
 
 /**

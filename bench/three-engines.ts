@@ -4,6 +4,7 @@ import Docker from 'dockerode';
 import { findRealEngineBlocker } from '../lab/machines.ts';
 import { type System, startSystem } from '../test/support/system.ts';
 import type { MeasureContext } from './measure.ts';
+import type { ReleasePrograms } from './release.ts';
 
 export type ThreeEngines = {
   system: System;
@@ -17,10 +18,14 @@ export type ThreeEngines = {
 };
 
 /**
+ * @param programs those of a release. The default is this build.
  * @throws Error if real engines cannot run, because timings of simulated engines are meaningless. A `short`
  * run falls back to simulated engines and logs why.
  */
-export const startThreeEngines = async (context: MeasureContext): Promise<ThreeEngines> => {
+export const startThreeEngines = async (
+  context: MeasureContext,
+  programs?: ReleasePrograms,
+): Promise<ThreeEngines> => {
   const unavailableReason = findRealEngineBlocker();
   if (unavailableReason !== null && !context.short)
     throw new Error(`needs real engines: ${unavailableReason}`);
@@ -28,6 +33,7 @@ export const startThreeEngines = async (context: MeasureContext): Promise<ThreeE
   const system = await context.manage(
     () =>
       startSystem({
+        ...programs,
         processes: 'all',
         syncClocks: false,
         engines:

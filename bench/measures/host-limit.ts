@@ -9,7 +9,7 @@ import { startServer } from '../../lab/processes.ts';
 import { serializeFleetHost } from '../../test/support/fleet.ts';
 import { readPeakMemoryMb } from '../cpu.ts';
 import { sendFleetCommand } from '../fleet-server.ts';
-import { clusterId, createLargeInstallation } from '../large-installation.ts';
+import { createLargeInstallation } from '../large-installation.ts';
 import type { Measure, Sample } from '../measure.ts';
 import { startPeer } from '../peer.ts';
 
@@ -39,56 +39,6 @@ const timePages = async (graphql: GraphQLRequester): Promise<number> => {
   return durationsMs.sort((a, b) => a - b)[pagesPerRound / 2] ?? 0;
 };
 
-const historyQuery = `query($filter: NodeHistoryFilter, $after: String) {
-  nodeHistory(first: 50, filter: $filter, after: $after) {
-    edges { node { id at kind hostId machineName reason actor { name } summary } }
-    pageInfo { hasNextPage endCursor }
-  }
-}`;
-/** Each filter alone, with a frequent and with a rare value, and combinations of both. */
-const historyFilters: readonly object[] = [
-  {},
-  { cluster: clusterId },
-  { machines: ['worker-7'] },
-  { kinds: ['LABEL'] },
-  { kinds: ['JOINED', 'REMOVED'] },
-  { labelKeys: ['zone'] },
-  { labelKeys: ['rack'] },
-  { newValues: ['drain', 'manager'] },
-  { newValues: ['pause'] },
-  { actors: ['somebody 0'] },
-  { actors: ['external'] },
-  { since: '2026-01-01T06:00:00Z' },
-  { until: '2026-01-01T06:00:00Z' },
-  { cluster: clusterId, actors: ['external'], newValues: ['z1'] },
-  {
-    cluster: clusterId,
-    actors: ['somebody 40'],
-    newValues: ['drain', 'manager'],
-    since: '2026-01-01T06:00:00Z',
-  },
-];
-const historyPagesPerFilter = 5;
-
-/** @returns the median time of a page for the slowest filter, in ms. */
-const timeHistoryPages = async (graphql: GraphQLRequester): Promise<number> => {
-  const mediansMs: number[] = [];
-  for (const filter of historyFilters) {
-    const durationsMs: number[] = [];
-    let after: string | null = null;
-    while (durationsMs.length < historyPagesPerFilter) {
-      const startedAt = performance.now();
-      const { nodeHistory }: Record<string, any> = await graphql(historyQuery, { filter, after });
-      durationsMs.push(performance.now() - startedAt);
-      if (filter === historyFilters[0] && nodeHistory.edges.length < 50)
-        throw new Error('the history is too short');
-      after = nodeHistory.pageInfo.hasNextPage ? nodeHistory.pageInfo.endCursor : null;
-    }
-    mediansMs.push(durationsMs.sort((a, b) => a - b)[historyPagesPerFilter >> 1] ?? 0);
-  }
-  return Math.max(...mediansMs);
-};
-
 const createRow = (id: string, what: string, goal: number, unit = 'ms') =>
   ({ id, what, unit, compare: 'ours', goal }) as const;
 
@@ -107,11 +57,6 @@ export const hostLimit: Measure = {
     createRow(
       'drainedBy',
       'A page of 50 of 5,000 nodes with who drained them, with a million audit records, p50',
-      50,
-    ),
-    createRow(
-      'nodeHistory',
-      'A page of 50 changes of 5,000 nodes, with a million audit records, p50 of the slowest filter',
       50,
     ),
     createRow(
@@ -151,7 +96,6 @@ export const hostLimit: Measure = {
       reconnect5000: [] as Sample[],
       wait5000: [] as Sample[],
       drainedBy: [] as Sample[],
-      nodeHistory: [] as Sample[],
     };
     // The first round is the reconnect after a restart of the server. In the others, the connections break.
     for (let round = 0; round < context.rounds; round += 1) {
@@ -167,7 +111,6 @@ export const hostLimit: Measure = {
       if (connected.totalCount !== size.hosts)
         throw new Error(`${connected.totalCount} agents are connected`);
       samples.drainedBy.push({ ours: await timePages(graphql), reference: 0 });
-      samples.nodeHistory.push({ ours: await timeHistoryPages(graphql), reference: 0 });
     }
     return { ...samples, memory5000: [{ ours: readPeakMemoryMb(server.pid()), reference: 0 }] };
   },

@@ -1,43 +1,24 @@
 // Measures a server to which 5,000 hosts report their usage, against release 0.2.0, which stores none. The servers run
 // one after the other. No manager has an agent, so tasks are added up, but only the hosts get a history.
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { startServer } from '../../lab/processes.ts';
 import { queryDatabase } from '../../test/support/database.ts';
 import { serializeFleetHost } from '../../test/support/fleet.ts';
-import { buildRelease } from '../../test/support/releases.ts';
 import { createUsageAmounts } from '../../test/support/usage-week.ts';
 import { readPeakMemoryMb } from '../cpu.ts';
 import { sendFleetCommand } from '../fleet-server.ts';
-import { cacheFolder, seedWorkers } from '../large-installation.ts';
+import { seedWorkers } from '../large-installation.ts';
 import type { Measure, MeasureContext } from '../measure.ts';
 import { startOtherCaller } from '../other-caller.ts';
 import { startPeer } from '../peer.ts';
+import { getReleasePrograms, type ReleasePrograms } from '../release.ts';
 
 const release = '0.2.0';
 /** Each round contains one flush, which writes a fifth of the hosts. */
 const roundMs = 60_000;
-
-/** The fixtures have no server, so it is built from the git history and cached. */
-const getReleaseServer = ({ log }: MeasureContext): string => {
-  const tree = join(cacheFolder, `release-${release}`);
-  if (!existsSync(join(tree, 'built'))) {
-    log(`building release ${release} in ${tree}, once`);
-    rmSync(tree, { recursive: true, force: true });
-    mkdirSync(tree, { recursive: true });
-    const source = mkdtempSync(join(tmpdir(), 'skep-release-'));
-    try {
-      buildRelease(release, source);
-      cpSync(join(source, 'dist'), join(tree, 'dist'), { recursive: true });
-    } finally {
-      rmSync(source, { recursive: true, force: true });
-    }
-    writeFileSync(join(tree, 'built'), '');
-  }
-  return join(tree, 'dist/server.cjs');
-};
 
 /** Disposes of the resources of `run` when it ends, so that they do not slow down the other side. */
 const runScoped = async <Result>(
@@ -61,10 +42,10 @@ const runScoped = async <Result>(
   return result;
 };
 
-/** @param entry the server of the release. The default is this build. */
+/** @param programs those of the release. The default is this build. */
 const measureServer = async (
   context: MeasureContext,
-  entry?: string,
+  programs?: ReleasePrograms,
 ): Promise<{ waitsMs: number[]; memoryMb: number }> => {
   const { short, rounds, log } = context;
   const [count, intervalMs] = short ? [50, 500] : [5_000, 10_000];
@@ -73,7 +54,7 @@ const measureServer = async (
     (path) => rmSync(path, { recursive: true, force: true }),
   );
   const server = await context.manage(
-    () => startServer({ dir, ...(entry && { entry }) }),
+    () => (programs?.launch ?? startServer)({ dir }),
     (started) => started.stop(),
   );
   await server.stop();
@@ -90,7 +71,7 @@ const measureServer = async (
   await sendFleetCommand(fleet, 'dial');
   const countReports = (): Promise<number> => sendFleetCommand<number>(fleet, 'usage-reports');
   const checkStoredHosts = async (expected: number): Promise<void> => {
-    if (entry) return;
+    if (programs) return;
     const { length } = await queryDatabase(dir, 'SELECT DISTINCT "subject" FROM "UsageBlock"');
     log(`${length} hosts are stored`);
     if (length < expected) throw new Error(`expected ${expected} stored hosts`);
@@ -107,7 +88,7 @@ const measureServer = async (
       const { ours: waitMs, reference: cpuMs } = await measureWait(() => delay(durationMs));
       const reports = (await countReports()) - reportsBefore;
       log(
-        `${entry ? release : 'this build'}: ${reports} reports, longest wait ${Math.round(waitMs)} ms, most CPU in a wait ${Math.round(cpuMs)} ms`,
+        `${programs ? release : 'this build'}: ${reports} reports, longest wait ${Math.round(waitMs)} ms, most CPU in a wait ${Math.round(cpuMs)} ms`,
       );
       if (reports < (short ? count : (0.9 * count * durationMs) / intervalMs))
         throw new Error('too few reports were accepted');
@@ -141,9 +122,9 @@ export const usageFleet: Measure = {
   ],
   maxRounds: 2,
   run: async (context) => {
-    const entry = getReleaseServer(context);
+    const programs = getReleasePrograms(context, release);
     const ours = await runScoped(context, measureServer);
-    const reference = await runScoped(context, (scoped) => measureServer(scoped, entry));
+    const reference = await runScoped(context, (scoped) => measureServer(scoped, programs));
     return {
       usageWait5000: ours.waitsMs.map((waitMs, round) => ({
         ours: waitMs,

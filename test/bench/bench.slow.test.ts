@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type { MeasureRow, Sample } from '../../bench/measure.ts';
 import { measures } from '../../bench/measures.ts';
-import { type BenchResults, readResults, replaceResultsTable } from '../../bench/results.ts';
+import { type BenchResults, mergeResults, readResults, replaceResultsTable } from '../../bench/results.ts';
 import { runAlternating, summarizeSamples } from '../../bench/rounds.ts';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
@@ -101,6 +101,29 @@ describe('bench/README.md', () => {
     expect(replaceResultsTable(readme, results)).toContain(
       '| **Footprint** | | | | | | |\n| x | 1 ms | 2 ms | 0.5 × | one round | ≤ 2 × | yes |',
     );
+  });
+
+  it('dates the rows of a partial run, until the next full run', () => {
+    const ids = ['agentTraffic', 'idleServerMemory'];
+    const createRun = (day: string, measured: string[]): BenchResults => ({
+      at: `${day}T10:00:00.000Z`,
+      node: 'v20.19.0',
+      cpus: 2,
+      measures: measured.map((id) =>
+        summarizeSamples({ ...row('ours', 2), id, what: id }, [{ ours: 1, reference: 0 }]),
+      ),
+    });
+    const partial = mergeResults(
+      createRun('2026-11-28', ids),
+      createRun('2026-11-29', ['agentTraffic']),
+      ids,
+    );
+    const text = replaceResultsTable(readme, partial);
+    expect(text).toContain('Measured 2026-11-28');
+    expect(text).toContain('| idleServerMemory | 1 ms |');
+    expect(text).toContain('| agentTraffic (separate run, 2026-11-29) | 1 ms |');
+    const full = createRun('2026-11-30', ids);
+    expect(mergeResults(partial, full, ids)).toEqual(full);
   });
 
   it('matches bench/results.json (npm run bench -- --readme regenerates it)', () => {

@@ -6,6 +6,7 @@ import { chainStart, hashRecord } from '../../../server/audit/chain.ts';
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { formatTimestamp } from '../../../server/platform/database/sqlite-queries.ts';
+import type { Change } from '../../../server/platform/events/event.ts';
 
 /**
  * The values that the records use. Tests can filter by them, for example `key-07`, `node-0042`, `cluster-1`
@@ -74,11 +75,20 @@ const columns = [
   ...['previousHash', 'hash'],
 ] as const;
 
-/** The ids that the records are about. */
-type Subjects = { nodes: readonly string[]; clusters: readonly string[] };
+/** Returns what an operation changed on each of its nodes. */
+export type CreateChange = (operation: { action: string | undefined; actor: number; seq: number }) => Change;
+
+const createDefaultChange: CreateChange = ({ action }) =>
+  action === 'drainNodes'
+    ? { path: 'availability', old: 'ACTIVE', new: 'DRAIN' }
+    : { path: 'labels.zone', old: null, new: 'z1' };
+
+/** What the records are about. */
+type Subjects = { nodes: readonly string[]; clusters: readonly string[]; createChange?: CreateChange };
 
 /** Yields pairs of INTENT and OUTCOME records. Each pair targets one to three nodes. */
 function* generateRecords(count: number, subjects: Subjects) {
+  const { createChange = createDefaultChange } = subjects;
   const randomBelow = createRandom();
   let previousHash = chainStart;
   for (let first = 1; first <= count; first += 2) {
@@ -109,11 +119,8 @@ function* generateRecords(count: number, subjects: Subjects) {
       hint: 'look again',
       retryable: true,
     };
-    const changes = nodes.map((node) =>
-      common.action === 'drainNodes'
-        ? { path: `${node}.availability`, old: 'ACTIVE', new: 'DRAIN' }
-        : { path: `${node}.labels.zone`, old: null, new: 'z1' },
-    );
+    const change = createChange({ action: common.action, actor, seq: first });
+    const changes = nodes.map((node) => ({ ...change, path: `${node}.${change.path}` }));
     const phases = [
       { phase: 'INTENT', outcome: null, changesJson: '[]', failureJson: null, durationMs: null },
       {

@@ -1,0 +1,192 @@
+// Measures pages of the nodes' history, of outages and of the audit log in a large installation. Each row is that of
+// the slowest filter. The filters have frequent, rare and absent values, and frequent ones that never occur together.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
+import { startServer } from '../../lab/processes.ts';
+import {
+  clusterId,
+  createLargeInstallation,
+  type InstallationSize,
+  seedOutages,
+} from '../large-installation.ts';
+import type { Measure, Sample } from '../measure.ts';
+import { median } from '../rounds.ts';
+
+/** The filters in `matching` must find something, and those in `empty` nothing. */
+type Filters = { matching: readonly object[]; empty: readonly object[] };
+type Listing = { field: string; filterType: string; selection: string; filters: Filters };
+
+const absentCluster = 'd'.repeat(25);
+/** The audit log starts six hours earlier. */
+const early = '2026-01-01T06:00:00Z';
+const daysAgo = (days: number): Date => new Date(Date.now() - days * 86_400_000);
+
+const createListings = ({ hosts }: InstallationSize) => {
+  const machines = [{ machine: 'worker-7' }, { machine: `worker-${hosts}` }];
+  return {
+    nodeHistory: {
+      field: 'nodeHistory',
+      filterType: 'NodeHistoryFilter',
+      selection: 'id at kind hostId machineName reason actor { name } summary',
+      filters: {
+        matching: [
+          {},
+          { cluster: clusterId },
+          ...machines,
+          { kinds: ['LABEL'] },
+          { kinds: ['JOINED', 'REMOVED'] },
+          { labelKey: 'zone' },
+          { labelKey: 'owner' },
+          { newValues: ['drain', 'manager'] },
+          { newValues: ['pause', 'o1'] },
+          { actor: 'somebody 0' },
+          { since: early },
+          { until: early },
+          { machine: 'worker-7', kinds: ['LABEL'], labelKey: 'zone' },
+          { cluster: clusterId, actor: 'somebody 9', newValues: ['drain', 'manager'], since: early },
+        ],
+        empty: [
+          { cluster: absentCluster },
+          { kinds: ['JOINED'] },
+          { labelKey: 'absent' },
+          { newValues: ['absent'] },
+          { actor: 'external' },
+          { since: daysAgo(-1) },
+          { cluster: clusterId, actor: 'external', newValues: ['z1'] },
+          { actor: 'somebody 0', kinds: ['ROLE', 'AVAILABILITY'] },
+          { actor: 'somebody 0', newValues: ['drain', 'manager'], cluster: clusterId },
+          { labelKey: 'zone', kinds: ['AVAILABILITY'] },
+          { labelKey: 'zone', newValues: ['r1'] },
+          { kinds: ['ROLE'], newValues: ['drain'] },
+        ],
+      },
+    },
+    outagePage: {
+      field: 'outages',
+      filterType: 'OutageFilter',
+      selection: 'id machineName startedAt endedAt cause summary',
+      filters: {
+        matching: [
+          {},
+          { cluster: clusterId },
+          ...machines,
+          { since: daysAgo(300) },
+          { since: daysAgo(10) },
+          { until: daysAgo(300) },
+          { since: daysAgo(300), until: daysAgo(290) },
+          { ongoing: false },
+        ],
+        empty: [
+          { cluster: absentCluster },
+          { ongoing: true },
+          { since: daysAgo(0) },
+          { until: daysAgo(400) },
+        ],
+      },
+    },
+    auditPage: {
+      field: 'auditLog',
+      filterType: 'AuditFilter',
+      selection: 'seq at action outcome actor { name } summary',
+      filters: {
+        matching: [
+          {},
+          { cluster: clusterId },
+          ...machines,
+          { actor: 'somebody 0' },
+          { actions: ['drainNodes', 'promoteNodes'] },
+          { outcome: 'FAILED' },
+          { from: early },
+          { to: early },
+          { machine: 'worker-7', action: 'updateNodeLabels' },
+        ],
+        empty: [
+          { cluster: absentCluster },
+          { action: 'initCluster' },
+          { from: daysAgo(-1) },
+          { outcome: 'CANCELLED' },
+        ],
+      },
+    },
+  } satisfies Record<string, Listing>;
+};
+
+const repetitions = 3;
+
+/** @returns the median time of the first page or of a late one, whichever is slower, in ms. */
+const timeFilter = async (
+  graphql: GraphQLRequester,
+  { field, filterType, selection, filters }: Listing,
+  filter: object,
+): Promise<number> => {
+  const query = `query($filter: ${filterType}, $first: Int, $last: Int, $after: String) {
+    page: ${field}(filter: $filter, first: $first, last: $last, after: $after) {
+      edges { cursor node { ${selection} } }
+      pageInfo { hasNextPage endCursor }
+    }
+  }`;
+  const timePage = async (after: string | null): Promise<number> => {
+    const durationsMs: number[] = [];
+    while (durationsMs.length < repetitions) {
+      const startedAt = performance.now();
+      await graphql(query, { filter, first: 50, after });
+      durationsMs.push(performance.now() - startedAt);
+    }
+    return median(durationsMs);
+  };
+  const { page }: Record<string, any> = await graphql(query, { filter, last: 51 });
+  const [oldEdge] = page.edges;
+  if (filters.matching.includes(filter) !== (oldEdge !== undefined))
+    throw new Error(`${field} has ${page.edges.length} entries for ${JSON.stringify(filter)}`);
+  return Math.max(await timePage(null), oldEdge ? await timePage(oldEdge.cursor) : 0);
+};
+
+const createRow = (id: string, what: string) =>
+  ({ id, what, unit: 'ms', compare: 'ours', goal: 50 }) as const;
+
+export const history: Measure = {
+  rows: [
+    createRow(
+      'nodeHistory',
+      'A page of 50 of 740,000 changes of 5,000 nodes, with a million audit records, p50 of the slowest filter',
+    ),
+    createRow('outagePage', 'A page of 50 of 100,000 outages, p50 of the slowest filter'),
+    createRow(
+      'auditPage',
+      'A page of 50 of a million audit records with their summaries, p50 of the slowest filter',
+    ),
+  ],
+  maxRounds: 3,
+  run: async (context) => {
+    const size = context.short ? { hosts: 50, records: 6_000 } : { hosts: 5_000, records: 1_000_000 };
+    const dir = await context.manage(
+      async () => mkdtempSync(join(tmpdir(), 'skep-history-')),
+      (path) => rmSync(path, { recursive: true, force: true }),
+    );
+    const { adminKey } = await createLargeInstallation(context, dir, size);
+    seedOutages(join(dir, 'data/skep.db'), size.hosts);
+    const server = await context.manage(
+      () => startServer({ dir }),
+      (started) => started.stop(),
+    );
+    const graphql = createRequester(() => server.url, adminKey);
+    const samples: Record<string, Sample[]> = {};
+    for (const [id, listing] of Object.entries(createListings(size))) {
+      const rounds: Sample[] = [];
+      while (rounds.length < context.rounds) {
+        const timings: { filter: object; ms: number }[] = [];
+        for (const filter of [...listing.filters.matching, ...listing.filters.empty])
+          timings.push({ filter, ms: await timeFilter(graphql, listing, filter) });
+        const slowest = timings.sort((a, b) => b.ms - a.ms).slice(0, 3);
+        context.log(
+          `${id}: ${slowest.map(({ filter, ms }) => `${ms.toFixed(1)} ms ${JSON.stringify(filter)}`).join(', ')}`,
+        );
+        rounds.push({ ours: slowest[0]?.ms ?? 0, reference: 0 });
+      }
+      samples[id] = rounds;
+    }
+    return samples;
+  },
+};
