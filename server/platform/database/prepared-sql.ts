@@ -11,6 +11,8 @@ export type Statements = {
    * back.
    */
   run(text: string, values: readonly ColumnValue[]): void;
+  /** Runs an INSERT of one row, and returns its auto-incremented `seq`. */
+  insertNext(text: string, values: readonly ColumnValue[]): Promise<number>;
 };
 
 /** Table and column names are those of the Prisma schema. */
@@ -49,9 +51,20 @@ const quoteIdentifier = (name: string): string => `"${name}"`;
 const isSameValue = (a: ColumnValue, b: ColumnValue | undefined): boolean =>
   a instanceof Date && b instanceof Date ? a.getTime() === b.getTime() : a === b;
 
+/** The last statement for each table. Most tables get the same columns every time. */
+const lastInserts = new Map<string, { columns: readonly string[]; text: string }>();
+
 const buildInsert = (table: string, row: Readonly<Record<string, ColumnValue>>): string => {
   const columns = Object.keys(row);
-  return `INSERT INTO ${quoteIdentifier(table)} (${columns.map(quoteIdentifier).join()}) VALUES (${columns.map(() => '?').join()})`;
+  const last = lastInserts.get(table);
+  if (
+    last?.columns.length === columns.length &&
+    last.columns.every((column, index) => column === columns[index])
+  )
+    return last.text;
+  const text = `INSERT INTO ${quoteIdentifier(table)} (${columns.map(quoteIdentifier).join()}) VALUES (${columns.map(() => '?').join()})`;
+  lastInserts.set(table, { columns, text });
+  return text;
 };
 
 /**
@@ -83,11 +96,8 @@ export const createPreparedSql = (
     run,
     insert: (table, row) => run(buildInsert(table, row), Object.values(row)),
     insertNext: async (table, row) => {
-      const [inserted] = await all<{ seq: number }>(
-        `${buildInsert(table, row)} RETURNING "seq"`,
-        Object.values(row),
-      );
-      return inserted?.seq ?? 0;
+      assertWriteOpen(guard);
+      return statements.insertNext(buildInsert(table, row), Object.values(row)).catch(reportAndThrow);
     },
     update: (table, id, columns, before = {}) => {
       const changed = Object.entries(columns).filter(

@@ -28,6 +28,9 @@ const createStatements = (handle: Sqlite): Statements => {
   return {
     all: async (text, values) => prepare(text).all(...values.map(toSqliteValue)),
     run: (text, values) => void prepare(text).run(...values.map(toSqliteValue)),
+    // RETURNING would create a temporary table for each row.
+    insertNext: async (text, values) =>
+      Number(prepare(text).run(...values.map(toSqliteValue)).lastInsertRowid),
   };
 };
 

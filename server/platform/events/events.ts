@@ -81,10 +81,24 @@ export const createEvents = async ({
       .write(
         async (tx) => {
           const rows: EventRow[] = [];
-          const emit: Emit = async ({ before, after, changes, ...event }) => {
+          const emit: Emit = async ({
+            topic,
+            kind,
+            clusterId,
+            stack,
+            subjectId,
+            operationId,
+            before,
+            after,
+            changes,
+          }) => {
             const data = {
-              ...event,
-              stack: toIndexedStack(event.stack),
+              topic,
+              kind,
+              clusterId,
+              subjectId,
+              operationId,
+              stack: toIndexedStack(stack),
               at: clock.now(),
               beforeJson: before === null ? null : JSON.stringify(before),
               afterJson: JSON.stringify(after),

@@ -57,5 +57,6 @@ export const createStatements = (query: QueryFunction): Statements => {
     all: async (text, values) => (await send(text, values)).rows,
     // The transaction records a failure (group-transaction.ts).
     run: (text, values) => void send(text, values).catch(() => undefined),
+    insertNext: async (text, values) => (await send(`${text} RETURNING "seq"`, values)).rows[0].seq,
   };
 };
