@@ -137,7 +137,7 @@ export const seedOutages = (file: string, hosts: number): void => {
   const count = nodeIds.length * outagesPerNode;
   const database = openSqlite(file);
   const insertOutage = database.prepare(
-    `INSERT INTO Outage (id, clusterId, nodeId, machineName, startedAt, endedAt, cause, isStartExact, isEndExact, ending) VALUES (?, ?, ?, ?, ?, ?, 'HOST_UNREACHABLE', 1, 1, 'RECOVERED')`,
+    `INSERT INTO Outage (id, clusterId, nodeId, machineName, startedAt, endedAt, cause, isStartExact, isEndExact, endReason) VALUES (?, ?, ?, ?, ?, ?, 'HOST_UNREACHABLE', 1, 1, 'RECOVERED')`,
   );
   const firstMs = Date.now() - 366 * dayMs;
   database.exec('BEGIN');

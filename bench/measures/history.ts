@@ -24,7 +24,18 @@ const early = '2026-01-01T06:00:00Z';
 const daysAgo = (days: number): Date => new Date(Date.now() - days * 86_400_000);
 
 const createListings = ({ hosts }: InstallationSize) => {
-  const machines = [{ machine: 'worker-7' }, { machine: `worker-${hosts}` }];
+  const goneMachine = `worker-${hosts}`;
+  const machines = [
+    { machines: ['worker-7'] },
+    { machines: [goneMachine] },
+    { machines: [goneMachine], cluster: clusterId },
+    { machines: Array.from({ length: Math.min(hosts, 100) }, (_, index) => `worker-${index}`) },
+  ];
+  const auditLog = {
+    field: 'auditLog',
+    filterType: 'AuditFilter',
+    selection: 'seq at action outcome actor { name } summary',
+  };
   return {
     nodeHistory: {
       field: 'nodeHistory',
@@ -37,28 +48,29 @@ const createListings = ({ hosts }: InstallationSize) => {
           ...machines,
           { kinds: ['LABEL'] },
           { kinds: ['JOINED', 'REMOVED'] },
-          { labelKey: 'zone' },
-          { labelKey: 'owner' },
+          { labelKeys: ['zone'] },
+          { labelKeys: ['owner'] },
           { newValues: ['drain', 'manager'] },
           { newValues: ['pause', 'o1'] },
-          { actor: 'somebody 0' },
+          { actors: ['somebody 0'] },
+          { actors: Array.from({ length: 20 }, (_, index) => `somebody ${index}`) },
           { since: early },
           { until: early },
-          { machine: 'worker-7', kinds: ['LABEL'], labelKey: 'zone' },
-          { cluster: clusterId, actor: 'somebody 9', newValues: ['drain', 'manager'], since: early },
+          { machines: ['worker-7'], kinds: ['LABEL'], labelKeys: ['zone'] },
+          { cluster: clusterId, actors: ['somebody 9'], newValues: ['drain', 'manager'], since: early },
         ],
         empty: [
           { cluster: absentCluster },
           { kinds: ['JOINED'] },
-          { labelKey: 'absent' },
+          { labelKeys: ['absent'] },
           { newValues: ['absent'] },
-          { actor: 'external' },
+          { actors: ['external'] },
           { since: daysAgo(-1) },
-          { cluster: clusterId, actor: 'external', newValues: ['z1'] },
-          { actor: 'somebody 0', kinds: ['ROLE', 'AVAILABILITY'] },
-          { actor: 'somebody 0', newValues: ['drain', 'manager'], cluster: clusterId },
-          { labelKey: 'zone', kinds: ['AVAILABILITY'] },
-          { labelKey: 'zone', newValues: ['r1'] },
+          { cluster: clusterId, actors: ['external'], newValues: ['z1'] },
+          { actors: ['somebody 0'], kinds: ['ROLE', 'AVAILABILITY'] },
+          { actors: ['somebody 0'], newValues: ['drain', 'manager'], cluster: clusterId },
+          { labelKeys: ['zone'], kinds: ['AVAILABILITY'] },
+          { labelKeys: ['zone'], newValues: ['r1'] },
           { kinds: ['ROLE'], newValues: ['drain'] },
         ],
       },
@@ -87,28 +99,24 @@ const createListings = ({ hosts }: InstallationSize) => {
       },
     },
     auditPage: {
-      field: 'auditLog',
-      filterType: 'AuditFilter',
-      selection: 'seq at action outcome actor { name } summary',
+      ...auditLog,
       filters: {
         matching: [
           {},
           { cluster: clusterId },
-          ...machines,
+          { machine: 'worker-7' },
+          { machine: goneMachine },
           { actor: 'somebody 0' },
           { actions: ['drainNodes', 'promoteNodes'] },
           { outcome: 'FAILED' },
-          { from: early },
-          { to: early },
           { machine: 'worker-7', action: 'updateNodeLabels' },
         ],
-        empty: [
-          { cluster: absentCluster },
-          { action: 'initCluster' },
-          { from: daysAgo(-1) },
-          { outcome: 'CANCELLED' },
-        ],
+        empty: [{ cluster: absentCluster }, { action: 'initCluster' }],
       },
+    },
+    auditScan: {
+      ...auditLog,
+      filters: { matching: [], empty: [{ from: daysAgo(-1) }, { outcome: 'CANCELLED' }] },
     },
   } satisfies Record<string, Listing>;
 };
@@ -157,6 +165,7 @@ export const history: Measure = {
       'auditPage',
       'A page of 50 of a million audit records with their summaries, p50 of the slowest filter',
     ),
+    createRow('auditScan', 'The same page for a time or an outcome that no record has'),
   ],
   maxRounds: 3,
   run: async (context) => {
@@ -181,7 +190,7 @@ export const history: Measure = {
           timings.push({ filter, ms: await timeFilter(graphql, listing, filter) });
         const slowest = timings.sort((a, b) => b.ms - a.ms).slice(0, 3);
         context.log(
-          `${id}: ${slowest.map(({ filter, ms }) => `${ms.toFixed(1)} ms ${JSON.stringify(filter)}`).join(', ')}`,
+          `${id}: ${slowest.map(({ filter, ms }) => `${ms.toFixed(1)} ms ${JSON.stringify(filter).slice(0, 120)}`).join(', ')}`,
         );
         rounds.push({ ours: slowest[0]?.ms ?? 0, reference: 0 });
       }

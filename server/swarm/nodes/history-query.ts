@@ -57,14 +57,18 @@ const expandValue = (value: string): string[] => {
   return [indexed, ...joinValues.filter(isPartOf)];
 };
 
-/** The columns that usually select fewer rows come first. */
+/**
+ * The first column is used unless another has few rows. Except for that of the nodes, which have few rows, the index
+ * of each column also contains the later ones, so that it can reject a row without reading it.
+ */
 const listIndexedConditions = (filter: HistoryFilter): IndexedCondition[] =>
   Object.entries({
     nodeId: filter.machineIds,
     newValue: filter.newValues?.flatMap(expandValue),
-    labelKey: filter.labelKeys?.map(toIndexedText),
     actorId: filter.actorIds,
-    field: filter.fields,
+    labelKey: filter.labelKeys?.map(toIndexedText),
+    // Only the changes of labels have a key.
+    field: filter.labelKeys && filter.fields ? (filter.fields.includes('LABELS') ? null : []) : filter.fields,
     clusterId: filter.clusterIds,
   }).flatMap(([column, values]) => (values ? { column, values: [...new Set(values)] } : []));
 

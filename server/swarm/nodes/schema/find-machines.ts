@@ -5,6 +5,7 @@ import type { Context } from '../../../graphql/context.ts';
 import { isHostInScope } from '../../../hosts/actions.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { remedies } from '../../../platform/remedies.ts';
+import { readHistoryRows } from '../history-query.ts';
 
 /** Null means all clusters. */
 type ClusterIds = readonly string[] | null;
@@ -44,7 +45,7 @@ const isKnownMachine = async (
   return (
     ids.some(isCurrent) ||
     (await db.read.hostMembership.findFirst({ where })) !== null ||
-    (await db.read.nodeChange.findFirst({ where: { ...scope, nodeId } })) !== null ||
+    (await readHistoryRows(db.sql, { machineIds: ids, clusterIds }, range)).length > 0 ||
     (await readRecords(db.sql, { filter: { target: ids }, scope: clusterIds, ...range })).length > 0 ||
     (await db.read.outage.findFirst({ where })) !== null ||
     (clusterIds === null && (await db.read.formerHost.findFirst({ where: { id: { in: ids } } })) !== null) ||

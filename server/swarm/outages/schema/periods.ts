@@ -38,7 +38,11 @@ const isKey = (value: unknown): value is string =>
 const toBound = (key: string | null, operator: 'gt' | 'lt') => {
   if (key === null) return {};
   const { startedAt, id } = parseKey(key);
-  return { OR: [{ startedAt: { [operator]: startedAt } }, { startedAt, id: { [operator]: id } }] };
+  return {
+    // The database starts its search of the index at a bound only if that is outside of the OR.
+    startedAt: { [`${operator}e`]: startedAt },
+    OR: [{ startedAt: { [operator]: startedAt } }, { id: { [operator]: id } }],
+  };
 };
 
 const toQuery = (

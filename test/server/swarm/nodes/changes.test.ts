@@ -257,6 +257,10 @@ describe(`who changed a node (${enginesLabel})`, () => {
     expect(await readHistory({ actors: ['bob', 'external'] })).toEqual(
       all.filter(({ actor }) => ['bob', 'outside Skep'].includes(actor.name)),
     );
+    expect(await readLines({ labelKeys: ['zone'], kinds: ['ROLE'] })).toEqual([]);
+    expect(await readLines({ labelKeys: ['zone'], kinds: ['ROLE', 'LABEL'] })).toEqual(
+      await readLines({ labelKeys: ['zone'] }),
+    );
     expect(await readLines({ labelKeys: ['zone', 'a.b'] })).toEqual([
       'alice added the label a.b=c to n2',
       'alice added the label zone=A to n2',
