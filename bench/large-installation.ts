@@ -48,20 +48,23 @@ const getCachedAuditLog = async (
   { log }: MeasureContext,
   { hosts, records }: InstallationSize,
 ): Promise<string> => {
-  const prefix = `audit-${records}-${hosts}-`;
+  const dir = join(cacheFolder, `audit-${records}-${hosts}`);
+  const [dataDir, keyFile] = [join(dir, 'data'), join(dir, 'admin-key')];
   const migration = readdirSync(migrationsFolder).findLast((name) => /^\d/.test(name));
-  const dir = join(cacheFolder, `${prefix}${migration}`);
-  // The key is written last, so it also marks the folder as complete.
-  if (existsSync(join(dir, 'admin-key'))) return dir;
-  mkdirSync(cacheFolder, { recursive: true });
-  for (const name of readdirSync(cacheFolder))
-    if (name.startsWith(prefix)) rmSync(join(cacheFolder, name), { recursive: true });
-  mkdirSync(join(dir, 'data'), { recursive: true, mode: 0o700 });
-  log(`writing ${records} audit records into ${dir}, once`);
-  const nodes = listNodeIds(hosts + formerNodeCount);
-  await writeAuditLog(join(dir, 'data'), records, { nodes, clusters: [clusterId], createChange });
+  const readyFile = join(dir, `ready-${migration}`);
+  if (existsSync(readyFile)) return dir;
+  // The key marks the log as written. The server then applies newer migrations, and resumes its indexing.
+  const isWritten = existsSync(keyFile);
+  if (!isWritten) {
+    rmSync(dir, { recursive: true, force: true });
+    mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+    log(`writing ${records} audit records into ${dir}, once`);
+    const nodes = listNodeIds(hosts + formerNodeCount);
+    await writeAuditLog(dataDir, records, { nodes, clusters: [clusterId], createChange });
+  }
   const server = await startServer({ dir });
   try {
+    if (!isWritten) writeFileSync(keyFile, server.adminKey, { mode: 0o600 });
     const startedAt = performance.now();
     const isIndexed = () =>
       ['the audit log', 'the history of joins and removals'].every((subject) =>
@@ -72,7 +75,9 @@ const getCachedAuditLog = async (
   } finally {
     await server.stop();
   }
-  writeFileSync(join(dir, 'admin-key'), server.adminKey, { mode: 0o600 });
+  for (const name of readdirSync(dataDir))
+    if (name.startsWith('skep.db.before-')) rmSync(join(dataDir, name));
+  writeFileSync(readyFile, '');
   return dir;
 };
 
