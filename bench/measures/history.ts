@@ -116,7 +116,7 @@ const createListings = ({ hosts }: InstallationSize) => {
     },
     auditScan: {
       ...auditLog,
-      filters: { matching: [], empty: [{ from: daysAgo(-1) }, { outcome: 'CANCELLED' }] },
+      filters: { matching: [], empty: [{ from: daysAgo(-1) }] },
     },
   } satisfies Record<string, Listing>;
 };
@@ -165,7 +165,7 @@ export const history: Measure = {
       'auditPage',
       'A page of 50 of a million audit records with their summaries, p50 of the slowest filter',
     ),
-    createRow('auditScan', 'The same page for a time or an outcome that no record has'),
+    createRow('auditScan', 'A search of a million audit records by time alone that finds none'),
   ],
   maxRounds: 3,
   run: async (context) => {

@@ -21,14 +21,14 @@ type RecordSource = { from: string; seq: string; joinConditions: SqlCondition[] 
 
 /**
  * Returns the FROM clause and its sequence number column. The target index is preferred, because one node has
- * few of all the records. It is not used with an actor, action or operation filter, which may match fewer
- * still.
+ * few of all the records. Unless the target is rare, it is not used with an actor, action or operation filter,
+ * which may match fewer still.
  */
-const chooseSource = (filter: RecordFilter | null | undefined): RecordSource => {
+const chooseSource = (filter: RecordFilter | null | undefined, isRareTarget: boolean): RecordSource => {
   const [target] = [filter?.target].flat();
   const records = { from: '"AuditRecord" record', seq: 'record."seq"' };
   if (target == null) return { ...records, joinConditions: [] };
-  if (filter?.actor != null || filter?.action != null || filter?.operation != null)
+  if (!isRareTarget && (filter?.actor != null || filter?.action != null || filter?.operation != null))
     return {
       ...records,
       joinConditions: [
@@ -53,7 +53,11 @@ const chooseSource = (filter: RecordFilter | null | undefined): RecordSource => 
 };
 
 /** The stack index is preferred, unless a target or an operation matches fewer records. */
-const chooseStackSource = (filter: RecordFilter | null | undefined, stack: string): RecordSource => {
+const chooseStackSource = (
+  filter: RecordFilter | null | undefined,
+  stack: string,
+  isRareTarget: boolean,
+): RecordSource => {
   const [text, ...values] = toStackCondition(stack);
   const join = `record."seq" = owner."seq" AND ${text}`;
   if (filter?.target == null && filter?.operation == null)
@@ -62,20 +66,16 @@ const chooseStackSource = (filter: RecordFilter | null | undefined, stack: strin
       seq: 'owner."seq"',
       joinConditions: [[join, ...values]],
     };
-  const source = chooseSource(filter);
+  const source = chooseSource(filter, isRareTarget);
   const exists: SqlCondition = [`EXISTS (SELECT 1 FROM "AuditStack" owner WHERE ${join})`, ...values];
   return { ...source, joinConditions: [...source.joinConditions, exists] };
 };
 
 /** Supports one target, and either whole clusters or one stack. `readRecords` splits other queries. */
-export const buildRecordQuery = ({
-  filter,
-  scope,
-  above,
-  below,
-  order,
-  take,
-}: RecordQuery): { text: string; values: ColumnValue[] } => {
+export const buildRecordQuery = (
+  { filter, scope, above, below, order, take }: RecordQuery,
+  isRareTarget = false,
+): { text: string; values: ColumnValue[] } => {
   const [limit] = listStackRecords(scope);
   const stacks = intersectStackScopes(
     limit ? [limit.stack] : null,
@@ -83,7 +83,7 @@ export const buildRecordQuery = ({
   );
   const stack = toIndexedStack(stacks?.[0]);
   const { from, seq, joinConditions } =
-    stack === null ? chooseSource(filter) : chooseStackSource(filter, stack);
+    stack === null ? chooseSource(filter, isRareTarget) : chooseStackSource(filter, stack, isRareTarget);
   const conditions = [
     ...joinConditions,
     ...buildConditions(filter, limit?.clusterIds ?? listWholeClusters(scope)),
@@ -111,13 +111,27 @@ const splitScope = (scope: AuditScope): AuditScope[] => [
   ...listStackRecords(scope).map((part) => [part]),
 ];
 
+/** Reading this many scattered records takes a few milliseconds. */
+const maxRareRecords = 2_000;
+
+/** Returns false where the choice of the index does not depend on it. */
+const hasRareTarget = async (
+  sql: PreparedRead,
+  { target, actor, action, operation }: RecordFilter,
+): Promise<boolean> => {
+  const [id] = [target].flat();
+  if (id == null || operation != null || (actor == null && action == null)) return false;
+  const text = 'SELECT "seq" FROM "AuditTarget" WHERE "targetId" = ? LIMIT 1 OFFSET ?';
+  return (await sql.all(text, [id, maxRareRecords])).length === 0;
+};
+
 export const readRecords = async (sql: PreparedRead, query: RecordQuery): Promise<AuditRecord[]> => {
   const bySeq = new Map<number, Omit<AuditRecord, 'at'> & { at: string }>();
   const queries = splitFilter(query.filter ?? {}).flatMap((filter) =>
     splitScope(query.scope).map((scope) => ({ ...query, filter, scope })),
   );
   await mapInSlices(queries, async (part) => {
-    const { text, values } = buildRecordQuery(part);
+    const { text, values } = buildRecordQuery(part, await hasRareTarget(sql, part.filter));
     for (const row of await sql.all<Omit<AuditRecord, 'at'> & { at: string }>(text, values))
       bySeq.set(row.seq, row);
   });

@@ -115,6 +115,24 @@ const chooseIndex = async (
   return best.condition;
 };
 
+/**
+ * The copy of a machine leaves the node of its original. Such entries are looked up once, because sending all ids
+ * again with the query for each node takes longer than the queries.
+ */
+const excludeLeavesOfCopies = async (
+  sql: PreparedRead,
+  machineIds: readonly string[],
+): Promise<SqlCondition[]> => {
+  const { text, values } = toWhere([oneOf('"nodeId"', machineIds), [`"field" = 'LEFT'`]]);
+  const leaves = await sql.all<Pick<HistoryRow, 'id' | 'hostId'>>(
+    `SELECT "id", "hostId" FROM "NodeChange" WHERE ${text}`,
+    values,
+  );
+  return leaves.flatMap(({ id, hostId }): SqlCondition[] =>
+    hostId === null || machineIds.includes(hostId) ? [] : [['"id" <> ?', id]],
+  );
+};
+
 export const readHistoryRows = async (
   sql: PreparedRead,
   filter: HistoryFilter,
@@ -130,11 +148,7 @@ export const readHistoryRows = async (
       other === chosen ? [] : [oneOf(`("${other.column}" || '')`, other.values)],
     ),
   ];
-  if (filter.machineIds) {
-    // The copy of a machine leaves the node of its original.
-    const [text, ...values] = oneOf('"hostId"', filter.machineIds);
-    conditions.push([`("field" <> 'LEFT' OR "hostId" IS NULL OR ${text})`, ...values]);
-  }
+  if (filter.machineIds) conditions.push(...(await excludeLeavesOfCopies(sql, filter.machineIds)));
   const { order, take } = range;
   const sign = order === 'asc' ? 1 : -1;
   let rows: HistoryRow[] = [];

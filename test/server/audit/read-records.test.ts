@@ -7,6 +7,7 @@ import { createAudit } from '../../../server/audit/record.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createClock } from '../../../shared/clock.ts';
 import { postgresLacks } from '../../support/database.ts';
+import { createExplainingSql } from '../platform/explaining-sql.ts';
 import { createTemporaryDatabase } from '../platform/temporary-database.ts';
 
 const all: RecordQuery = { filter: {}, scope: null, above: null, below: null, order: 'desc', take: 50 };
@@ -128,5 +129,12 @@ describe.skipIf(postgresLacks('EXPLAIN QUERY PLAN'))('a page is found by an inde
       if (below === null) expect(steps.join('\n')).toMatch(plan);
       expect(steps.join('\n')).not.toContain('TEMP B-TREE');
     }
+  });
+
+  it('by a rare target, without reading all records of the action', async () => {
+    const { db } = await createTemporaryDatabase();
+    const sql = createExplainingSql(db.sql);
+    await readRecords(sql, { ...all, filter: { target: 'node-1', action: 'drainNodes' } });
+    expect(sql.getLastPlan()).toMatch(/^SEARCH target USING INDEX AuditTarget_targetId_seq_idx/);
   });
 });

@@ -1,8 +1,8 @@
 // A page of the nodes' history is read in the order of an index that has every column of the filter.
 import { describe, expect, it } from 'vitest';
-import type { PreparedRead } from '../../../../server/platform/database/prepared-sql.ts';
 import { type HistoryFilter, readHistoryRows } from '../../../../server/swarm/nodes/history-query.ts';
 import { postgresLacks } from '../../../support/database.ts';
+import { createExplainingSql } from '../../platform/explaining-sql.ts';
 import { createTemporaryDatabase } from '../../platform/temporary-database.ts';
 
 const filters = {
@@ -17,17 +17,11 @@ const range = { above: null, below: { at: new Date(), id: 1 }, order: 'desc', ta
 describe.skipIf(postgresLacks('EXPLAIN QUERY PLAN'))('a page of the history', () => {
   it('needs only one index for any two filters, and no sorting', async () => {
     const { db } = await createTemporaryDatabase();
-    let plan = '';
-    const explaining: PreparedRead = {
-      all: async (text, values) => {
-        const steps = await db.sql.all<{ detail: string }>(`EXPLAIN QUERY PLAN ${text}`, values);
-        plan = steps.map(({ detail }) => detail).join('\n');
-        return db.sql.all(text, values);
-      },
-    };
+    const sql = createExplainingSql(db.sql);
     for (const [first, firstFilter] of Object.entries(filters))
       for (const [second, secondFilter] of Object.entries(filters)) {
-        await readHistoryRows(explaining, { ...firstFilter, ...secondFilter }, range);
+        await readHistoryRows(sql, { ...firstFilter, ...secondFilter }, range);
+        const plan = sql.getLastPlan();
         const index = /^SEARCH NodeChange USING INDEX (\w+) \(\w+=\? AND at<\?\)$/.exec(plan)?.[1] ?? '';
         const columns = await db.sql.all<{ name: string }>('SELECT name FROM pragma_index_info(?)', [index]);
         const names = columns.map(({ name }) => name);
