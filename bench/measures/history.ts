@@ -29,7 +29,7 @@ const createListings = ({ hosts }: InstallationSize) => {
     { machines: ['worker-7'] },
     { machines: [goneMachine] },
     { machines: [goneMachine], cluster: clusterId },
-    { machines: Array.from({ length: Math.min(hosts, 100) }, (_, index) => `worker-${index}`) },
+    { machines: Array.from({ length: 20 }, (_, index) => `worker-${index}`) },
   ];
   const auditLog = {
     field: 'auditLog',

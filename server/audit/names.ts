@@ -63,7 +63,7 @@ export const findByName = async (
   if (!isIndexable(name) || scope?.length === 0) return [];
   const inScope = scope === null ? '' : `AND "clusterId" IN (${scope.map(() => '?').join()})`;
   return sql.all<NamedObject>(
-    `SELECT DISTINCT "kind", "id" FROM "AuditName" WHERE "name" = ? ${inScope} ORDER BY "kind", "id" LIMIT ?`,
-    [name.toLowerCase(), ...(scope ?? []), maxMatches],
+    `SELECT DISTINCT "kind", "id" FROM "AuditName" WHERE "name" = ? ${inScope} ORDER BY "kind", "id" LIMIT ${maxMatches}`,
+    [name.toLowerCase(), ...(scope ?? [])],
   );
 };

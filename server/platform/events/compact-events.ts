@@ -15,8 +15,8 @@ const readFullBlock = async (db: Database, topic: Topic, untilSeq: number): Prom
   let characters = 0;
   for (;;) {
     const batch = await db.sql.all<TableRow>(
-      'SELECT * FROM "Event" WHERE "topic" = ? AND "seq" > ? AND "seq" <= ? ORDER BY "seq" LIMIT ?',
-      [topic, rows.at(-1)?.seq ?? 0, untilSeq, readBatchSize],
+      `SELECT * FROM "Event" WHERE "topic" = ? AND "seq" > ? AND "seq" <= ? ORDER BY "seq" LIMIT ${readBatchSize}`,
+      [topic, rows.at(-1)?.seq ?? 0, untilSeq],
     );
     for (const row of batch) {
       rows.push(row);

@@ -60,7 +60,7 @@ export const createNodeChangeHistory = ({ db, backfill }: { db: Database; backfi
     if (query.below != null) addCondition('"seq" < ?', query.below);
     if (query.maxVersion !== undefined) addCondition('"version" <= ?', query.maxVersion);
     const rows = await db.sql.all<Parameters<typeof toEntry>[0]>(
-      `SELECT * FROM "NodeChange" WHERE ${conditions.join(' AND ')} ORDER BY "seq" ${query.order} LIMIT ?`,
+      `SELECT * FROM "NodeChange" WHERE ${conditions.join(' AND ')} ORDER BY "seq" ${query.order} LIMIT CAST(? AS INTEGER)`,
       [...values, query.take],
     );
     return rows.map(toEntry);

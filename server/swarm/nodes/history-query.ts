@@ -158,8 +158,9 @@ export const readHistoryRows = async (
     const last = rows[take - 1];
     const bound = last && { [order === 'asc' ? 'below' : 'above']: { at: new Date(last.at), id: last.id } };
     const { text, values } = toWhere([...conditions, ...listTimeConditions(filter, { ...range, ...bound })]);
+    // Without the cast, SQLite compiles the statement again each time its limit is bound.
     const found = await sql.all<HistoryRow>(
-      `SELECT * FROM "NodeChange" WHERE "${chosen.column}" = ? AND ${text} ORDER BY "at" ${order}, "id" ${order} LIMIT ?`,
+      `SELECT * FROM "NodeChange" WHERE "${chosen.column}" = ? AND ${text} ORDER BY "at" ${order}, "id" ${order} LIMIT CAST(? AS INTEGER)`,
       [value, ...values, take],
     );
     rows = [...rows, ...found]
