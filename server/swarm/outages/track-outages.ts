@@ -96,6 +96,13 @@ export const createOutageTracker = async ({
     return suspect.hasFormerHostLeft;
   };
 
+  /** The managers can mark a demoted leader as Down before its host has left. */
+  const isLeaving = (host: Host | null): boolean =>
+    openOperations().some(
+      ({ action, targets }) =>
+        action === 'leaveSwarm' && targets.some(({ id, state }) => id === host?.id && state === 'RUNNING'),
+    );
+
   const collectEvidence = (cluster: Cluster, node: ObservedNode, suspect: Suspect, now: Date): Evidence => {
     const host = hosts.findByMember(node.id);
     const found = host && absences.list().get(host.id);
@@ -192,7 +199,7 @@ export const createOutageTracker = async ({
       suspect.listing = updateListing(suspect.listing, cluster, node, now);
       const evidence = collectEvidence(cluster, node, suspect, now);
       const isLate = Boolean(isManagerRestarting) && evidence.isHostUp && !evidence.hasRestarted;
-      const isPlanned = inMaintenance.has(node.id) || isLate;
+      const isPlanned = inMaintenance.has(node.id) || isLate || isLeaving(evidence.host);
       if (isPlanned) suspect.plannedUntil = now;
       updateNode(dropPlannedAbsence(evidence, suspect), suspect, isPlanned);
     }

@@ -2,6 +2,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines } from '../../../support/engines.ts';
+import { startOperation, waitForOperation } from '../../../support/operations.ts';
+import { until } from '../../../support/until.ts';
 import {
   checkLeaderOutage,
   checkQuorumLoss,
@@ -31,7 +33,17 @@ describe('outages', () => {
     const [leaving, dying] = [lab.member(3), lab.member(4)];
     removedNodeId = await lab.getNodeId(dying);
     const beforeMs = lab.nowMs();
-    await lab.succeed('leaveSwarm', { hosts: [leaving.hostId] });
+    // A simulated engine leaves only after the managers have missed it.
+    const leavingNodeId = await lab.getNodeId(leaving);
+    const engine = lab.system.machines.world?.engines().find((other) => other === leaving.host);
+    engine?.fault({ match: 'POST /swarm/leave', times: 1, kind: 'hold', when: 'before' });
+    const leave = await startOperation(lab.system.graphql, 'leaveSwarm', { hosts: [leaving.hostId] });
+    await until(() => !engine?.faultsLeft(), 'the engine has the request');
+    await engine?.cut();
+    await lab.waitForState(leavingNodeId, 'DOWN');
+    engine?.clearFaults();
+    expect(await waitForOperation(lab.system.graphql, leave.id)).toMatchObject({ state: 'SUCCEEDED' });
+    await engine?.heal();
     await dying.agent.end();
     await dying.host.powerOff();
     const { id, summary } = await lab.waitForOutage(dying, true, beforeMs);
