@@ -13,6 +13,7 @@ import { createService, writingCommand } from '../../support/services.ts';
 import { type CliRunner, createAdminCli } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
+import { dockerAuthor, recordChanges } from './changes.ts';
 import { readEngineStateAtRest } from './engine-state.ts';
 import {
   listKnownMachines,
@@ -23,14 +24,21 @@ import {
   recordState,
   toMachine,
 } from './model.ts';
+import type { Author } from './past.ts';
+import { type HistoryFeeds, startHistoryFeeds } from './skep-history.ts';
 
 export type MachineLab = {
   system: System;
   model: Model;
   skep: CliRunner;
+  feeds: HistoryFeeds;
   /** Returns the key of a viewer who also has these permissions. */
   getKey(permissions: readonly Permission[]): Promise<string>;
-  /** Waits until the engines are at rest, and advances the model. */
+  /** Returns the key of a second administrator. */
+  getColleagueKey(): Promise<string>;
+  /** Describes who sends a mutation. By default, it has a reason that no other one has. */
+  createAuthor(key: string, mutation: string | null, reason?: string | null): Author;
+  /** Waits until the engines are at rest, and advances the model. Changes that have no author yet are docker's. */
   settle(): Promise<void>;
   /** Kills the server, runs `action` and starts the server again. */
   withoutServer(action?: () => Promise<unknown>): Promise<void>;
@@ -106,6 +114,7 @@ export const withMachineLab = async <T>(
       return startServer(options);
     },
   });
+  let feeds: HistoryFeeds | undefined;
   try {
     system.machines.world?.placeByAddress();
     await formSwarm(system);
@@ -118,26 +127,40 @@ export const withMachineLab = async <T>(
       homes: new Map(),
       lastMachines: new Map(),
       outageCounts: new Map(),
+      changeList: { changes: [], state, nodeIds: new Map() },
+      powerFailures: [],
+      blindMoments: [],
     };
-    const keys = new Map<string, string>();
+    const keys = new Map<string, { name: string; key: string }>();
+    const getKey = async (role: string, permissions: readonly Permission[]): Promise<string> => {
+      const grant = [role, ...[...permissions].sort()].join();
+      const create = createPerform(server.url, server.adminKey);
+      const { name = `key-${keys.size + 1}`, key: knownKey } = keys.get(grant) ?? {};
+      const key = knownKey ?? (await create('createApiKey', { name, role, permissions })).payload.key;
+      keys.set(grant, { name, key });
+      return key;
+    };
+    let requestCount = 0;
+    feeds = await startHistoryFeeds(system);
     const lab: MachineLab = {
       system,
       model,
       skep: createAdminCli(system),
-      getKey: async (permissions) => {
-        const list = [...permissions].sort().join();
-        const create = createPerform(server.url, server.adminKey);
-        const input = { name: `key-${keys.size + 1}`, role: 'VIEWER', permissions };
-        const key = keys.get(list) ?? (await create('createApiKey', input)).payload.key;
-        keys.set(list, key);
-        return key;
+      feeds,
+      getKey: (permissions) => getKey('VIEWER', permissions),
+      getColleagueKey: () => getKey('ADMIN', []),
+      createAuthor: (key, mutation, reason = `request ${++requestCount}`) => {
+        const name = [...keys.values()].find((known) => known.key === key)?.name ?? 'first admin';
+        return { actor: { kind: 'API_KEY', name }, reason, mutation };
       },
       settle: async () => {
         recordState(model, await readEngineStateAtRest(listRunningHosts(model), model.state));
+        recordChanges(model, model.state, dockerAuthor);
         writeSimulatedData(system, model);
       },
       withoutServer: async (action) => {
         await server.kill9();
+        model.blindMoments.push({ at: system.now(), cause: 'SERVER_DOWN' });
         await action?.();
         await restartKilledServer(system);
         // On the fast clock, the server waits for its agents for only a second, in which it is still busy with its start.
@@ -161,6 +184,7 @@ export const withMachineLab = async <T>(
     await lab.settle();
     return await play(lab);
   } finally {
+    await feeds?.stop();
     await system.stop();
   }
 };

@@ -12,6 +12,7 @@ import {
   meetsConstraints,
   type SwarmNode,
 } from './engine-state.ts';
+import type { BlindMoment, NodeChange, PowerFailure } from './past.ts';
 
 /** One installation of a machine, which is one host in Skep. A blank disk begins another one. */
 export type Machine = Member & {
@@ -34,6 +35,15 @@ export type Machine = Member & {
   replacedIds: string[];
 };
 
+type ChangeList = {
+  /** Oldest first. */
+  changes: NodeChange[];
+  /** The engines after the last of these changes. */
+  state: EngineState;
+  /** The node that each machine's engine was when it last ran. */
+  nodeIds: Map<Machine, string>;
+};
+
 export type Model = {
   machines: Machine[];
   /** The engines when they were last at rest. */
@@ -44,6 +54,9 @@ export type Model = {
   lastMachines: Map<string, Machine>;
   /** How often each node has gone Down. */
   outageCounts: Map<string, number>;
+  changeList: ChangeList;
+  powerFailures: PowerFailure[];
+  blindMoments: BlindMoment[];
 };
 
 export const toMachine = (member: Member, name: string): Machine => ({
@@ -83,6 +96,26 @@ export const findRunningNode = (state: EngineState, machine: Machine): SwarmNode
 /** Returns the machine's last own node. A node that it ran as a copy belongs to the original. */
 export const findLastNode = ({ nodes, copiedNodeIds }: Machine): SwarmNode | undefined =>
   nodes.find(({ id }) => !copiedNodeIds.has(id));
+
+/** Node ids are random, so the order comes from the machines. A copied node is only the target of removals. */
+export const listNodes = (model: Model): SwarmNode[] =>
+  model.machines.flatMap((machine) =>
+    machine.nodes.filter(
+      (node) =>
+        model.state.nodes.includes(node) &&
+        findNodeMachine(model, node.id) === machine &&
+        !listCopiedNodes(model.state).includes(node),
+    ),
+  );
+
+export const listRunning = (model: Model): Machine[] =>
+  listKnownMachines(model).filter(({ power }) => power === 'ON');
+
+export const listMembers = (model: Model): { machine: Machine; node: SwarmNode }[] =>
+  listRunning(model).flatMap((machine) => {
+    const node = findRunningNode(model.state, machine);
+    return node && listNodes(model).includes(node) ? [{ machine, node }] : [];
+  });
 
 export const listCopies = ({ machines, state }: Model): Machine[] =>
   machines.filter((machine) => machine.copiedNodeIds.has(findRunningNode(state, machine)?.id ?? ''));

@@ -1,6 +1,13 @@
 // Runs the next steps of warnings, refusals and problems as they are printed, with the real `skep`.
 import { splitArgs } from '../../support/skep.ts';
-import { findCopiedNodeOfService, findNode, listCopiedNodes, listNodeEngines } from './engine-state.ts';
+import { dockerAuthor, recordChanges } from './changes.ts';
+import {
+  findCopiedNodeOfService,
+  findNode,
+  listCopiedNodes,
+  listNodeEngines,
+  readEngineStateAtRest,
+} from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
 import {
   findMachine,
@@ -8,12 +15,14 @@ import {
   findRunningNode,
   isOrphan,
   listCopies,
+  listRunningHosts,
   type Machine,
   type Model,
   mayMissRaftGroup,
   recordDecommission,
   recordReplacement,
 } from './model.ts';
+import type { Author } from './past.ts';
 import { listDemotionRefusals, listHoldRefusals, listRemovalRefusals, strandsService } from './requests.ts';
 import type { NextStep, Outcome, Problem, Subject } from './skep-state.ts';
 import { powerOn } from './steps.ts';
@@ -40,6 +49,15 @@ const harmlessPattern = /^skep host add\b/;
  * stopped or disposable service has no data left to check.
  */
 const dryRunOnlyPattern = /^skep (?:maintenance roll|swarm update|service scale|service update --label-add)/;
+
+/** The commands that make changes which the engines no longer show afterwards, or whose sentences name an occasion. */
+const mutations: Readonly<Record<string, string>> = {
+  'skep decommission': 'decommissionNodes',
+  'skep host replace': 'replaceHost',
+  'skep op undo': 'undoOperation',
+  'skep swarm join': 'joinHosts',
+  'skep swarm leave': 'leaveSwarm',
+};
 
 const findSubjectMachine = (model: Model, subject: Subject | undefined): Machine | undefined =>
   findMachine(model, subject?.subjectId ?? '') ?? findNodeMachine(model, subject?.subjectId ?? '');
@@ -178,6 +196,14 @@ const recordCommand = (model: Model, command: string): void => {
   }
 };
 
+const toAuthor = ({ system, createAuthor }: MachineLab, { key }: Advice, command: string): Author => {
+  if (!command.startsWith('skep ')) return dockerAuthor;
+  const words = splitArgs(command);
+  const reason = words.includes('--reason') ? words[words.indexOf('--reason') + 1] : null;
+  const [, mutation = null] = Object.entries(mutations).find(([start]) => command.startsWith(start)) ?? [];
+  return createAuthor(key ?? system.server.adminKey, mutation, reason);
+};
+
 /** Answers the question before a risky change with yes. @throws Error if the step fails. */
 export const followAdvice = async (lab: MachineLab, advice: Advice): Promise<void> => {
   for (const command of listCommands(lab.model, advice)) {
@@ -186,6 +212,8 @@ export const followAdvice = async (lab: MachineLab, advice: Advice): Promise<voi
     else if (command === 'docker swarm leave --force' && advice.machine)
       await leaveWithDocker(advice.machine.host, true);
     else throw new Error(`the model cannot run the step "${advice.text}" of ${advice.code}: ${command}`);
+    const state = await readEngineStateAtRest(listRunningHosts(lab.model), lab.model.changeList.state);
+    recordChanges(lab.model, state, toAuthor(lab, advice, command));
     recordCommand(lab.model, command);
   }
 };

@@ -1,11 +1,15 @@
 // Takes one step, in one of the ways in which it can happen, and then runs all checks.
 import type { Random } from '../../support/random.ts';
 import { until } from '../../support/until.ts';
+import { recordPauseInGap } from './changes.ts';
 import { checkEmptyStarts, listEmptyPlacements, listUnstableServices } from './check-data.ts';
 import { checkHosts, checkNodes } from './check-hosts.ts';
+import { createPastCheck } from './check-past.ts';
 import { checkProblems, listAlarms } from './check-problems.ts';
 import { pollPauseMs } from './engine-state.ts';
+import { recordPowerFailures } from './faults.ts';
 import type { MachineLab } from './lab.ts';
+import { listNodes } from './model.ts';
 import {
   type Advice,
   canFollow,
@@ -17,8 +21,9 @@ import {
 } from './next-steps.ts';
 import { sendRequest } from './send-request.ts';
 import { formatProblem, listRecentOutcomes, type Problem, readSkepState } from './skep-state.ts';
-import type { Step } from './steps.ts';
+import type { Step } from './step.ts';
 import { requireNone } from './violation.ts';
+import { updateWithDocker } from './with-docker.ts';
 
 export const ways = [
   'with Skep',
@@ -32,7 +37,7 @@ export type Way = (typeof ways)[number];
 
 /** `play` and `follow` throw an Error at a violation, and otherwise return the result in a few words. */
 export type Player = {
-  play(step: Step, way: Way): Promise<string>;
+  play(step: Step, way: Way, random: Random): Promise<string>;
   follow(advice: Advice): Promise<string>;
   /** Returns the next steps that a person could take now. */
   listAdvice(): Advice[];
@@ -51,8 +56,19 @@ export const isWithoutSkep = (way: Way): boolean =>
 const toSortKey = ({ code, machine, text, command }: Advice): string =>
   [code, machine?.name, text, command].join(' ');
 
-export const createPlayer = (lab: MachineLab, random: Random): Player => {
+/** Makes a change of which only the events of an engine know afterwards. A pause moves no task. */
+const pauseBriefly = async ({ model, system }: MachineLab): Promise<void> => {
+  const nodes = listNodes(model).filter(({ availability }) => availability !== 'PAUSE');
+  const node = nodes[model.blindMoments.length % nodes.length];
+  if (!node) return;
+  recordPauseInGap(model, node, system.now());
+  for (const availability of ['PAUSE', node.availability])
+    await updateWithDocker(model.state, node.id, { availability });
+};
+
+export const createPlayer = async (lab: MachineLab): Promise<Player> => {
   const { model, system } = lab;
+  const checkPast = await createPastCheck(lab);
   let problems: Problem[] = [];
   let lastAdvice: Advice[] = [];
   let laterAdvice: Advice[] = [];
@@ -110,9 +126,12 @@ export const createPlayer = (lab: MachineLab, random: Random): Player => {
     const unstableServices = listUnstableServices(model);
     const triedCommands = listAllProblemAdvice(problems).map(({ command }) => command);
     lastAdvice = [];
+    const startedAt = system.now();
     const result = await action();
     await lab.settle();
     problems = await waitForAgreement(ended);
+    recordPowerFailures(model, startedAt);
+    await checkPast(lab.settle);
     const outcomes = (await listRecentOutcomes(system.graphql)).filter(
       ({ id }) => !knownOperationIds.has(id),
     );
@@ -128,9 +147,16 @@ export const createPlayer = (lab: MachineLab, random: Random): Player => {
     return result;
   };
 
-  const take = async ({ request, withoutSkep, withServer }: Step, way: Way): Promise<string> => {
+  const take = async (
+    { request, withoutSkep, withServer, script }: Step,
+    way: Way,
+    random: Random,
+  ): Promise<string> => {
+    if (script) return script(restartsServer(way)).then(() => 'done');
     if (!request || isWithoutSkep(way)) {
-      await (way === 'while the server is down' ? lab.withoutServer(withoutSkep) : withoutSkep?.());
+      await (way === 'while the server is down'
+        ? lab.withoutServer(() => pauseBriefly(lab).then(withoutSkep))
+        : withoutSkep?.());
       await withServer?.();
       return 'done';
     }
@@ -152,7 +178,7 @@ export const createPlayer = (lab: MachineLab, random: Random): Player => {
   };
 
   return {
-    play: (step, way) => runAndCheck(!isWithoutSkep(way), () => take(step, way)),
+    play: (step, way, random) => runAndCheck(!isWithoutSkep(way), () => take(step, way, random)),
     follow: (advice) => {
       laterAdvice = laterAdvice.filter((other) => other !== advice);
       const follow = (): Promise<string> => followAdvice(lab, advice).then(() => 'done');

@@ -49,6 +49,8 @@ export type Request = {
   };
   /** Records a success in the model. */
   record?(): void;
+  /** Runs after a success. */
+  cleanUp?(): Promise<void>;
 };
 
 export type JoinOptions = { role: string; labels: Labels; restore: boolean };
@@ -87,7 +89,7 @@ export const listDemotionRefusals = (state: EngineState, node: SwarmNode): strin
   ];
 };
 
-const listDrainRefusals = ({ nodes }: EngineState, node: SwarmNode): string[] =>
+export const listDrainRefusals = ({ nodes }: EngineState, node: SwarmNode): string[] =>
   when(takesTasks(node) && nodes.filter(takesTasks).length === 1, 'LAST_ACTIVE_NODE');
 
 export const listRemovalRefusals = (state: EngineState, node: SwarmNode): string[] =>

@@ -6,8 +6,10 @@ import { createRandom, type Random } from '../../support/random.ts';
 import { formatEngineState } from './engine-state.ts';
 import { type MachineLab, withMachineLab } from './lab.ts';
 import { listCopies } from './model.ts';
+import type { NodeChange } from './past.ts';
 import { createPlayer, isWithoutSkep, type Player, restartsServer, type Way, ways } from './player.ts';
 import { formatProblem, readSkepState } from './skep-state.ts';
+import type { Step } from './step.ts';
 import { stepKinds } from './steps.ts';
 
 type MachineRunOptions = {
@@ -18,7 +20,7 @@ type MachineRunOptions = {
   print(line: string): void;
 };
 
-/** How often each kind of step has succeeded, and how often each refusal and each way has occurred. */
+/** How often each kind of step has succeeded, how often each refusal and each way has occurred, and who made how many changes. */
 type StepCounts = Map<string, number>;
 
 /** `refusal` is the one that the model expects. */
@@ -31,6 +33,8 @@ type Choice = {
 };
 
 const requiredNames = [...Object.keys(stepKinds), 'follow', ...ways];
+/** Each run begins with these, because they need a healthy swarm. They leave it as it was. */
+const openingKinds = ['fleet', 'undo', 'maintain', 'cancel'];
 const maxExtraSteps = 60;
 const followWeight = 14;
 const wayWeights: Readonly<Record<Way, number>> = {
@@ -48,31 +52,48 @@ const favour = (weight: number, isMissing: boolean): number => (isMissing ? weig
 const pickWeighted = <T>(random: Random, options: [weight: number, T][]): T =>
   random.pick(options.flatMap(([weight, item]) => Array<T>(weight).fill(item)));
 
-/** @param isExtra whether the run only continues for what is missing. It then seeks no refusals, and saves restarts. */
+/** The first kill during a step is left to a request, which dies at a failpoint. */
+const isPossibleWay = ({ request, withoutSkep, script }: Step, way: Way, counts: StepCounts): boolean =>
+  script
+    ? way === 'with Skep' || (way === 'server killed during it' && counts.has(way))
+    : (isWithoutSkep(way) ? withoutSkep : request) !== undefined;
+
+const chooseOpeningStep = (lab: MachineLab, player: Player, random: Random, kind: string): Choice => {
+  const step = stepKinds[kind]?.choose(lab, random);
+  if (!step) throw new Error(`the run cannot begin with ${kind}`);
+  return { kind, description: step.description, play: () => player.play(step, 'with Skep', random) };
+};
+
+/**
+ * @param isExtra whether the run only continues for what is missing. It then seeks no refusals, and saves restarts.
+ * @param isShort whether it has no other purpose, and does not repeat its opening.
+ */
 const chooseStep = (
   lab: MachineLab,
   player: Player,
   random: Random,
   counts: StepCounts,
-  isExtra: boolean,
+  { isExtra, isShort }: { isExtra: boolean; isShort: boolean },
 ): Choice => {
   const choices = Object.entries(stepKinds).flatMap(([kind, { choose }]): Choice[] => {
-    const step = choose(lab, random);
+    const step = isShort && openingKinds.includes(kind) ? undefined : choose(lab, random);
     if (!step) return [];
     const way = pickWeighted(
       random,
       ways
-        .filter((name) => (isWithoutSkep(name) ? step.withoutSkep : step.request))
+        .filter((name) => isPossibleWay(step, name, counts))
         .filter((name) => !(isExtra && restartsServer(name) && counts.has(name)))
         .map((name) => [favour(wayWeights[name], !counts.has(name)), name]),
     );
     const refusal = isWithoutSkep(way) ? undefined : step.request?.refusals[0];
-    return [{ kind, refusal, way, description: step.description, play: () => player.play(step, way) }];
+    return [
+      { kind, refusal, way, description: step.description, play: () => player.play(step, way, random) },
+    ];
   });
   const isPossible = (kind: string): boolean =>
     choices.some((choice) => choice.kind === kind && !choice.refusal);
   const options = choices.map((choice): [number, Choice] => {
-    const { weight = 0, enables = [] } = stepKinds[choice.kind] ?? {};
+    const { weight = 0, enables = [], mutation } = stepKinds[choice.kind] ?? {};
     // No replacement is played while there is a copy, and a leave takes that out.
     const isNeeded =
       listCopies(lab.model).length > 0
@@ -86,7 +107,9 @@ const chooseStep = (
     if (isPostponed) return [0, choice];
     const isMissing = choice.refusal
       ? !isExtra && !counts.has(`${choice.kind} ${choice.refusal}`)
-      : isNeeded || !counts.has(choice.kind);
+      : isNeeded ||
+        !counts.has(choice.kind) ||
+        (!isExtra && mutation !== undefined && !counts.has(`changes by ${mutation}`));
     return [favour(weight, isMissing), choice];
   });
   // The number is drawn in any case, so that a problem that appears late does not shift all later choices.
@@ -100,6 +123,11 @@ const chooseStep = (
     ]);
   }
   return pickWeighted(random, options);
+};
+
+const describeSource = ({ author: { actor, mutation } }: NodeChange, way: Way | undefined): string => {
+  if (actor.kind !== 'EXTERNAL') return mutation ?? 'other commands';
+  return way === 'while the server is down' ? `docker ${way}` : 'docker';
 };
 
 const describeError = (error: unknown): string =>
@@ -117,8 +145,8 @@ const listServerErrors = ({ system }: MachineLab): string[] =>
 /** @throws Error at the first violation, with the seed, the steps so far and the last state. */
 export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOptions): Promise<StepCounts> =>
   withMachineLab(engines, async (lab) => {
-    const random = createRandom(seed);
-    const player = createPlayer(lab, random);
+    const [openingRandom, random] = [createRandom(seed), createRandom(seed)];
+    const player = await createPlayer(lab);
     const counts: StepCounts = new Map();
     const history: string[] = [];
     const listMissing = (): string[] => requiredNames.filter((name) => !counts.has(name));
@@ -126,11 +154,16 @@ export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOption
       while (history.length < minSteps || listMissing().length > 0) {
         if (history.length >= minSteps + maxExtraSteps)
           throw new Error(`never played: ${listMissing().join(', ')}`);
-        const isExtra = history.length >= minSteps;
-        const { kind, refusal, way, description, play } = chooseStep(lab, player, random, counts, isExtra);
+        const openingKind = openingKinds[history.length];
+        const isExtra = history.length - openingKinds.length >= minSteps;
+        const { kind, refusal, way, description, play } = openingKind
+          ? chooseOpeningStep(lab, player, openingRandom, openingKind)
+          : chooseStep(lab, player, random, counts, { isExtra, isShort: minSteps <= 1 });
         const line = `${history.length + 1}. ${kind} ${description}${way ? `, ${way}` : ''}`;
         const startedAtMs = performance.now();
         history.push(line);
+        const { changes } = lab.model.changeList;
+        const changeCount = changes.length;
         const result = await play();
         history[history.length - 1] = `${line}: ${result}`;
         print(`${history.at(-1)} (${((performance.now() - startedAtMs) / 1_000).toFixed(1)} s)`);
@@ -139,6 +172,7 @@ export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOption
           refusal && `${kind} ${refusal}`,
           way,
           player.isHealthy() && 'ended healthy',
+          ...changes.slice(changeCount).map((change) => `changes by ${describeSource(change, way)}`),
         ];
         for (const name of names) if (name) counts.set(name, (counts.get(name) ?? 0) + 1);
       }

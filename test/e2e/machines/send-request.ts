@@ -4,8 +4,9 @@ import { postGraphQL } from '../../../lab/client.ts';
 import type { Permission } from '../../../shared/permissions.ts';
 import { waitForOperation } from '../../support/operations.ts';
 import type { Random } from '../../support/random.ts';
+import { recordChanges } from './changes.ts';
 import { checkEffect, checkRefusal } from './check-outcome.ts';
-import { readEngineState } from './engine-state.ts';
+import { type EngineState, readEngineState } from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
 import { listRunningHosts } from './model.ts';
 import type { Request } from './requests.ts';
@@ -38,7 +39,8 @@ const send = async (
   input: object,
 ): Promise<Outcome> => {
   const type = `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input`;
-  const document = `mutation($input: ${type}!) { ${mutation}(input: $input) { ${outcomeFields} } }`;
+  const fields = mutation === 'undoOperation' ? `operation { ${outcomeFields} }` : outcomeFields;
+  const document = `mutation($input: ${type}!) { ${mutation}(input: $input) { ${fields} } }`;
   const { body } = await postGraphQL(system.server.url, key, document, {
     input: { ...input, waitSeconds: 120 },
   });
@@ -52,7 +54,8 @@ const send = async (
     };
     return { id: '', action: mutation, state: 'REFUSED', endedAt: null, failure, guards: [], warnings: [] };
   }
-  const outcome = body.data?.[mutation] as Outcome;
+  const payload = body.data?.[mutation] as Outcome & { operation?: Outcome };
+  const outcome = payload.operation ?? payload;
   if (outcome.endedAt !== null) return outcome;
   await waitForOperation(system.graphql, outcome.id);
   return (
@@ -60,8 +63,11 @@ const send = async (
   ).operation;
 };
 
-const requireEffect = async ({ model }: MachineLab, effect: Request['effect']): Promise<void> =>
-  requireNone(checkEffect(effect, model.state, await readEngineState(listRunningHosts(model), model.state)));
+const requireEffect = async ({ model }: MachineLab, effect: Request['effect']): Promise<EngineState> => {
+  const state = await readEngineState(listRunningHosts(model), model.state);
+  requireNone(checkEffect(effect, model.state, state));
+  return state;
+};
 
 const sendWithout = async (lab: MachineLab, request: Request, missing: Permission): Promise<void> => {
   const key = await lab.getKey(request.permissions.filter((permission) => permission !== missing));
@@ -81,6 +87,7 @@ export const sendRequest = async (
   const { mutation, permissions } = request;
   let { input, refusals } = request;
   const key = usesWeakKey ? await lab.getKey(permissions) : lab.system.server.adminKey;
+  const author = lab.createAuthor(key, mutation);
   if (usesWeakKey) await sendWithout(lab, request, random.pick(permissions));
 
   const dryRun = await send(lab, key, mutation, { ...input, dryRun: true });
@@ -92,18 +99,22 @@ export const sendRequest = async (
   const accepted = random.next() < 0.6 ? guards.filter((code) => code !== request.possibleGuard) : [];
   const override = [...accepted, ...(request.overrides ?? [])];
   if (override.length > 0) {
-    input = { ...input, override, reason: 'the model accepts the risk' };
+    input = { ...input, override };
     refusals = refusals.filter((code) => !override.includes(code));
   }
 
   // The idempotency key makes the second request wait for the operation that the restarted server resumes.
-  input = { ...input, idempotencyKey: randomUUID() };
+  input = { ...input, idempotencyKey: randomUUID(), reason: author.reason };
   if (killsServer)
     await lab.killServerAt(random.pick(failpoints), () => send(lab, key, mutation, input).catch(() => null));
   const outcome = await send(lab, key, mutation, input);
   requireNone(checkRefusal(refusals, outcome));
   const hasSucceeded = outcome.state === 'SUCCEEDED';
-  await requireEffect(lab, hasSucceeded ? request.effect : {});
-  if (hasSucceeded) request.record?.();
+  const state = await requireEffect(lab, hasSucceeded ? request.effect : {});
+  recordChanges(lab.model, state, { ...author, operationId: outcome.id });
+  if (hasSucceeded) {
+    request.record?.();
+    await request.cleanUp?.();
+  }
   return { outcome, key };
 };

@@ -9,19 +9,22 @@ import {
   waitForCertificate,
 } from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
+import { maintenanceStepKinds } from './maintenance-steps.ts';
 import {
-  findNodeMachine,
   findRunningNode,
   isOrphan,
   listCopies,
   listKnownMachines,
+  listMembers,
+  listNodes,
+  listRunning,
   type Machine,
   type Model,
   mayMissRaftGroupUnnoticed,
 } from './model.ts';
+import { parentStepKinds } from './parent-steps.ts';
 import {
   type JoinOptions,
-  type Request,
   toActivationRequest,
   toDecommissionRequest,
   toDrainRequest,
@@ -32,25 +35,8 @@ import {
   toReplaceRequest,
   toRoleRequest,
 } from './requests.ts';
+import type { Step, StepKind } from './step.ts';
 import { joinWithDocker, leaveWithDocker, removeWithDocker, updateWithDocker } from './with-docker.ts';
-
-/** A step has at least one of the two ways to take it. */
-export type Step = {
-  description: string;
-  request?: Request;
-  /** Takes the step with docker, or on the machine itself. */
-  withoutSkep?: (() => Promise<void>) | undefined;
-  /** Completes `withoutSkep` when the server runs. */
-  withServer?(): Promise<void>;
-};
-
-type StepKind = {
-  weight: number;
-  /** The kinds that need such a step before them. */
-  enables?: string[];
-  /** Returns undefined if no such step is possible now. */
-  choose(lab: MachineLab, random: Random): Step | undefined;
-};
 
 const maxManagers = 3;
 
@@ -77,26 +63,6 @@ const pickJoinOptions = (model: Model, random: Random, restore: boolean): JoinOp
   labels: random.next() < 0.5 ? pickLabels(random) : {},
   restore,
 });
-
-/** Node ids are random, so the order comes from the machines. A copied node is only the target of removals. */
-const listNodes = (model: Model): SwarmNode[] =>
-  model.machines.flatMap((machine) =>
-    machine.nodes.filter(
-      (node) =>
-        model.state.nodes.includes(node) &&
-        findNodeMachine(model, node.id) === machine &&
-        !listCopiedNodes(model.state).includes(node),
-    ),
-  );
-
-const listRunning = (model: Model): Machine[] =>
-  listKnownMachines(model).filter(({ power }) => power === 'ON');
-
-const listMembers = (model: Model): { machine: Machine; node: SwarmNode }[] =>
-  listRunning(model).flatMap((machine) => {
-    const node = findRunningNode(model.state, machine);
-    return node && listNodes(model).includes(node) ? [{ machine, node }] : [];
-  });
 
 const listFree = (model: Model): Machine[] =>
   listRunning(model).filter(({ host }) => !findEngine(model.state, host)?.isInSwarm);
@@ -146,7 +112,7 @@ const chooseRoleChange = (
   };
 };
 
-const powerOff = async (machine: Machine): Promise<void> => {
+export const powerOff = async (machine: Machine): Promise<void> => {
   machine.power = 'OFF';
   await Promise.all([machine.agent.end(), machine.host.powerOff()]);
 };
@@ -263,6 +229,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
   drain: {
     weight: 2,
     enables: ['activate'],
+    mutation: 'drainNodes',
     choose: ({ model }, random) => {
       const node = pick(random, listMembers(model))?.node;
       return (
@@ -291,6 +258,9 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       );
     },
   },
+
+  ...maintenanceStepKinds,
+  ...parentStepKinds,
 
   rename: {
     weight: 1,
