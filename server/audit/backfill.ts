@@ -3,6 +3,7 @@
 import type { AuditRecord } from '../../prisma/generated/client.ts';
 import type { Clock } from '../../shared/clock.ts';
 import type { Database } from '../platform/database/database.ts';
+import { writeSetting } from '../platform/database/metadata.ts';
 import type { PreparedRead, PreparedWrite } from '../platform/database/prepared-sql.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
@@ -29,12 +30,6 @@ export type AuditBackfill = {
 const batchSize = 250;
 const retryMs = 5_000;
 const maxWaitMs = 10_000;
-
-const savePosition = (sql: PreparedWrite, positionKey: string, position: number): void =>
-  sql.run(
-    'INSERT INTO "Setting" ("key", "value") VALUES (?, ?) ON CONFLICT ("key") DO UPDATE SET "value" = excluded."value"',
-    [positionKey, String(position)],
-  );
 
 /**
  * @param positionKey the setting that holds the lowest sequence number that is indexed, or 0 if all are.
@@ -67,7 +62,7 @@ export const startAuditBackfill = async ({
       const [head] = await readNewest($sql, null, 1);
       for (const indexer of indexers) await indexer.initialize?.($sql);
       const start = head ? head.seq + 1 : 0;
-      savePosition($sql, positionKey, start);
+      writeSetting($sql, positionKey, String(start));
       return start;
     });
   const stored = await db.read.setting.findUnique({ where: { key: positionKey } });
@@ -79,7 +74,7 @@ export const startAuditBackfill = async ({
     const next = records.length < batchSize ? 0 : (records.at(-1)?.seq ?? 0);
     await db.write(async ({ $sql }) => {
       for (const record of records) for (const indexer of indexers) await indexer.index($sql, record);
-      savePosition($sql, positionKey, next);
+      writeSetting($sql, positionKey, String(next));
     });
     return next;
   };

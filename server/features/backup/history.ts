@@ -40,7 +40,7 @@ export const openBackupHistory = async ({ db, events, audit, clock }: Omit<Audit
       const last = { ...report, at: clock.now() };
       status = scheduled ? { last, lastScheduled: scheduled, failure: null } : { ...status, last };
       await events.transact(async (tx, emit) => {
-        await writeSetting(tx, settingKey, JSON.stringify(status));
+        writeSetting(tx.$sql, settingKey, JSON.stringify(status));
         const input = { ...report, isScheduled: scheduled !== undefined };
         await audit.append(tx, emit, { phase: 'OBSERVED', action: 'backup', actor: systemActor, input });
       });
@@ -48,7 +48,7 @@ export const openBackupHistory = async ({ db, events, audit, clock }: Omit<Audit
     recordFailure: async (message: string): Promise<void> => {
       const { since = clock.now(), count = 0 } = status.failure ?? {};
       status = { ...status, failure: { since, count: count + 1, message } };
-      await db.write((tx) => writeSetting(tx, settingKey, JSON.stringify(status)));
+      await db.write(async (tx) => writeSetting(tx.$sql, settingKey, JSON.stringify(status)));
     },
   };
 };

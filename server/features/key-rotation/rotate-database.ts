@@ -95,7 +95,7 @@ export const rotateDatabase = async ({
       [keyRotatedAtSetting]: now.toISOString(),
       publicKey: newKey.publicKey,
     };
-    for (const [key, value] of Object.entries(settings)) await writeSetting(tx, key, value);
+    for (const [key, value] of Object.entries(settings)) writeSetting(tx.$sql, key, value);
     await failpoint('rotateKey.beforeCommit');
     return counts;
   });

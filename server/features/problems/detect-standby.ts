@@ -35,7 +35,7 @@ export const createStandbyDetector = async ({
     presentSinceMs = isMissing ? null : (presentSinceMs ?? clock.monotonicMs());
     if (isRemembered || presentSinceMs === null || clock.monotonicMs() - presentSinceMs < minPresenceMs)
       return;
-    await db.write((tx) => writeSetting(tx, settingKey, 'yes'));
+    await db.write(async (tx) => writeSetting(tx.$sql, settingKey, 'yes'));
     isRemembered = true;
   };
 
@@ -45,7 +45,7 @@ export const createStandbyDetector = async ({
     clock,
   });
   if (isWatched) await poll();
-  else if (isRemembered) await db.write((tx) => writeSetting(tx, settingKey, 'no'));
+  else if (isRemembered) await db.write(async (tx) => writeSetting(tx.$sql, settingKey, 'no'));
   if (isWatched) loop.start(poll, { delayMs: pollIntervalMs });
 
   return {

@@ -54,7 +54,7 @@ export const openRebuildRecords = async (db: Database) => {
     if (record === (records.get(from) ?? null)) return;
     const key = keyPrefix + from;
     await db.write(async (tx) => {
-      if (record) await writeSetting(tx, key, JSON.stringify(record));
+      if (record) writeSetting(tx.$sql, key, JSON.stringify(record));
       else await tx.setting.deleteMany({ where: { key } });
     });
     if (record) records.set(from, record);

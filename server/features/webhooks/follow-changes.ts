@@ -83,7 +83,7 @@ export const createChangeFollower = async ({
           if (isSubscribedTo(webhook, change.kind, change.clusterId))
             await deliveries.addFor(tx, webhook.id, message);
       }
-      await writeSetting(tx, positionKey, JSON.stringify(next));
+      writeSetting(tx.$sql, positionKey, JSON.stringify(next));
     });
     position = next;
     deliver.wake();

@@ -2,6 +2,7 @@
 // server that is killed at any moment neither loses an alarm nor sends it with another id.
 
 import type { Transaction } from '../../platform/database/database.ts';
+import { writeSetting } from '../../platform/database/metadata.ts';
 import type { StoredEvent } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { uuidv7 } from '../../platform/ids.ts';
@@ -89,10 +90,7 @@ export const createAlarmWatcher = async ({
   let position = Math.min(stored ? Number(stored.value) : reader.head(), reader.head());
   let savedPosition = position;
   const savePosition = (tx: Transaction, seq: number): void =>
-    void tx.$sql.run(
-      'INSERT INTO "Setting" ("key", "value") VALUES (?, ?) ON CONFLICT ("key") DO UPDATE SET "value" = "excluded"."value"',
-      [positionKey, String(seq)],
-    );
+    writeSetting(tx.$sql, positionKey, String(seq));
   // Store the position immediately. Otherwise a server that is killed before its first alarm would restart
   // past that alarm.
   if (!stored) await db.write(async (tx) => savePosition(tx, position));

@@ -1,13 +1,20 @@
 // Stores metadata about the database itself, such as the installation id.
 
 import { uuidv7 } from '../ids.ts';
-import type { Database, Transaction } from './database.ts';
+import type { Database } from './database.ts';
+import type { PreparedWrite } from './prepared-sql.ts';
 
 export const readSetting = async (db: Database, key: string): Promise<string | null> =>
   (await db.read.setting.findUnique({ where: { key } }))?.value ?? null;
 
-export const writeSetting = async (tx: Transaction, key: string, value: string): Promise<void> =>
-  void (await tx.setting.upsert({ where: { key }, create: { key, value }, update: { value } }));
+export const writeSetting = (sql: PreparedWrite, key: string, value: string): void =>
+  sql.run(
+    'INSERT INTO "Setting" ("key", "value") VALUES (?, ?) ON CONFLICT ("key") DO UPDATE SET "value" = excluded."value"',
+    [key, value],
+  );
+
+export const deleteSetting = (sql: PreparedWrite, key: string): void =>
+  sql.run('DELETE FROM "Setting" WHERE "key" = ?', [key]);
 
 /** Returns the id stored under this key, and generates it on the first start. */
 export const getOrCreateId = async (db: Database, key: string): Promise<string> => {
@@ -24,7 +31,7 @@ export const storeActiveServer = (
   facts: { activeUrl: string; publicKey: string },
 ): Promise<void> =>
   db.write(async (tx) => {
-    for (const [key, value] of Object.entries(facts)) await writeSetting(tx, key, value);
+    for (const [key, value] of Object.entries(facts)) writeSetting(tx.$sql, key, value);
   });
 
 /** Returns the public key of the server that was active last, or null if there was none. */

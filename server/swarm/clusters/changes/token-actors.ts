@@ -2,6 +2,7 @@
 import { redactText } from '../../../../shared/redact.ts';
 import { withoutParentId } from '../../../../shared/step-reason.ts';
 import type { Actor } from '../../../audit/actor.ts';
+import { deleteSetting, writeSetting } from '../../../platform/database/metadata.ts';
 import type { PreparedRead, PreparedWrite } from '../../../platform/database/prepared-sql.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
 import { type Cluster, type TokenRole, tokenRoles } from '../cluster.ts';
@@ -45,10 +46,7 @@ export const recordTokenRotations = async (
       new: after.tokens[role],
     });
     const cause = await readCause(sql, operationId);
-    sql.run(
-      'INSERT INTO "Setting" ("key", "value") VALUES (?, ?) ON CONFLICT ("key") DO UPDATE SET "value" = "excluded"."value"',
-      [toSettingKey(id, role), JSON.stringify(cause.actor)],
-    );
+    writeSetting(sql, toSettingKey(id, role), JSON.stringify(cause.actor));
     const rotation: TokenRotation = { role, clusterName, cause, lastEntryId: await readLastEntryId(sql) };
     await emit({
       topic: 'JOIN_TOKEN',
@@ -64,8 +62,7 @@ export const recordTokenRotations = async (
 };
 
 export const forgetTokenRotations = (sql: PreparedWrite, clusterId: string): void => {
-  for (const role of tokenRoles)
-    sql.run('DELETE FROM "Setting" WHERE "key" = ?', [toSettingKey(clusterId, role)]);
+  for (const role of tokenRoles) deleteSetting(sql, toSettingKey(clusterId, role));
 };
 
 /** An operation ends after it has set the token's time, so an earlier record belongs to an earlier operation. */
