@@ -17,6 +17,8 @@ export const capabilities = {
   hostAccessExemptions: 'host-access-exemptions',
   /** UpdateNode takes `rewrite`. Older agents would write nothing. */
   nodeRewrite: 'node-rewrite',
+  /** A reported leave was checked. Older agents can take a shutdown of Engine 20.10 for one. */
+  checkedLeaves: 'checked-leaves',
 } as const;
 
 export const capabilityNames: readonly string[] = Object.values(capabilities);

@@ -8,6 +8,7 @@ import {
   type AgentKey,
   connectFakeAgent,
   createAgentKey,
+  createFakeReport,
   enrolFakeAgent,
   type FakeAgent,
 } from '../support/fake-agent.ts';
@@ -67,29 +68,6 @@ const release = async (key: AgentKey, engine?: string): Promise<any> => {
   return releaseHost;
 };
 
-const reportOf = (engineId: string, swarm: object = {}): Record<string, unknown> => ({
-  agentVersion: '0',
-  hostname: 'by-hand',
-  bootId: 'boot-1',
-  allow: ['InitSwarm'],
-  addresses: [{ interface: 'eth0', address: '10.0.0.1', prefixLength: 24 }],
-  engine: {
-    id: engineId,
-    version: '27.0.0',
-    apiVersion: '1.46',
-    minApiVersion: '1.24',
-    operatingSystem: 'x',
-    kernelVersion: 'x',
-    osType: 'linux',
-    architecture: 'x',
-    cpus: 1,
-    memoryBytes: 1,
-    storageDriver: 'x',
-    labels: [],
-  },
-  swarm: { localState: 'INACTIVE', controlAvailable: false, remoteManagers: [], ...swarm },
-});
-
 describe('the same key on two connections', () => {
   test('with the same engine and boot, the newest connection wins', async () => {
     const key = await enrol();
@@ -118,7 +96,10 @@ describe('the same key on two connections', () => {
     const key = await enrol();
     const original = await connect(key);
     await original.attach({ bootId: 'boot-1' });
-    await original.request('report', reportOf('engine-1', { localState: 'ACTIVE', nodeId: 'node-1' }));
+    await original.request(
+      'report',
+      createFakeReport({ id: 'engine-1' }, { localState: 'ACTIVE', nodeId: 'node-1' }),
+    );
     const reset = 'If it was node-1, also delete /var/lib/docker/swarm';
     await expect(
       enrolFakeAgent(url, createAgentKey(), await server.createEnrolment(), { engineId: 'engine-1' }),
@@ -186,7 +167,7 @@ describe('the same key on two connections', () => {
     await release(key);
     const silent = await connect(key);
     await silent.attach({ engineId: null });
-    await expect(silent.request('report', reportOf('engine-2'))).rejects.toThrow(
+    await expect(silent.request('report', createFakeReport({ id: 'engine-2' }))).rejects.toThrow(
       /HOST_QUARANTINED|closed 4403/,
     );
     expect(await silent.closed).toBe(4403);
@@ -242,7 +223,7 @@ describe('a new hostname or address', () => {
     const agent = await connect(key);
     await agent.attach();
     for (const variant of [{}, ...variants])
-      await agent.request('report', { ...reportOf('engine-1'), ...variant });
+      await agent.request('report', { ...createFakeReport({ id: 'engine-1' }), ...variant });
     const { host } = await server.graphql(`{ host(id: "${key.host}") { renames { old new } } }`);
     return host.renames.map((rename: any) => `${rename.old} → ${rename.new}`).reverse();
   };
@@ -297,7 +278,7 @@ describe('a new engine id on a swarm node', () => {
     key = await enrol();
     original = await connect(key);
     await original.attach();
-    await original.request('report', reportOf('engine-1', member));
+    await original.request('report', createFakeReport({ id: 'engine-1' }, member));
   });
 
   const reconnect = async (): Promise<FakeAgent> => {
@@ -312,7 +293,7 @@ describe('a new engine id on a swarm node', () => {
     ['stays connected', async () => original],
     ['reconnects', reconnect],
   ])('is accepted and recorded if the agent %s', async (_, getAgent) => {
-    await (await getAgent()).request('report', reportOf('engine-2', member));
+    await (await getAgent()).request('report', createFakeReport({ id: 'engine-2' }, member));
     expect(await hostOf(key)).toMatchObject({ status: 'CONNECTED', engine: { id: 'engine-2' } });
     expect(await readRecords('engineChanged')).toMatchObject([
       {
@@ -325,9 +306,9 @@ describe('a new engine id on a swarm node', () => {
 
   test('is accepted only when a locked manager is unlocked', async () => {
     const agent = await reconnect();
-    await agent.request('report', reportOf('engine-2', { localState: 'LOCKED' }));
+    await agent.request('report', createFakeReport({ id: 'engine-2' }, { localState: 'LOCKED' }));
     expect(await readRecords('engineChanged')).toEqual([]);
-    await agent.request('report', reportOf('engine-2', member));
+    await agent.request('report', createFakeReport({ id: 'engine-2' }, member));
     expect(await readRecords('engineChanged')).toHaveLength(1);
   });
 
@@ -336,7 +317,7 @@ describe('a new engine id on a swarm node', () => {
     ['is in no swarm', {}],
   ])('is quarantined if the engine %s', async (_, swarm) => {
     const copy = await reconnect();
-    await expect(copy.request('report', reportOf('engine-2', swarm))).rejects.toThrow(
+    await expect(copy.request('report', createFakeReport({ id: 'engine-2' }, swarm))).rejects.toThrow(
       /HOST_QUARANTINED|4403/,
     );
     expect((await hostOf(key)).quarantine).toMatchObject({ reason: 'ENGINE_CHANGED', engine: 'engine-2' });
@@ -363,7 +344,9 @@ test('an engine that belongs to another host is refused on enrol, attach, report
   await expect((await connect(second)).attach({ engineId: 'engine-1' })).rejects.toThrow('ENGINE_CLAIMED');
   const silent = await connect(second);
   await silent.attach({ engineId: null });
-  await expect(silent.request('report', reportOf('engine-1'))).rejects.toThrow(/ENGINE_CLAIMED|closed 4403/);
+  await expect(silent.request('report', createFakeReport({ id: 'engine-1' }))).rejects.toThrow(
+    /ENGINE_CLAIMED|closed 4403/,
+  );
   expect(await silent.closed).toBe(4403);
   expect(await hostOf(second)).toMatchObject({ quarantine: null, engine: null });
   await (await connect(second)).attach({ engineId: 'engine-3' });
@@ -425,7 +408,7 @@ describe('a revoked agent', () => {
     const key = await enrol();
     const agent = await connect(key);
     await agent.attach();
-    await agent.request('report', reportOf('engine-1'));
+    await agent.request('report', createFakeReport({ id: 'engine-1' }));
     const commands = agent.listen();
     const { initCluster } = await server.graphql(
       `mutation { initCluster(input: { host: "${key.host}", name: "x", advertiseAddr: "10.0.0.1", waitSeconds: 0 }) { id state } }`,

@@ -153,3 +153,30 @@ export const enrolFakeAgent = async (
     agent.socket.terminate();
   }
 };
+
+/** Returns the report of an agent without capabilities, as up to 0.2.0. */
+export const createFakeReport = (
+  engine: { id: string; version?: string },
+  swarm: object = {},
+): Record<string, unknown> => ({
+  agentVersion: '0',
+  hostname: 'by-hand',
+  bootId: 'boot-1',
+  allow: ['InitSwarm'],
+  addresses: [{ interface: 'eth0', address: '10.0.0.1', prefixLength: 24 }],
+  engine: {
+    version: '27.0.0',
+    apiVersion: '1.46',
+    minApiVersion: '1.24',
+    operatingSystem: 'x',
+    kernelVersion: 'x',
+    osType: 'linux',
+    architecture: 'x',
+    cpus: 1,
+    memoryBytes: 1,
+    storageDriver: 'x',
+    labels: [],
+    ...engine,
+  },
+  swarm: { localState: 'INACTIVE', controlAvailable: false, remoteManagers: [], ...swarm },
+});

@@ -5,6 +5,7 @@ import type { Operation } from '../../operations/operation.ts';
 import { readSetting, writeSetting } from '../../platform/database/metadata.ts';
 import { createLoop } from '../../platform/loop.ts';
 import type { GapFindings } from '../clusters/changes/gap-recovery.ts';
+import { createLeaveConfirmer } from '../clusters/changes/unconfirmed-leaves.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getLatest } from './period.ts';
 import { createEventRecovery } from './recover-from-events.ts';
@@ -48,18 +49,29 @@ export const openOutages = async ({
     .list()
     .reduce((latest, { lastSeenAt }) => getLatest(latest, lastSeenAt), new Date(stored ?? 0));
   const gaps = await createGapTracker({ ...deps, store, absences, lastAliveAt, isAwaited });
-  const outages = await createOutageTracker({ ...deps, store, absences, gaps, isAwaited });
+  const leaves = createLeaveConfirmer(deps);
+  const { isProbablyShutdown } = leaves;
+  const outages = await createOutageTracker({
+    ...deps,
+    store,
+    absences,
+    gaps,
+    isAwaited,
+    isProbablyShutdown,
+  });
 
   const eventRecovery = createEventRecovery({ ...deps, store, gaps, absences });
 
   const storeAlive = async (at: Date): Promise<void> => {
-    if (clusters.list().length > 0) await db.write((tx) => writeSetting(tx, lastAliveKey, at.toISOString()));
+    if (clusters.list().length > 0)
+      await db.write(async (tx) => writeSetting(tx.$sql, lastAliveKey, at.toISOString()));
   };
 
   let aliveDueMs = 0;
   let retentionDueMs = 0;
   const run = async (): Promise<void> => {
     gaps.updateAll();
+    await leaves.update();
     await outages.updateAll();
     await store.flush();
     const nowMs = clock.monotonicMs();

@@ -46,6 +46,7 @@ export const createOutageTracker = async ({
   absences,
   gaps,
   isAwaited,
+  isProbablyShutdown,
   openOperations,
   clock,
 }: Pick<ClusterDeps, 'db' | 'clusters' | 'hosts' | 'clock'> & {
@@ -53,6 +54,7 @@ export const createOutageTracker = async ({
   absences: AbsenceTracker;
   gaps: GapTracker;
   isAwaited: (host: Host) => boolean;
+  isProbablyShutdown: (host: Host, nodeId: string) => boolean;
   openOperations: () => readonly Operation[];
 }) => {
   /** Both by node id. */
@@ -83,6 +85,7 @@ export const createOutageTracker = async ({
   /** A copy of a machine that leaves does not take the node with it. */
   const hasLeft = async (nodeId: string, suspect: Suspect): Promise<boolean> => {
     const pastHosts = hosts.listByPastNode(nodeId);
+    if (pastHosts.some((host) => !host.retiredAt && isProbablyShutdown(host, nodeId))) return false;
     if (pastHosts.length > 0)
       return pastHosts.every(
         ({ retiredAt, memberships }) =>

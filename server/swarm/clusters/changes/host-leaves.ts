@@ -4,7 +4,8 @@ import type { Clock } from '../../../../shared/clock.ts';
 import { type Host, type HostMembership, hasLeftNode } from '../../../hosts/host.ts';
 import type { HostUpdateRecorder } from '../../../hosts/registry.ts';
 import { attributeLeave } from './attribution.ts';
-import { insertHistoryEntry, retractExternalLeave } from './history-entry.ts';
+import { insertHistoryEntry, type NewEntry, retractExternalLeave } from './history-entry.ts';
+import { holdLeave, mayMistakeShutdown, settleLeave } from './unconfirmed-leaves.ts';
 
 /** The removal of a node ends its membership, but its engine stays in the swarm until it leaves. */
 const findLeftMembership = (before: Host, { report }: Host): HostMembership | undefined => {
@@ -14,28 +15,33 @@ const findLeftMembership = (before: Host, { report }: Host): HostMembership | un
   return wasMember && hasLeftNode(report.swarm, newest.nodeId) ? newest : undefined;
 };
 
-/** An agent up to 0.3.0 can report that Engine 20.10 is in no swarm while it shuts down. It then returns as the same node. */
-const findReturnedNodeId = (before: Host, { report }: Host): string | undefined => {
-  const [newest] = before.memberships;
-  if (!newest?.leftAt || !report?.engine?.version.startsWith('20.')) return undefined;
-  const hasReturned =
-    report.swarm?.nodeId === newest.nodeId && before.report?.swarm?.nodeId !== newest.nodeId;
-  return hasReturned ? newest.nodeId : undefined;
+/** Returns the node that a host reports for the first time since its last one ended. It can be the same one. */
+const findNextNodeId = (before: Host, { report }: Host): string | undefined => {
+  const nodeId = report?.swarm?.nodeId;
+  return nodeId && before.memberships[0]?.leftAt && nodeId !== before.report?.swarm?.nodeId
+    ? nodeId
+    : undefined;
 };
 
 export const createLeaveRecorder =
   (clock: Clock): HostUpdateRecorder =>
   async (sql, before, after) => {
-    const returnedNodeId = findReturnedNodeId(before, after);
-    if (returnedNodeId) retractExternalLeave(sql, returnedNodeId, after.id);
+    const nextNodeId = findNextNodeId(before, after);
+    if (nextNodeId) {
+      await settleLeave(sql, after.id, nextNodeId);
+      // A shutdown can outlast the time for which a leave is held.
+      if (after.report?.engine?.version.startsWith('20.')) retractExternalLeave(sql, nextNodeId, after.id);
+    }
     const membership = findLeftMembership(before, after);
     if (!membership) return;
     const { nodeId, clusterId } = membership;
-    insertHistoryEntry(sql, {
+    const entry: NewEntry = {
       ...(await attributeLeave(sql, membership, before, clock.now())),
       ...{ nodeId, clusterId, hostId: after.id, machineName: after.name },
       change: 'LEFT',
       version: 0,
       at: clock.now(),
-    });
+    };
+    if (entry.cause.operationId === null && mayMistakeShutdown(after)) holdLeave(sql, after.id, entry);
+    else insertHistoryEntry(sql, entry);
   };
