@@ -12,8 +12,9 @@ export type Denial = {
   action: string;
   actor: Actor;
   failure: Failure;
-  /** What the request named. A record that combines several denials has none. */
+  /** What the request named. A record that combines several denials has only those that have an id. */
   targets?: readonly AuditTarget[];
+  clusterId?: string | null;
   requestId?: string | null;
   sourceAddress: string | null;
 };
@@ -31,7 +32,11 @@ type DenialGroup = {
   counted: number;
   from: Date;
   to: Date;
+  /** The targets of the counted denials, by id. */
+  targets: Map<string, AuditTarget>;
 };
+
+const maxCombinedTargets = 20;
 
 /**
  * The first three denials of an authenticated caller are recorded individually for each action. Of other
@@ -39,8 +44,13 @@ type DenialGroup = {
  */
 const getIndividualLimit = ({ failure }: Denial): number => (failure.code === 'FORBIDDEN' ? 3 : 1);
 
+const addTargets = (group: DenialGroup, targets: readonly AuditTarget[]): void => {
+  for (const target of targets)
+    if (target.id !== null && group.targets.size < maxCombinedTargets) group.targets.set(target.id, target);
+};
+
 /**
- * Denials with the same source, code, actor and action form a group. The first ones of a group are written at
+ * Denials with the same source, code, actor, action and cluster form a group. The first ones of a group are written at
  * once, and the rest of each interval becomes one record with `input { count from to }`. A group ends after
  * an interval without denials.
  *
@@ -64,12 +74,12 @@ export const createDenials = ({
   const groups = new Map<string, DenialGroup>();
 
   const getGroup = (denial: Denial): DenialGroup => {
-    const { failure, actor, action, sourceAddress } = denial;
-    const key = JSON.stringify([sourceKey(sourceAddress), failure.code, actor.id, action]);
+    const { failure, actor, action, sourceAddress, clusterId } = denial;
+    const key = JSON.stringify([sourceKey(sourceAddress), failure.code, actor.id, action, clusterId]);
     const found = groups.get(key);
     if (found) return found;
     const now = clock.now();
-    const initial = { written: 0, counted: 0, from: now, to: now };
+    const initial = { written: 0, counted: 0, from: now, to: now, targets: new Map<string, AuditTarget>() };
     if (groups.size < maxGroups) {
       const group = { ...initial, denial };
       groups.set(key, group);
@@ -81,6 +91,7 @@ export const createDenials = ({
       denial: {
         ...denial,
         targets: [],
+        clusterId: null,
         action: 'various',
         actor: anonymousActor,
         requestId: null,
@@ -108,15 +119,16 @@ export const createDenials = ({
         groups.delete(key);
         continue;
       }
+      const targets = [...group.targets.values()];
       group.counted = 0;
-      await write({ ...denial, targets: [], requestId: null }, { count, from, to }).catch(
-        (error: unknown) => {
-          if (group.counted === 0) group.to = to;
-          group.counted += count;
-          group.from = from;
-          log.warn({ err: error, count }, 'denials were counted and could not be recorded yet');
-        },
-      );
+      group.targets.clear();
+      await write({ ...denial, targets, requestId: null }, { count, from, to }).catch((error: unknown) => {
+        if (group.counted === 0) group.to = to;
+        group.counted += count;
+        group.from = from;
+        addTargets(group, targets);
+        log.warn({ err: error, count }, 'denials were counted and could not be recorded yet');
+      });
     }
   };
   const loop = createLoop({
@@ -127,7 +139,8 @@ export const createDenials = ({
   });
   loop.start(writeSummaries, { delayMs: intervalMs });
 
-  const count = (group: DenialGroup): void => {
+  const count = (group: DenialGroup, { targets = [] }: Denial): void => {
+    addTargets(group, targets);
     const now = clock.now();
     if (group.counted === 0) group.from = now;
     group.to = now;
@@ -139,11 +152,11 @@ export const createDenials = ({
     if (group.written < getIndividualLimit(group.denial)) {
       group.written += 1;
       return write(denial, { count: 1 }).catch((error: unknown) => {
-        count(group);
+        count(group, denial);
         throw error;
       });
     }
-    count(group);
+    count(group, denial);
   };
 
   return {

@@ -21,7 +21,7 @@ import { createMergeObservedChanges, type FindObservedChanges } from './observed
 import type { Cancellation, Operation } from './operation.ts';
 import { findClusterRefusal, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { createOperationRunner, type OperationRunner, type RunOptions } from './operation-runner.ts';
-import { type FindTargetName, toDeniedTargets, toRefusedTargets } from './refused-targets.ts';
+import { type FindTarget, findDeniedTargets, findRefusedTargets } from './refused-targets.ts';
 import { createOperationStore } from './store.ts';
 import { validateOperation } from './validation.ts';
 
@@ -52,7 +52,7 @@ export const createOperations = ({
   onEnd = () => undefined,
   getLimits = () => null,
   findObservedChanges = async () => [],
-  findTargetName = async () => undefined,
+  findTarget = async () => undefined,
   inputHashKey = null,
   rehashInput = (hash) => hash,
   waitForAgents = async () => undefined,
@@ -71,7 +71,7 @@ export const createOperations = ({
   /** Returns the check for a requester's limits other than clusters, or null if there are none. */
   getLimits?: (requester: Requester, action: AnyAction) => CheckLimits | null;
   findObservedChanges?: FindObservedChanges;
-  findTargetName?: FindTargetName;
+  findTarget?: FindTarget;
   /**
    * The HMAC key for input hashes, stored outside the database. Without a key, a short password in an input
    * could be guessed from its hash.
@@ -216,7 +216,9 @@ export const createOperations = ({
       if (!(error instanceof Failure)) throw error;
       if (error.code === 'BAD_USER_INPUT') throw error;
       const named = action.namedTargets?.(actionInput) ?? [];
-      operation.targets = await toRefusedTargets(findTargetName, actor, named);
+      const { targets, clusterId } = await findRefusedTargets(findTarget, actor, actionInput, named);
+      operation.targets = targets.map((target) => ({ ...target, state: 'PENDING', failure: null }));
+      operation.clusterId ??= clusterId;
       Object.assign(
         operation,
         toRefusedFields(
@@ -282,8 +284,8 @@ export const createOperations = ({
         { mutation: name },
         action.permission,
       );
-      const targets = await toDeniedTargets(findTargetName, requester.actor, action, input);
-      await denials.denied({ ...requester, action: name, targets, failure });
+      const named = await findDeniedTargets(findTarget, requester.actor, action, input);
+      await denials.denied({ ...requester, ...named, action: name, failure });
       throw failure;
     }
     const { common, actionInput, rawInput } = parseInput(input, action.input);

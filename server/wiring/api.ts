@@ -15,7 +15,7 @@ import type { Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
 import { listClustersInScope } from '../swarm/clusters/find.ts';
 import { createFindMachines } from '../swarm/membership/machine-history.ts';
-import { listNodeIdsByHostname } from '../swarm/nodes/reference.ts';
+import { listNodeIdsByName } from '../swarm/nodes/reference.ts';
 import type { Swarm } from '../swarm/open.ts';
 import type { Agents } from './agents.ts';
 import type { AuditArchive, AuditLog } from './audit.ts';
@@ -80,12 +80,7 @@ export const wireApi = ({
       db,
       backfill,
       actionNames: listActionNames(),
-      findNodes: (name, scope) => {
-        const visible = listClustersInScope(clusters, scope);
-        const hostNodeId = hosts.findByName(name)?.membership?.nodeId ?? '';
-        const ofHost = visible.some(({ nodes }) => nodes.has(hostNodeId)) ? [hostNodeId] : [];
-        return [...listNodeIdsByHostname(hosts, visible, name), ...ofHost];
-      },
+      findNodes: (name, scope) => listNodeIdsByName(hosts, listClustersInScope(clusters, scope), name),
       findMachines: createFindMachines({ sql: db.sql, hosts, clusters }),
       isCurrentNode: (id) => clusters.list().some(({ nodes }) => nodes.has(id)),
     }),

@@ -9,7 +9,7 @@ import { getHostClusterId } from '../hosts/host.ts';
 import type { Hosts } from '../hosts/registry.ts';
 import { createOperations, type Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
-import { createFindTargetName } from '../swarm/find-target-name.ts';
+import { createFindTarget } from '../swarm/find-target.ts';
 import { readOverlayMtu } from '../swarm/networks/mtu.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../swarm/networks/network.ts';
 import { createFindNodeChanges } from '../swarm/nodes/observed-changes.ts';
@@ -155,7 +155,7 @@ export const wireOperations = ({
     onRecorded: features.onAuditWrite,
     waitForAgents: swarm.waitForAgents,
     findObservedChanges: createFindNodeChanges(db.sql),
-    findTargetName: createFindTargetName({ db, clusters, hosts, principals }),
+    findTarget: createFindTarget({ db, clusters, hosts, principals }),
     onEnd: telemetry.onOperationEnd,
     trace: telemetry.operationTrace,
     clock,

@@ -3,6 +3,7 @@
 
 import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import type { Requester } from '../../audit/actor.ts';
+import type { Hosts } from '../../hosts/registry.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { remedies } from '../../platform/remedies.ts';
@@ -55,6 +56,17 @@ export const listNodeIdsByHostname = (
   const exact = all.filter(({ node }) => node.hostname === name);
   const found = exact.length > 0 ? exact : all.filter(({ node }) => isSameMachine(node.hostname, name));
   return dropEarlierNodes(hosts, found).map(({ node }) => node.id);
+};
+
+/** Returns the nodes with this hostname, and the node of the host with this name. An id can occur twice. */
+export const listNodeIdsByName = (
+  hosts: HostLookup & Pick<Hosts, 'findByName'>,
+  clusters: readonly Cluster[],
+  name: string,
+): string[] => {
+  const hostNodeId = hosts.findByName(name)?.membership?.nodeId ?? '';
+  const ofHost = clusters.some(({ nodes }) => nodes.has(hostNodeId)) ? [hostNodeId] : [];
+  return [...listNodeIdsByHostname(hosts, clusters, name), ...ofHost];
 };
 
 export type FindNodes = ReturnType<typeof createFindNodes>;

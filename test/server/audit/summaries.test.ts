@@ -6,6 +6,7 @@ import { type CliRunner, createAdminCli } from '../../support/skep.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { readSummaries } from '../../support/summaries.ts';
 import { type System, startSystem } from '../../support/system.ts';
+import { until } from '../../support/until.ts';
 
 let system: System;
 let perform: Perform;
@@ -107,6 +108,23 @@ it('lists a denied drain with its node, and uses each --action', async () => {
     const actions = JSON.parse(result.out).map(({ action }: { action: string }) => action);
     expect([new Set(actions), result.err]).toEqual([new Set(['initCluster', 'joinHosts']), '']);
   }
+});
+
+it('finds a denied or refused drain by its node, also of a caller that cannot see nodes', async () => {
+  const grants = [{ role: 'OPERATOR', stacks: ['shop'] }];
+  const outsider = createPerform(system.server.url, await createKey({ name: 'outsider', grants }));
+  for (const node of [worker, worker, worker, manager])
+    expect(await outsider.error('drainNodes', { nodes: [node] })).toMatchObject({ code: 'FORBIDDEN' });
+  expect(await perform('drainNodes', { nodes: [worker, 'nosuch'] })).toMatchObject({ state: 'REFUSED' });
+  const { out } = await skep(`audit --summary --cluster test --node ${worker}`);
+  expect(out).toContain(`looker tried to drain ${worker} [DENIED FORBIDDEN]`);
+  expect(out).toContain(`outsider tried to drain ${worker} [DENIED FORBIDDEN]`);
+  expect(out).toContain(`first admin tried to drain ${worker} and nosuch [REFUSED NOT_FOUND]`);
+  // From the fourth on, denials are only counted, and recorded together.
+  await until(
+    async () => (await readSummaries(system.graphql, { machine: manager, phase: ['DENIED'] })).length === 1,
+    'the fourth denial is recorded',
+  );
 });
 
 it('filters by an outcome in any letter case, and refuses an unknown one', async () => {
