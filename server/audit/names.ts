@@ -67,3 +67,12 @@ export const findByName = async (
     [name.toLowerCase(), ...(scope ?? [])],
   );
 };
+
+/** Returns the name that an object has in the last record about it, so it also finds one that is gone. */
+export const readRecordedName = async (sql: PreparedRead, id: string): Promise<string | undefined> => {
+  const [record] = await sql.all<{ targetsJson: string }>(
+    'SELECT "targetsJson" FROM "AuditRecord" WHERE "seq" = (SELECT MAX("seq") FROM "AuditTarget" WHERE "targetId" = ?)',
+    [id],
+  );
+  return (JSON.parse(record?.targetsJson ?? '[]') as Target[]).find((target) => target.id === id)?.name;
+};

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { defineAction, type Run } from '../operations/action.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import type { Target } from '../operations/operation.ts';
+import { markUnchanged } from '../operations/unchanged.ts';
 import { waitFor } from '../operations/wait.ts';
 import { Failure } from '../platform/failure.ts';
 import { findHost, type GetClusterScope, isHostInScope } from './actions.ts';
@@ -30,13 +31,14 @@ const notAllowed = (subject: string): Failure =>
 
 /**
  * Repeats the command until the new program responds to it.
+ * @returns false if the agent had this program already.
  * @throws Failure HOST_OFFLINE, or the agent's failure.
  */
 const updateAgent = async (
   { commands, agentProgram }: UpdateAgentsDeps,
   run: Run,
   host: Host,
-): Promise<void> => {
+): Promise<boolean> => {
   let wasReplaced = false;
   const isBack = await waitFor(
     run,
@@ -60,6 +62,7 @@ const updateAgent = async (
       `the agent of ${host.name} did not come back after its update`,
       'look at its log on the host (journalctl --unit skep-agent), or paste the line of skep host add there',
     );
+  return wasReplaced;
 };
 
 export const updateAgentsMutation = defineMutation(
@@ -103,7 +106,7 @@ export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
         }
         await run.runTarget(target, async ({ id }: Target) => {
           const host = id === null ? null : deps.hosts.find(id);
-          if (host) await updateAgent(deps, run, host);
+          if (host && !(await updateAgent(deps, run, host))) markUnchanged(run, target);
         });
       }
     },

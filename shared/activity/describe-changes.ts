@@ -71,7 +71,7 @@ const describeLabelChanges = (fieldChanges: readonly FieldChange[]): string[] =>
       ...groupTargetsByText(
         labels.filter((change) => !isNullish(change.old) && !isNullish(change.new)),
         ({ field, old, new: newValue }) =>
-          `changed the label ${field.slice('labels.'.length)} from ${String(old)} to ${String(newValue)} on `,
+          `changed the label ${field.slice('labels.'.length)} from ${String(old) || '""'} to ${String(newValue) || '""'} on `,
       ),
     ].map(([text, targets]) => text + formatTargetNames(targets)),
   ];
@@ -103,17 +103,24 @@ export const mergeDrainSteps = (changes: CompletedAction['changes']): CompletedA
   return merged;
 };
 
+const listPhrases = (fieldChanges: readonly FieldChange[]): string[] => [
+  ...[...groupTargetsByText(fieldChanges, describeValueChange)].map(([text, owners]) =>
+    text.replace('{}', () => formatTargetNames(owners)),
+  ),
+  ...describeLabelChanges(fieldChanges),
+];
+
+/** Describes one change of a node's role, availability or labels. */
+export const describeNodeChange = (name: string, change: Change): string =>
+  listPhrases([{ ...change, field: change.path, target: { kind: 'NODE', id: '', name } }])[0] ??
+  `changed ${name}`;
+
 /** Describes an action that succeeded by what it changed. More than two different changes become values. */
 export const describeChanges = (recorded: CompletedAction, verbosity: Verbosity): Description => {
   const completed = { ...recorded, changes: mergeDrainSteps(recorded.changes) };
   const { changes } = completed;
   const fieldChanges = toFieldChanges(completed);
-  const phrases = [
-    ...[...groupTargetsByText(fieldChanges, describeValueChange)].map(([text, owners]) =>
-      text.replace('{}', () => formatTargetNames(owners)),
-    ),
-    ...describeLabelChanges(fieldChanges),
-  ];
+  const phrases = listPhrases(fieldChanges);
   if (phrases.length === 0 || phrases.length > 2)
     return { text: describeRequest(completed, 'done'), values: summarizeValues(completed, verbosity) };
   // `drained w-1` does not state the availability before.

@@ -23,14 +23,16 @@ export const setAvailability: Phrase = (request) =>
     request,
   );
 
+/** Returns text such as `drained worker`. */
+export const formatMember = ({ role, availability }: { role?: unknown; availability?: unknown }): string =>
+  `${availability === 'DRAIN' ? 'drained ' : availability === 'PAUSE' ? 'paused ' : ''}${role === 'MANAGER' ? 'manager' : 'worker'}`;
+
 export const join: Phrase = (request) => {
-  const { role, availability } = request.input ?? {};
-  const state = availability === 'DRAIN' ? 'drained ' : availability === 'PAUSE' ? 'paused ' : '';
-  const noun = role === 'MANAGER' ? 'manager' : 'worker';
   const joined = fillTargets('join {host} to the swarm', request);
   // The input of a denial has only its count.
   if (!request.input || 'count' in request.input) return joined;
-  return `${joined} as ${request.targets.length > 1 ? `${state}${noun}s` : `a ${state}${noun}`}`;
+  const member = formatMember(request.input);
+  return `${joined} as ${request.targets.length > 1 ? `${member}s` : `a ${member}`}`;
 };
 
 export const withForce =

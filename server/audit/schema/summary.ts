@@ -11,6 +11,7 @@ import { usesInput } from '../../../shared/activity/verbs.ts';
 import { isObject } from '../../../shared/json.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
+import { readRecordedName } from '../names.ts';
 import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
 import { AuditRecordRef } from './record.ts';
 import { seesAllRecords } from './visible-records.ts';
@@ -30,8 +31,11 @@ const getVisibleInput = (context: Context, intent: Intent | undefined): Request[
   return isObject(input) ? input : undefined;
 };
 
-const getClusterName = ({ clusters }: Context, clusterId: string | null): string | undefined =>
-  clusterId === null ? undefined : clusters.find(clusterId)?.name;
+const findClusterName = async (
+  { db, clusters }: Context,
+  clusterId: string | null,
+): Promise<string | undefined> =>
+  clusterId === null ? undefined : (clusters.find(clusterId)?.name ?? readRecordedName(db.sql, clusterId));
 
 /** The console asks for logs by id, and their record has only what was asked for. */
 const withServiceName = ({ state }: Context, clusterId: string | null, target: Target): Target => {
@@ -55,7 +59,7 @@ const findRelated = async (
     action: intent.action,
     targets: JSON.parse(intent.targetsJson),
     input: usesInput(intent.action) ? getVisibleInput(context, intent) : undefined,
-    clusterName: getClusterName(context, clusterId),
+    clusterName: await findClusterName(context, clusterId),
   };
 };
 
@@ -72,9 +76,10 @@ export const completeRecord = async (
   const intent =
     needsIntent && !record.input && operationId !== null ? await readIntent(context, operationId) : undefined;
   const input = record.input ?? getVisibleInput(context, intent);
-  // A request that was confirmed with the cluster's name keeps that name after a rename or `forgetCluster`.
+  // A request that was confirmed with the cluster's name keeps that name after a rename.
   const confirmed = typeof input?.confirm === 'string' ? input.confirm : undefined;
-  const current = getClusterName(context, clusterId);
+  const current = await findClusterName(context, clusterId);
+  // A refused request may have been confirmed with a wrong name.
   const clusterName = record.outcome === 'SUCCEEDED' ? (confirmed ?? current) : (current ?? confirmed);
   const request = { ...record, input, clusterName };
   return { ...request, related: await findRelated(context, clusterId, request) };

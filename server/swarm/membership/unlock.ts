@@ -8,6 +8,7 @@ import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
+import { markUnchanged } from '../../operations/unchanged.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, interrupted, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
@@ -156,7 +157,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
           const member = members.find(({ hostId }) => hostId === target.id);
           if (!member) return;
           const { hostId, nodeId } = member;
-          if (!run.resumed && !isLocked(hosts.find(hostId))) return;
+          if (!run.resumed && !isLocked(hosts.find(hostId))) return markUnchanged(run, target);
           await run.step('unlock', hostId, async () => {
             const unlockKey = await getKey();
             if (unlockKey === null) {

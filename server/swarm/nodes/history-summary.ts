@@ -1,24 +1,20 @@
 // Describes an entry of the nodes' history in the past tense, without its actor.
+
+import { describeNodeChange, formatLabel } from '../../../shared/activity/describe-changes.ts';
 import { formatOldNode } from '../../../shared/activity/phrase.ts';
+import { formatMember } from '../../../shared/activity/special-phrases.ts';
+import { describeAction } from '../../../shared/activity/verbs.ts';
+import type { Change } from '../../platform/events/event.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { EntryDetails, HistoryField } from '../clusters/changes/history-entry.ts';
 
 type DescribedEntry = {
   field: HistoryField;
   machineName: string;
-  labelKey: string | null;
-  old: string | null;
-  new: string | null;
+  change: Change;
   action: string | null;
   details: EntryDetails;
 };
-
-const availabilityVerbs: Readonly<Record<string, string>> = {
-  ACTIVE: 'activated',
-  PAUSE: 'paused',
-  DRAIN: 'drained',
-};
-const availabilityAdjectives: Readonly<Record<string, string>> = { PAUSE: 'paused ', DRAIN: 'drained ' };
 
 /** Names the larger change that an entry is a part of, by the action of its operation or of that one's parent. */
 const occasions: Readonly<Record<string, string>> = {
@@ -35,30 +31,21 @@ const cancelledNouns: Readonly<Record<string, string>> = {
   decommissionNodes: 'decommission',
 };
 
-const formatLabel = (key: string | null, value: string | null): string =>
-  value ? `${key}=${value}` : `${key}`;
-
 const describeJoin = ({ machineName, action, details }: DescribedEntry): string => {
-  const { role, availability = 'ACTIVE', labels = {}, isDiscovered } = details;
+  const { role, labels = {}, isDiscovered } = details;
   if (action === 'recoverCluster') return `recovered the swarm with ${machineName} as its only manager`;
   if (action === 'initCluster') return `created the swarm with ${machineName} as its first manager`;
-  const joined = `joined ${machineName} to the swarm`;
+  const joined = describeAction('joinHosts', [{ kind: 'HOST', id: '', name: machineName }], 'done');
   if (!role) return joined;
   const pairs = Object.entries(labels).map(([key, value]) => formatLabel(key, value));
   const labelNoun = pairs.length === 1 ? 'label' : 'labels';
   const withLabels = pairs.length === 0 ? '' : ` with the ${labelNoun} ${formatNames(pairs, 3)}`;
-  const member = `a ${availabilityAdjectives[availability] ?? ''}${role.toLowerCase()}${withLabels}`;
+  const member = `a ${formatMember(details)}${withLabels}`;
   return isDiscovered ? `${joined}; Skep first saw it as ${member}` : `${joined} as ${member}`;
 };
 
-const describeLabel = ({ machineName, labelKey, old, new: value }: DescribedEntry): string => {
-  if (value === null) return `removed the label ${formatLabel(labelKey, old)} from ${machineName}`;
-  if (old === null) return `added the label ${formatLabel(labelKey, value)} to ${machineName}`;
-  return `changed the label ${labelKey} of ${machineName} from ${old || '""'} to ${value || '""'}`;
-};
-
 const describeChange = (entry: DescribedEntry): string => {
-  const { field, machineName, new: value, details } = entry;
+  const { field, machineName, change, details } = entry;
   const force = details.isForced ? ' by force' : '';
   switch (field) {
     case 'JOINED':
@@ -67,12 +54,8 @@ const describeChange = (entry: DescribedEntry): string => {
       return `made ${machineName} leave the swarm${force}`;
     case 'REMOVED':
       return `removed ${machineName} from the node list${force}`;
-    case 'ROLE':
-      return value === 'MANAGER' ? `promoted ${machineName} to manager` : `demoted ${machineName} to worker`;
-    case 'AVAILABILITY':
-      return `${availabilityVerbs[value ?? ''] ?? 'changed the availability of'} ${machineName}`;
-    case 'LABELS':
-      return describeLabel(entry);
+    default:
+      return describeNodeChange(machineName, change);
   }
 };
 

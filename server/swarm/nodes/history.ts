@@ -3,7 +3,7 @@
 import { redact, redactText } from '../../../shared/redact.ts';
 import { parseParentId, withoutParentId } from '../../../shared/step-reason.ts';
 import type { AuditBackfill } from '../../audit/backfill.ts';
-import type { AuditTarget } from '../../audit/record.ts';
+import { readRecordedName } from '../../audit/names.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { Change } from '../../platform/events/event.ts';
@@ -66,7 +66,7 @@ const toEntry = (row: HistoryRow, machine: Machine, parent: Parent | null): Hist
     kind: field === 'LABELS' ? 'LABEL' : field,
     actor: JSON.parse(row.actorJson),
     parentOperationId: parent?.id ?? null,
-    summary: summarizeHistoryEntry({ ...described, field }, parent?.action ?? null),
+    summary: summarizeHistoryEntry({ ...described, field, change }, parent?.action ?? null),
   };
 };
 
@@ -81,15 +81,6 @@ export const createNodeHistory = ({
   clusters: Clusters;
   backfills: readonly AuditBackfill[];
 }) => {
-  const readRecordedName = async (id: string): Promise<string | undefined> => {
-    const [record] = await sql.all<{ targetsJson: string }>(
-      'SELECT "targetsJson" FROM "AuditRecord" WHERE "seq" = (SELECT MAX("seq") FROM "AuditTarget" WHERE "targetId" = ?)',
-      [id],
-    );
-    return (JSON.parse(record?.targetsJson ?? '[]') as AuditTarget[]).find((target) => target.id === id)
-      ?.name;
-  };
-
   /** An agent can report its node after the join, and entries of earlier versions have neither host nor name. */
   const identifyNode = async (nodeId: string): Promise<Machine> => {
     const node = clusters.findByNode(nodeId)?.nodes.get(nodeId);
@@ -102,8 +93,8 @@ export const createNodeHistory = ({
       [nodeId],
     );
     const hostId = membership?.hostId ?? null;
-    const name = membership?.hostname ?? (await readRecordedName(nodeId));
-    return { hostId, machineName: name || (hostId && (await readRecordedName(hostId))) || nodeId };
+    const name = membership?.hostname ?? (await readRecordedName(sql, nodeId));
+    return { hostId, machineName: name || (hostId && (await readRecordedName(sql, hostId))) || nodeId };
   };
 
   /**

@@ -5,14 +5,22 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { signIn } from '../../support/console-session.ts';
 import { callDocker } from '../../support/docker.ts';
+import {
+  connectFakeAgent,
+  createAgentKey,
+  createFakeReport,
+  enrolFakeAgent,
+} from '../../support/fake-agent.ts';
+import { completeCommand } from '../../support/fake-swarm.ts';
 import { type GitServer, startGitServer } from '../../support/git/http-server.ts';
 import { waitForOperation } from '../../support/operations.ts';
 import { createPerform, type PerformResult } from '../../support/perform.ts';
-import { gracefulCommand } from '../../support/services.ts';
+import { createService, gracefulCommand } from '../../support/services.ts';
 import { findUnreadableSummaries, readSummaries } from '../../support/summaries.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { type Receiver, startReceiver } from '../features/webhooks/receiver.ts';
+import { waitForClusterState } from '../swarm/membership/recovery-steps.ts';
 
 const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
 const mutations = schema.getMutationType()?.getFields() ?? {};
@@ -117,7 +125,7 @@ it('changes the settings and secrets of the swarm, also with docker', async () =
   await run('updateCluster', { taskHistoryLimit: 7, autolock: true });
   await run('revealUnlockKey');
   await run('rotateUnlockKey');
-  await start('unlockHosts', { hosts: [hostId(2)] });
+  await run('unlockHosts', { hosts: [hostId(2)] });
   await run('updateCluster', { autolock: false });
   await run('rotateCA');
   const { host } = at(system.members, 0);
@@ -153,7 +161,6 @@ it('changes services and stacks', async () => {
   await run('rotateSecret', { secret: 'key', name: 'key2', value: 'b', removeOld: false });
   await run('rotateConfig', { config: 'site', name: 'site2', value: 'b', removeOld: false });
   await run('rebalanceCluster', { services: ['web'] });
-  await run('acceptDataMove', { service: 'web' }, 'REFUSED');
   await run('removeService', { service: 'web' });
   await run('removeSecret', { secret: 'key' });
   await run('removeConfig', { config: 'site' });
@@ -223,18 +230,51 @@ it('changes access and notifications', async () => {
   await run('revokeEnrolment', { id: enrolment.id });
 });
 
+it('updates an agent, and releases its host from quarantine', async () => {
+  const { agentUrl } = system.server;
+  const { secret } = (await system.graphql('mutation { createEnrolment(input: {}) { secret } }'))
+    .createEnrolment;
+  const key = await enrolFakeAgent(agentUrl, createAgentKey(), secret);
+  const agent = await connectFakeAgent(agentUrl, key);
+  await agent.attach();
+  await agent.request('report', { ...createFakeReport({ id: 'engine-1' }), allow: ['UpdateAgent'] });
+  const commands = agent.listen();
+  for (const responses of [[false, true], [true]]) {
+    const updated = run('updateAgents', { hosts: [key.host] });
+    for (const isCurrent of responses) {
+      const { id } = await until(() => commands.shift(), 'the agent is asked to update');
+      await completeCommand(agent, id, { isCurrent });
+    }
+    await updated;
+  }
+  const copy = await connectFakeAgent(agentUrl, key);
+  await expect(copy.attach({ engineId: 'engine-2' })).rejects.toThrow('HOST_QUARANTINED');
+  copy.socket.terminate();
+  await run('releaseHost', { id: key.host });
+});
+
 it('takes machines out, and rebuilds the cluster', async () => {
-  await start('updateAgents', { hosts: [hostId(5)] });
-  await start('releaseHost', { id: hostId(5) });
-  await run('recoverCluster', { host: hostId(1), confirm: 'prod' }, 'REFUSED');
   await run('leaveSwarm', { hosts: [hostId(5)] });
   await waitForNode('n5', 'state', 'DOWN');
   await run('removeNodes', { nodes: ['n5'], force: true });
   await run('renameHost', { id: hostId(5), name: 'spare' });
   const [old, spare] = [at(system.members, 3), hostId(5)];
+  // Simulated tasks create no volumes.
+  at(system.machines.world?.engines() ?? [], 3).disk.volumes.set('data', { bytes: 1_000 });
+  await createService(at(system.members, 0).host, {
+    name: 'db',
+    container: { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] },
+    template: { Placement: { Constraints: ['node.hostname==n4'] } },
+  });
+  await until(async () => {
+    const { service } = await system.graphql('{ service(id: "db") { data { source } } }');
+    return service?.data.length > 0;
+  }, 'Skep knows the data of db');
   const replacement = await system.enrol(await system.replaceMachine(old));
   await waitForNode('n4', 'state', 'DOWN');
   await run('replaceHost', { hostId: old.hostId, replacementId: replacement.hostId });
+  await run('acceptDataMove', { service: 'db' });
+  await run('removeService', { service: 'db' });
   await run('decommissionNodes', { nodes: ['n4'], forget: true });
   await run('dissolveCluster', { confirm: 'prod' });
   const into = (await run('initCluster', { host: spare, name: 'next' })).clusterId.id;
@@ -242,12 +282,24 @@ it('takes machines out, and rebuilds the cluster', async () => {
   await run('forgetCluster');
   await run('revokeHost', { id: hostId(3) });
   await run('forgetHost', { id: hostId(3) });
+  cluster = into;
+});
+
+it('recovers the cluster', async () => {
+  // The rebuild has made them managers again.
+  for (const { agent, host } of system.members.slice(0, 3)) {
+    await agent.stop();
+    await host.kill9();
+  }
+  await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST');
+  await run('recoverCluster', { host: 'spare', confirm: 'prod' });
 });
 
 it('has a readable sentence for every record and every mutation', async () => {
-  await start('sealAudit', { before: new Date(0).toISOString() });
   for (const id of operationIds) await waitForOperation(system.graphql, id);
   const records = await readSummaries(system.graphql);
+  const seal = await run('sealAudit', { before: system.now().toISOString() });
+  records.push(...(await readSummaries(system.graphql, { operation: seal.id })));
   expect.soft(findUnreadableSummaries(records)).toEqual([]);
   const outcomes = records.filter(
     ({ phase, operationId }) => phase === 'OUTCOME' && operationIds.includes(operationId ?? ''),
@@ -255,6 +307,9 @@ it('has a readable sentence for every record and every mutation', async () => {
   expect.soft(new Set(outcomes.map(({ action }) => action))).toEqual(new Set(Object.keys(mutations)));
   const lines = operationIds.flatMap((id) => outcomes.filter(({ operationId }) => operationId === id));
   await expect(
-    lines.map(({ action, summary }) => `${action.padEnd(26)}${summary}\n`).join(''),
+    lines
+      .map(({ action, summary }) => `${action.padEnd(26)}${summary}\n`)
+      .join('')
+      .replace(/(?<=records up to )\d+/, 'N'),
   ).toMatchFileSnapshot('every-summary.txt');
 });

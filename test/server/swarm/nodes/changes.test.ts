@@ -4,9 +4,11 @@ import { postGraphQL } from '../../../../lab/client.ts';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
+import { readHistoryLines } from '../../../support/node-history.ts';
 import { startOperation, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createAdminCli } from '../../../support/skep.ts';
+import { readSummaries } from '../../../support/summaries.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -34,10 +36,9 @@ describe(`who changed a node (${enginesLabel})`, () => {
   };
   /** Returns the oldest first. */
   const readLines = async (filter: object): Promise<string[]> =>
-    (await readHistory(filter))
-      .map(({ actor, summary, reason }) => `${actor.name} ${summary}${reason ? `: ${reason}` : ''}`)
-      .map((line) => line.replaceAll(node, 'n2').replaceAll(at(system.members, 0).host.hostname, 'n1'))
-      .toReversed();
+    (await readHistoryLines(system.graphql, filter)).map((line) =>
+      line.replaceAll(node, 'n2').replaceAll(at(system.members, 0).host.hostname, 'n1'),
+    );
   const waitForEntry = (kind: string, count: number) =>
     until(
       async () => (await readHistory({ machines: [node], kinds: [kind] })).length === count,
@@ -308,6 +309,9 @@ describe(`who changed a node (${enginesLabel})`, () => {
       state: 'SUCCEEDED',
     });
     expect(await admin('forgetCluster', { cluster })).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await readSummaries(system.graphql, { action: 'applyFleet', phase: ['OUTCOME'] })).toMatchObject([
+      { summary: expect.stringContaining('applied a fleet document to test (') },
+    ]);
     expect((await readLines({ cluster: 'test' })).slice(-4).sort()).toEqual([
       'first admin made n1 leave the swarm by force while dissolving the cluster',
       'first admin made n2 leave the swarm while dissolving the cluster',
