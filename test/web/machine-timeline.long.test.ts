@@ -88,6 +88,22 @@ describe.skipIf(browserSkipReason)(
       await findRow('noisy').waitFor();
     });
 
+    it('links to the audit log of the whole machine, where an undo is one row that can be opened', async () => {
+      const { page, goto } = fixture;
+      const drain = await succeed('drainNodes', { nodes: [hostname] });
+      await succeed('undoOperation', { id: drain.id });
+      await history().getByRole('link', { name: 'Audit log' }).click();
+      await page.getByRole('button', { name: `Only ${hostname}` }).waitFor();
+      await page.getByText(`Decommissioned ${hostname}`).waitFor();
+      await page.getByText(`Paused ${hostname}`).waitFor();
+
+      await goto('/activity');
+      await page.getByText(`Undid the request to drain ${hostname}`).click();
+      await page.getByRole('link', { name: `Activated ${hostname}` }).waitFor();
+      expect(await page.getByText(`Activated ${hostname}`).count()).toBe(1);
+      await goto(`/nodes/${hostId}`);
+    });
+
     it('pages back to the first join, beyond one page of the API', async () => {
       for (const batch of ['a', 'b']) {
         const set = Array.from({ length: 55 }, (_, index) => ({ key: `${batch}${index}`, value: 'x' }));

@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
+import { readHistoryLines } from '../../../support/node-history.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { type ReplacementFixture, startReplacementFixture } from './fixture.ts';
@@ -52,6 +53,25 @@ describe('replaceHost among copies and namesakes, on simulated engines', () => {
     const query = `{ service(cluster: "${cluster}", id: "ledger") { data { hostname } } }`;
     expect((await system.graphql(query)).service.data).toEqual([{ hostname: 'm3' }]);
     await succeed('acceptDataMove', { cluster, service: 'ledger' });
+  });
+
+  it('continues the history of a replaced machine with its replacement', async () => {
+    const { system, cluster, swapMachine } = fixture;
+    const { hostId, host } = await system.enrol(await system.machines.addHost());
+    const name = host.hostname;
+    await succeed('joinHosts', { cluster, hosts: [{ host: hostId }] });
+    await succeed('updateNodeLabels', { cluster, nodes: [name], set: [{ key: 'disk', value: 'ssd' }] });
+    const { input } = await swapMachine(name);
+    await succeed('replaceHost', { ...input, reason: 'new board' });
+    for (const machine of [name, input.hostId, input.replacementId])
+      expect(await readHistoryLines(system.graphql, { machines: [machine] })).toEqual([
+        `first admin joined ${name} to the swarm as a worker`,
+        `first admin added the label disk=ssd to ${name}`,
+        `first admin removed ${name} from the node list during a replacement: new board`,
+        `first admin joined ${name}-2 to the swarm as a drained worker with the label disk=ssd during a replacement: new board`,
+        `first admin added the label disk=ssd to ${name}-2 during a replacement: new board`,
+        `first admin activated ${name}-2 during a replacement: new board`,
+      ]);
   });
 
   it('does not warn a join about a namesake that was never in the cluster', async () => {

@@ -7,6 +7,7 @@ import { at } from '../../../support/at.ts';
 import { findAuditFaults, readExternalChanges } from '../../../support/audit-log.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
+import { readHistoryLines } from '../../../support/node-history.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -227,5 +228,19 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       1,
     );
     expect(await findAuditFaults(system.graphql)).toEqual([]);
+  });
+
+  it('has the recovery and the return of the old hosts in their history', async () => {
+    expect(await readHistoryLines(system.graphql, { machines: [host(0)] })).toEqual([
+      `first admin created the swarm with ${name(0)} as its first manager`,
+      `first admin added the label zone=a to ${name(0)}`,
+      `first admin recovered the swarm with ${name(0)} as its only manager: their disks are gone`,
+    ]);
+    expect(await readHistoryLines(system.graphql, { machines: [host(1)] })).toEqual([
+      `first admin joined ${name(1)} to the swarm as a manager`,
+      `first admin made ${name(1)} leave the swarm by force`,
+      `first admin removed ${name(1)} from the node list`,
+      `first admin joined ${name(1)} to the swarm as a manager`,
+    ]);
   });
 });
