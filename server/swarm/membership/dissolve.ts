@@ -17,10 +17,10 @@ import { toNodeScalars } from '../clusters/changes/publish.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
+import { isSuperseded } from '../clusters/superseded.ts';
 import { assessDissolution } from '../nodes/impact/rollouts.ts';
 import type { NodeEffectDeps } from '../nodes/node-effect.ts';
 import { toQuorumImpact } from '../nodes/role-rules.ts';
-import { isSuperseded } from '../nodes/superseded.ts';
 import type { MembershipDeps } from './deps.ts';
 import { leaveHost } from './leave.ts';
 

@@ -8,8 +8,8 @@ import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
+import { isSuperseded } from '../clusters/superseded.ts';
 import type { FindNodes } from './reference.ts';
-import { isSuperseded } from './superseded.ts';
 
 export const nodesInputSchema = z.object({
   nodes: z.array(z.string().trim().min(1)).min(1, 'must name at least one node').max(1_000),

@@ -7,7 +7,6 @@ import type { AuditTarget } from '../../../audit/record.ts';
 import { getHostNodeId } from '../../../hosts/host.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
-import { isSuperseded } from '../../nodes/superseded.ts';
 import {
   type CaRotation,
   type Cluster,
@@ -18,6 +17,7 @@ import {
 } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
+import { isSuperseded } from '../superseded.ts';
 import { loadAttribution } from './attribution.ts';
 import { followRotation, isRotationChange } from './ca-rotation.ts';
 import {

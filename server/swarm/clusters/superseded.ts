@@ -1,5 +1,5 @@
 // Tells the old node of a machine from its current one. Both have the same name, so sentences must say which is meant.
-import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
+import type { Cluster, ObservedNode } from './cluster.ts';
 
 const isOfSameMachine = (node: ObservedNode, other: ObservedNode): boolean => {
   // A node has no host without an agent, or before its agent has reported it.
