@@ -168,9 +168,6 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
 
     await powerOff();
     await until(() => receiver.received.length > 0, 'the start is sent', timeoutMs);
-    // The delay counts from the start of the outage, not from the later problem.
-    const { timestamp, data } = at(receiver.received, 0).body;
-    expect(Date.parse(timestamp) - Date.parse(data.problem.since)).toBeLessThan(delayMs);
     const { problem } = at(receiver.received, 0).body.data;
     expect(problem).toMatchObject({ kind: 'NODE_DOWN', nextStep: { command: `ping -c 3 ${address}` } });
     expect(problem.alternativeStep.command).toContain('skep decommission');
@@ -212,5 +209,21 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
       `problem.started: ${hostname} is down`,
       `problem.resolved: ${hostname} is down`,
     ]);
+  });
+
+  // Real engines cannot postpone Down, as Docker does for a former leader.
+  it.skipIf(engines.kind === 'real')('counts the delay from the start of an outage', async () => {
+    const { host, agent } = at(system.members, 1);
+    await system.whileHolding('nodeDown', async () => {
+      await Promise.all([host.powerOff(), agent.end()]);
+      const dueAt = system.now().getTime() + delayMs;
+      await until(() => system.now().getTime() > dueAt, 'the delay has passed', timeoutMs);
+    });
+    const { body } = await receiver.waitFor(
+      'problem.started',
+      ({ problem }) => problem.what === `${host.hostname} is down`,
+    );
+    // The problem is dated from when Docker marked the node as Down.
+    expect(Date.parse(body.timestamp) - Date.parse(body.data.problem.since)).toBeLessThan(delayMs);
   });
 });
