@@ -1,11 +1,14 @@
 // Tests planned departures, the causes of outages, and the gaps that a stopped server or manager leaves.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { queryDatabase } from '../../../support/database.ts';
 import { callDocker, readNode } from '../../../support/docker.ts';
 import { engines, enginesInRealTime } from '../../../support/engines.ts';
+import { createFaultProxy, type FaultProxy } from '../../../support/fault-proxy.ts';
 import { startOperation, waitForAgents, waitForOperation } from '../../../support/operations.ts';
-import { type Relay, startRelay } from '../../../support/relay.ts';
+import { createRandom } from '../../../support/random.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -206,25 +209,28 @@ describe('a cluster that has lost two of three machines', () => {
 
 // The timeout of an agent's connection does not follow a fast clock.
 describe.skipIf(engines.kind === 'real')('a cluster whose two followers lose their network', () => {
-  const relays: Relay[] = [];
+  /** By hostname. */
+  const proxies = new Map<string, FaultProxy>();
+  let dir: string;
   let lab: OutageLab;
 
   beforeAll(async () => {
+    dir = mkdtempSync(`${tmpdir()}/skep-`);
     lab = await startOutageLab({
       engines: enginesInRealTime,
       managers: 3,
-      resolveAgentUrl: async (agentUrl) => {
-        const url = new URL(agentUrl);
-        const relay = await startRelay(Number(url.port));
-        relays.push(relay);
-        url.port = String(relay.port);
-        return url.href;
+      resolveAgentUrl: async (agentUrl, { hostname }) => {
+        const path = `${dir}/${hostname}.sock`;
+        const proxy = await createFaultProxy({ path, server: agentUrl, random: createRandom(1) });
+        proxies.set(hostname, proxy);
+        return proxy.url;
       },
     });
   });
   afterAll(async () => {
-    await Promise.all(relays.map((relay) => relay.close()));
+    await Promise.all([...proxies.values()].map((proxy) => proxy.close()));
     await lab?.system.stop();
+    rmSync(dir, { recursive: true, force: true });
   });
 
   it('has a gap and their outages before its state is QUORUM_LOST', { timeout: 180_000 }, async () => {
@@ -236,7 +242,10 @@ describe.skipIf(engines.kind === 'real')('a cluster whose two followers lose the
     await until(async () => (await readState()) === 'HEALTHY', 'the cluster is healthy');
     const lost = [lab.member(1), lab.member(2)];
     const beforeMs = lab.nowMs();
-    for (const relay of relays.slice(1)) relay.silence();
+    for (const { host } of lost) {
+      proxies.get(host.hostname)?.refuse(true);
+      proxies.get(host.hostname)?.freeze(true);
+    }
     await Promise.all(lost.map(({ host }) => host.cut()));
     const cutMs = lab.nowMs();
 
