@@ -992,6 +992,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'CLOCK_DIFFERENCE',
     'PREVIOUS_NODE',
     'LOCAL_DATA',
+    // A warning: nodes/stalled-writes.test.ts
+    'UNFINISHED_JOIN',
   ],
   // nodes/drain.slow.test.ts, features/replacement/
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP', 'LOCAL_DATA'],
