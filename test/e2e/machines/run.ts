@@ -85,7 +85,10 @@ const chooseStep = (
         .filter((name) => !(isExtra && restartsServer(name) && counts.has(name)))
         .map((name) => [favour(wayWeights[name], !counts.has(name)), name]),
     );
-    const refusal = isWithoutSkep(way) ? undefined : step.request?.refusals[0];
+    const { refusals = [], possibleGuard } = step.request ?? {};
+    // A guard that has applied once is likely to apply again, and the run must not keep asking for it.
+    const likelyGuard = possibleGuard && counts.has(`${kind} ${possibleGuard}`) ? possibleGuard : undefined;
+    const refusal = isWithoutSkep(way) ? undefined : (refusals[0] ?? likelyGuard);
     return [
       { kind, refusal, way, description: step.description, play: () => player.play(step, way, random) },
     ];
@@ -169,7 +172,7 @@ export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOption
         print(`${history.at(-1)} (${((performance.now() - startedAtMs) / 1_000).toFixed(1)} s)`);
         const names = [
           !result.startsWith('REFUSED') && kind,
-          refusal && `${kind} ${refusal}`,
+          (refusal || result.startsWith('REFUSED')) && `${kind} ${refusal ?? result.split(' ')[1]}`,
           way,
           player.isHealthy() && 'ended healthy',
           ...changes.slice(changeCount).map((change) => `changes by ${describeSource(change, way)}`),
