@@ -12,6 +12,10 @@ const readJoin = async (sql: PreparedWrite, nodeId: string) => {
   return join;
 };
 
+const hasOtherHost = async (sql: PreparedWrite, nodeId: string, hostId: string): Promise<boolean> =>
+  (await sql.all('SELECT 1 FROM "HostMembership" WHERE "nodeId" = ? AND "hostId" <> ?', [nodeId, hostId]))
+    .length > 0;
+
 /** Either entry can be recorded first, so call it after both. */
 export const dateLeaveBeforeJoin = async (
   sql: PreparedWrite,
@@ -21,8 +25,9 @@ export const dateLeaveBeforeJoin = async (
   const previous = memberships.find((membership) => membership.nodeId !== nodeId);
   if (!nodeId || !previous) return;
   const join = await readJoin(sql, nodeId);
-  // A machine that was copied, or restored from a snapshot, becomes a node without joining.
-  if (!join || (join.hostId ?? id) !== id) return;
+  // A machine that was copied, or restored from a snapshot, becomes a node without joining. The entry of a join with
+  // docker may lack its host.
+  if (!join || (join.hostId ?? id) !== id || (await hasOtherHost(sql, nodeId, id))) return;
   if (((await readJoin(sql, previous.nodeId))?.at ?? '') >= join.at) return;
   const joinedAt = new Date(join.at);
   sql.run(
