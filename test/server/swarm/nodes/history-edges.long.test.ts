@@ -1,4 +1,5 @@
-// The history of a join that was not finished, and of an older agent that takes a shutdown for a leave.
+// The history of a join that was not finished, of a copied machine, and of an older agent that takes a shutdown for a
+// leave.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
@@ -36,6 +37,43 @@ it('lists a join that could not set its labels with the settings that the node g
   expect(await readHistoryLines(system.graphql, { machines: [hostId], newValues: ['drain'] })).toEqual([
     `first admin joined ${host.hostname} to the swarm as a drained worker`,
   ]);
+});
+
+it('does not date the leave of a copy before the join of its original', async () => {
+  const { system } = lab;
+  const manager = lab.member(0).host;
+  const listEntries = async (nodeId: string, kind: string): Promise<{ node: { at: string } }[]> =>
+    (
+      await system.graphql(
+        `{ nodeHistory(filter: { machines: ["${nodeId}"], kinds: [${kind}] }) { edges { node { at } } } }`,
+      )
+    ).nodeHistory.edges;
+  const waitForMembership = (hostId: string, nodeId: string) =>
+    until(async () => {
+      const { host } = await system.graphql(`{ host(id: "${hostId}") { memberships { nodeId } } }`);
+      return host.memberships[0]?.nodeId === nodeId;
+    }, 'the host is the node');
+  const joinAndEnrol = async () => {
+    const host = await system.machines.addHost();
+    await createEngineApi(host).post('/swarm/join', {
+      ListenAddr: '0.0.0.0:2377',
+      JoinToken: (await createEngineApi(manager).get('/swarm')).JoinTokens.Worker,
+      RemoteAddrs: [`${manager.address}:2377`],
+    });
+    const nodeId: string = (await createEngineApi(host).get('/info')).Swarm.NodeID;
+    const join = await until(async () => (await listEntries(nodeId, 'JOINED'))[0], 'the join is listed');
+    const { hostId } = await system.enrol(host);
+    await waitForMembership(hostId, nodeId);
+    return { host, hostId, nodeId, joinedAt: join.node.at };
+  };
+  const [copy, original] = [await joinAndEnrol(), await joinAndEnrol()];
+
+  await copy.host.cloneFrom(original.host);
+  await waitForMembership(copy.hostId, original.nodeId);
+
+  const leave = await until(async () => (await listEntries(copy.nodeId, 'LEFT'))[0], 'the leave is listed');
+  expect(Date.parse(leave.node.at)).toBeGreaterThan(Date.parse(original.joinedAt));
+  await createEngineApi(copy.host).post('/swarm/leave');
 });
 
 it('lists an outage for the shutdown that an older agent reports as a leave, and a real leave later', async () => {
