@@ -43,8 +43,13 @@ const dropEarlierNodes = (hosts: HostLookup, matches: readonly NodeMatch[]): rea
   return active.length > 0 ? active : latest;
 };
 
-const listNodes = (clusters: readonly Cluster[]): NodeMatch[] =>
-  clusters.flatMap((cluster) => [...cluster.nodes.values()].map((node) => ({ cluster, node })));
+const listNodes = (
+  clusters: readonly Cluster[],
+  matches: (node: ObservedNode) => boolean = () => true,
+): NodeMatch[] =>
+  clusters.flatMap((cluster) =>
+    [...cluster.nodes.values()].filter(matches).map((node) => ({ cluster, node })),
+  );
 
 /** Ignores case and domain. */
 export const listNodeIdsByHostname = (
@@ -52,9 +57,9 @@ export const listNodeIdsByHostname = (
   clusters: readonly Cluster[],
   name: string,
 ): string[] => {
-  const all = listNodes(clusters);
-  const exact = all.filter(({ node }) => node.hostname === name);
-  const found = exact.length > 0 ? exact : all.filter(({ node }) => isSameMachine(node.hostname, name));
+  const exact = listNodes(clusters, ({ hostname }) => hostname === name);
+  const found =
+    exact.length > 0 ? exact : listNodes(clusters, ({ hostname }) => isSameMachine(hostname, name));
   return dropEarlierNodes(hosts, found).map(({ node }) => node.id);
 };
 
