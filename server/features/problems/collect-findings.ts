@@ -42,7 +42,7 @@ import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
 import { detectUnfinishedRebuilds, refineForRebuilds } from './detect-rebuilds.ts';
-import { addReplacementFindings } from './detect-replacements.ts';
+import { addReplacementFindings, isReplacementUnknown } from './detect-replacements.ts';
 import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
@@ -215,13 +215,15 @@ export const createFindingCollector = (
    * Whether it is unknown if an earlier problem has ended, because its source is unreadable or has not been
    * read since the server started.
    */
-  const isUnknown = ({ kind, clusterId, subject }: Problem, now: Date, startedAt: Date): boolean => {
+  const isUnknown = (problem: Problem, now: Date, startedAt: Date): boolean => {
+    const { kind, clusterId, subject } = problem;
     const isSettling = now.getTime() - startedAt.getTime() < settleMs;
     if (network.isUnknown({ kind, clusterId }, isSettling)) return true;
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
     if (kind === 'REBUILD_UNFINISHED') return false;
-    if (subject.kind === 'HOST' && kind === 'HOST_REPLACED' && !hosts.find(subject.id)) return false;
+    if (subject.kind === 'HOST' && kind === 'HOST_REPLACED')
+      return isSettling && isReplacementUnknown(sources, problem, startedAt);
     if (subject.kind !== 'HOST' && isReplacedCluster(sources, clusterId)) return false;
     if (kind === 'SYNC_FAILED') return isSyncUndecided(sources.gitSources.get(subject.id));
     // Agents reconnect gradually, and only then report their engines and disks.

@@ -13,7 +13,7 @@ import { listMemberships } from '../../swarm/membership/host-memberships.ts';
 import { createEmptyStartFinder, type EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
 import { describeHold } from '../../swarm/services/inventory/hold.ts';
 import { detectGlobalEmptyStarts } from './detect-global-data.ts';
-import { type Finding, getProblemId, type ProblemKind } from './problem.ts';
+import { type Finding, getProblemId, type Problem, type ProblemKind } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & EmptyStartDeps & { connectionGraceMs: number };
 
@@ -79,6 +79,19 @@ const detectLikelyReplacement = (deps: Deps, pair: LikelyReplacement): Explanati
     graceMs: node || old.retiredAt ? 0 : deps.connectionGraceMs,
   };
   return [{ finding, subjectIds: [old.id, ...(node ? [node.id] : [])] }];
+};
+
+/** Whether a HOST_REPLACED from before the server's start waits for its new host to connect, or its cluster to be read. */
+export const isReplacementUnknown = (
+  { hosts, clusters }: Pick<Deps, 'hosts' | 'clusters'>,
+  { subject, clusterId, next }: Problem,
+  startedAt: Date,
+): boolean => {
+  if (!hosts.find(subject.id)) return false;
+  const replacement = hosts.find(String(next.mutation?.input.replacementId));
+  if (replacement?.status !== 'CONNECTED') return true;
+  const cluster = clusters.find(clusterId ?? '');
+  return cluster !== null && (cluster.readError !== null || (cluster.observedAt ?? startedAt) <= startedAt);
 };
 
 const detectHeldNode = (deps: Deps, host: Host, cluster: Cluster, node: ObservedNode): Explanation[] => {
