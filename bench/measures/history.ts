@@ -121,7 +121,7 @@ const createListings = ({ hosts }: InstallationSize) => {
   } satisfies Record<string, Listing>;
 };
 
-const repetitions = 3;
+const repetitions = 9;
 
 /** @returns the median time of the first page or of a late one, whichever is slower, in ms. */
 const timeFilter = async (
