@@ -27,13 +27,13 @@ const ServiceDataRef = builder.objectRef<DataRecord>('ServiceData').implement({
 
 /** A bind that counts as shared may be a socket or a device. */
 const isListed = ({ kind, role, isEmpty, isShared }: DataRecord): boolean =>
-  kind === 'BIND' ? role === 'HOME' && !isShared : role !== 'ANONYMOUS' || !isEmpty;
+  kind === 'BIND' ? role === 'HOME' && !isShared : role !== 'STALE' && (role !== 'ANONYMOUS' || !isEmpty);
 
 builder.objectField(ServiceRef, 'data', (t) =>
   t.field({
     type: [ServiceDataRef],
     description:
-      'Its volumes and local data folders, from the inventory of data, so also on nodes that are down. Without empty anonymous volumes.',
+      'Its volumes and local data folders, from the inventory of data, so also on nodes that are down. Without empty anonymous volumes and stale copies.',
     resolve: ({ id, clusterId }, _, { dataTracker }) =>
       dataTracker.listOfService(clusterId, id).filter(isListed),
   }),

@@ -45,7 +45,8 @@ const followHost = ({ hosts, clusters, state }: Deps, record: DataRecord): DataR
   const cluster = clusters.find(record.clusterId);
   const isInUse = cluster != null && !cluster.dissolvedAt && hasService(state, record);
   const updated = { ...record, move: isInUse ? record.move : null };
-  if (host?.revokedAt !== null) return isInUse || cluster?.nodes.has(record.nodeId) ? updated : null;
+  const isNeeded = isInUse && record.role !== 'STALE';
+  if (host?.revokedAt !== null) return isNeeded || cluster?.nodes.has(record.nodeId) ? updated : null;
   const joined = clusters.find(getHostClusterId(host) ?? '');
   const node = joined?.nodes.get(getHostNodeId(host) ?? '');
   // The problem of a service that runs without its data must not end because the host joins another cluster.

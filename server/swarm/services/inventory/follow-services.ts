@@ -22,6 +22,7 @@ import {
 } from './homes.ts';
 import type { Inventory, InventoryChange } from './inventory.ts';
 import { createRecord, type DataRecord, holdsLocalData } from './record.ts';
+import { findStaleCopy } from './stale-copies.ts';
 
 type Deps = ResourceDeps & { state: SwarmState; inventory: Inventory; clock: Clock };
 
@@ -94,18 +95,24 @@ const computeChange = (inventory: Inventory, item: Examination, now: Date): Inve
   if (context.tasks.length === 0) return { saved: records.map((home) => ({ ...home, ...user, move: null })) };
   const findMount = ({ mount }: DataHome) => context.service.mounts.find(({ source }) => source === mount);
   const places = listCurrentPlaces(context);
-  const homes = computeHomes(item, now).map((home) => {
-    const isHere = ({ nodeId, source }: DataHome): boolean =>
-      nodeId === home.nodeId && source === home.source;
-    const previous = records.find(isHere);
-    return createRecord({
-      ...previous,
-      ...home,
-      ...user,
-      isExempt: home.isShared === null && findMount(home)?.isDeclaredShared === true,
-      ...(previous?.isEmpty && places.some(isHere) && { isEmpty: null }),
+  const findStale = (place: DataHome) => findStaleCopy(inventory.listOnNode(place.nodeId), place);
+  const modified = places
+    .flatMap((place) => findStale(place) ?? [])
+    .map((copy) => ({ ...copy, stale: { ...copy.stale, isModified: true } }));
+  const homes = computeHomes(item, now)
+    .filter((home) => !findStale(home))
+    .map((home) => {
+      const isHere = ({ nodeId, source }: DataHome): boolean =>
+        nodeId === home.nodeId && source === home.source;
+      const previous = records.find(isHere);
+      return createRecord({
+        ...previous,
+        ...home,
+        ...user,
+        isExempt: home.isShared === null && findMount(home)?.isDeclaredShared === true,
+        ...(previous?.isEmpty && places.some(isHere) && { isEmpty: null }),
+      });
     });
-  });
   const former = records.filter(({ id }) => !homes.some((home) => home.id === id));
   const superseded = homes.flatMap(({ nodeId, source }) =>
     inventory.listOnNode(nodeId).filter((other) => other.role === 'OTHER' && other.source === source),
@@ -119,7 +126,7 @@ const computeChange = (inventory: Inventory, item: Examination, now: Date): Inve
     }),
   );
   return {
-    saved: [...homes, ...retired],
+    saved: [...homes, ...retired, ...modified],
     removed: [...superseded, ...former.filter(({ isShared }) => isShared !== false)],
   };
 };

@@ -1,10 +1,12 @@
 // Stores the inventory of data, and indexes it by node and by service.
 import { isDeepStrictEqual } from 'node:util';
-import type { Database } from '../../../platform/database/database.ts';
+import type { Database, Transaction } from '../../../platform/database/database.ts';
 import { createRecord, type DataRecord } from './record.ts';
 
 export type Inventory = Awaited<ReturnType<typeof loadInventory>>;
 export type InventoryChange = { saved?: readonly DataRecord[]; removed?: readonly DataRecord[] };
+/** Another write that is committed together with a change of the inventory. */
+export type JointWrite = { write(tx: Transaction): Promise<unknown>; onCommit?(): void };
 
 type ClusterIndex = {
   records: DataRecord[];
@@ -61,16 +63,17 @@ export const loadInventory = async (db: Database) => {
     /** Returns the homes by service id, including those of removed services. */
     listHomes: (clusterId: string): ReadonlyMap<string, readonly DataRecord[]> => getIndex(clusterId).homes,
     /** Writes only the records that differ. Removal wins if a record is in both lists. */
-    apply: async ({ saved = [], removed = [] }: InventoryChange): Promise<void> => {
+    apply: async ({ saved = [], removed = [] }: InventoryChange, joint?: JointWrite): Promise<void> => {
       const changed = saved.filter((record) => !isDeepStrictEqual(records.get(record.id), record));
-      if (changed.length + removed.length === 0) return;
+      if (changed.length + removed.length === 0 && !joint) return;
       await db.write(async (tx) => {
         for (const { id, clusterId, serviceId, ...details } of changed) {
           const row = { clusterId, serviceId, detailsJson: JSON.stringify(details) };
           await tx.dataRecord.upsert({ where: { id }, create: { id, ...row }, update: row });
         }
         for (const { id } of removed) await tx.dataRecord.deleteMany({ where: { id } });
-      });
+        await joint?.write(tx);
+      }, joint?.onCommit);
       for (const record of changed) put(record);
       for (const { id } of removed) remove(id);
       byCluster.clear();

@@ -12,10 +12,13 @@ export type DataRecord = DataHome & {
   serviceId: string | null;
   serviceName: string | null;
   /**
-   * HOME: a replica expects its data here. ANONYMOUS: the volume belongs to one task. OTHER: any other volume, such as
-   * the old one after an accepted move.
+   * HOME: a replica expects its data here. ANONYMOUS: the volume belongs to one task. STALE: the data was copied to
+   * another node, and this is its outdated source. OTHER: any other volume, such as the old one after a task has moved
+   * without its data.
    */
-  role: 'HOME' | 'ANONYMOUS' | 'OTHER';
+  role: 'HOME' | 'ANONYMOUS' | 'STALE' | 'OTHER';
+  /** Only a stale copy has it. `isModified` means that a task has run on the copy since. */
+  stale?: { since: string; operationId: string; isModified: boolean };
   /** Null until it is measured. */
   isEmpty: boolean | null;
   /** Whether it is disposable, given up with its machine, or declared as network storage that no host reported. */
@@ -47,8 +50,8 @@ export const createRecord = (fields: Identity & Partial<DataRecord>): DataRecord
 });
 
 /** Whether data may be lost together with the host. */
-export const holdsLocalData = ({ isShared, isEmpty, isExempt }: DataRecord): boolean =>
-  !isShared && !isEmpty && !isExempt;
+export const holdsLocalData = ({ role, isShared, isEmpty, isExempt }: DataRecord): boolean =>
+  role !== 'STALE' && !isShared && !isEmpty && !isExempt;
 
 /** Returns a text such as `volume dbdata on w1 (db)`. */
 export const formatRecord = (record: DataRecord): string => {

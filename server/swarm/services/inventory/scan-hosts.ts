@@ -70,7 +70,7 @@ export const createHostScanner = (deps: Deps) => {
     const unmounted = new Set(volumes.filter((volume) => !isMounted(volume)).map(({ name }) => name));
     return inventory
       .listOnNode(node.id)
-      .filter(({ isEmpty, isShared }) => isEmpty !== false && !isShared)
+      .filter(({ role, isEmpty, isShared }) => role !== 'STALE' && isEmpty !== false && !isShared)
       .filter(({ role, source }) => role === 'ANONYMOUS' || unmounted.has(source));
   };
 

@@ -12,9 +12,16 @@ import { hasNotEnded, type Task } from '../../nodes/tasks.ts';
 import type { SwarmState } from '../state.ts';
 import { followHosts, hasService } from './follow-hosts.ts';
 import { createServiceFollower, recheckMs } from './follow-services.ts';
-import { type InventoryChange, loadInventory } from './inventory.ts';
+import { type InventoryChange, type JointWrite, loadInventory } from './inventory.ts';
 import { type DataRecord, holdsLocalData } from './record.ts';
 import { createHostScanner, type RecordFilter } from './scan-hosts.ts';
+import {
+  type CompletedMove,
+  findStaleCopy,
+  isStaleCopy,
+  type StaleCopy,
+  toMoveChange,
+} from './stale-copies.ts';
 
 export type DataTracker = Awaited<ReturnType<typeof createDataTracker>>;
 
@@ -69,7 +76,10 @@ export const createDataTracker = async (
   /** Returns one record for each volume or folder: that of the last service that used it. */
   const listOnNode = (nodeId: string): DataRecord[] => {
     const getRank = (record: DataRecord): number =>
-      Number(record.serviceId !== null) + Number(hasService(state, record)) + Number(record.move !== null);
+      Number(record.serviceId !== null) +
+      Number(hasService(state, record)) +
+      Number(record.move !== null) +
+      3 * Number(isStaleCopy(record));
     const ranked = inventory.listOnNode(nodeId).sort((a, b) => getRank(a) - getRank(b));
     return [...new Map(ranked.map((record) => [record.source, record])).values()];
   };
@@ -128,6 +138,17 @@ export const createDataTracker = async (
     listLostData: follower.listLostData,
     acceptMove: (cluster: Cluster, serviceId: string): Promise<void> =>
       limit(() => follower.acceptMove(cluster, serviceId)).then(wake),
+    /**
+     * Makes the target the home of the data, and its source a stale copy.
+     * @param joint is written in the same transaction. If this rejects, neither was stored.
+     */
+    recordMove: (move: CompletedMove, joint?: JointWrite): Promise<void> =>
+      limit(() =>
+        inventory.apply(toMoveChange(inventory.listInCluster(move.clusterId), move, clock.now()), joint),
+      ).then(wake),
+    /** The record outlasts its volume until the next scan, which `refresh` starts. */
+    findStaleCopy: (nodeId: string, source: string): StaleCopy | undefined =>
+      findStaleCopy(inventory.listOnNode(nodeId), { nodeId, source }),
     onChange: inventory.onChange,
     start: (): void => {
       followLoop.start(() => exclusively(followChanges));
