@@ -67,6 +67,8 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   revokeSession: null,
   revokeStackApprovals: 'stack revoke',
   acceptDataMove: 'service accept-move',
+  pinService: 'service pin',
+  unpinService: 'service unpin',
   rollbackService: 'service rollback',
   rollbackStack: 'stack rollback',
   rollMaintenance: 'maintenance roll',

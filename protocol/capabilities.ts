@@ -15,6 +15,8 @@ export const capabilities = {
   externalCas: 'external-cas',
   /** Time zone binds, restarts and temporary constraints need no host access. */
   hostAccessExemptions: 'host-access-exemptions',
+  /** Adding or removing the pin of a service needs no host access. */
+  servicePins: 'service-pins',
   /** UpdateNode takes `rewrite`. Older agents would write nothing. */
   nodeRewrite: 'node-rewrite',
   /** A reported leave was checked. Older agents can take a shutdown of Engine 20.10 for one. */

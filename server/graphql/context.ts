@@ -57,6 +57,7 @@ export type Deps = Access &
     | 'workload'
     | 'registries'
     | 'approvals'
+    | 'pins'
     | 'versions'
     | 'services'
     | 'state'

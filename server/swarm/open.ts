@@ -46,6 +46,7 @@ import { getCachedImpactState } from './services/impact-state.ts';
 import { checkNodeChange } from './services/inventory/empty-start-warnings.ts';
 import { checkHold } from './services/inventory/hold.ts';
 import { createDataTracker } from './services/inventory/tracker.ts';
+import { createPinStore } from './services/pins/store.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
@@ -137,6 +138,7 @@ export const openSwarm = async ({
   clusters.onForgotten(state.forget);
   const registries = await createRegistries({ db, clusters, seal, log });
   const approvals = await createApprovalStore({ db, clusters, log });
+  const pins = await createPinStore({ db, clusters, hosts, log });
   const { maxVersions } = config;
   const versions = await createVersionStore({ db, clusters, seal: versionSeal, maxVersions, clock, log });
   const stopVersionPruning = startVersionPruning({ db, state, clock, log });
@@ -214,6 +216,7 @@ export const openSwarm = async ({
     dataTracker,
     registries,
     approvals,
+    pins,
     versions,
     lastKnown,
     services: readServices,

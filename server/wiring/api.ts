@@ -117,6 +117,7 @@ export const wireApi = ({
     workload: swarm.workload,
     registries: swarm.registries,
     approvals: swarm.approvals,
+    pins: swarm.pins,
     versions: swarm.versions,
     lastKnown: swarm.lastKnown,
     dataTracker: swarm.dataTracker,

@@ -107,6 +107,7 @@ export const wireOperations = ({
     tasksOf: swarm.workload.ofNode,
     registries: swarm.registries,
     approvals: swarm.approvals,
+    pins: swarm.pins,
     versions: swarm.versions,
     state: swarm.state,
     lastKnown: swarm.lastKnown,

@@ -3,6 +3,7 @@
 // namespaces.
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../json.ts';
+import { hasPin, isPinConstraint } from '../service-pins.ts';
 import { isTemporaryConstraint } from '../temporary-changes.ts';
 import { serviceFields } from './fields.ts';
 import type { Finding } from './finding.ts';
@@ -64,25 +65,33 @@ export function classifyService(
   ].filter(({ isExempt }) => includeExempt || !isExempt);
 }
 
-/** What runs and where it may run. A temporary constraint only narrows the nodes that the others allow. */
-function getTaskSettings(spec: Json): unknown {
+/**
+ * What runs and where it may run. A pin or a temporary constraint only narrows the nodes that the others allow.
+ * @param pinnedName the name of the service if it has or gets a pin, which can also limit its replicas per node.
+ */
+function getTaskSettings(spec: Json, pinnedName: string | null): unknown {
   const { ForceUpdate: _, Placement, ...template } = Object(spec.TaskTemplate);
-  const { Constraints, ...placement } = Object(Placement);
+  const { Constraints, MaxReplicas, ...placement } = Object(Placement);
   const constraints: readonly string[] = Constraints ?? [];
   return [
     template,
     placement,
-    constraints.filter((constraint) => !isTemporaryConstraint(constraint)),
+    pinnedName === null ? MaxReplicas : null,
+    constraints.filter(
+      (constraint) => !isTemporaryConstraint(constraint) && !isPinConstraint(constraint, pinnedName ?? ''),
+    ),
     spec.Networks ?? [],
   ];
 }
 
 /**
- * Whether a write needs the permissions of the whole spec. Scaling or restarting a service, or changing its ports or
+ * Whether a write needs the permissions of the whole spec. Scaling or restarting a service, or changing its ports, pin or
  * temporary constraints, does not.
  */
 export function changesHostAccess(stored: Json, next: Json): boolean {
-  if (!isDeepStrictEqual(getTaskSettings(stored), getTaskSettings(next))) return true;
+  const pinnedName =
+    hasPin(stored) || hasPin({ ...next, Name: String(stored.Name) }) ? String(stored.Name) : null;
+  if (!isDeepStrictEqual(getTaskSettings(stored, pinnedName), getTaskSettings(next, pinnedName))) return true;
   if (classifyUnknownFields(serviceFields, next, stored).length > 0) return true;
   // A template can take a host path from the labels of the service.
   return (

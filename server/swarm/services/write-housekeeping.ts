@@ -23,6 +23,7 @@ export const toAccessRequest = ({
   needs: housekeepingNeeds,
   permissions: ['service:write'],
   findings: markExempt(classifyStoredSpec(stored, true)),
+  exemption: capabilities.hostAccessExemptions,
 });
 
 /** The caller was authorized before the change was added, and its removal must not depend on the caller. */
@@ -34,11 +35,11 @@ export const writeSpec = async (
   before: Json,
   change: Json,
   restartsTasks = false,
+  request = toAccessRequest(read),
 ): Promise<void> => {
   const { service } = read;
   // The write overwrites Docker's PreviousSpec, so a rollback needs Skep's own copy.
   await saveBeforeWrite(deps, run, clusterId, read);
-  const request = toAccessRequest(read);
   const { findings } = request;
   const { allowances } = checkManagerAccess(deps, clusterId, () => true, request);
   await changeThroughManager(deps, run, clusterId, {

@@ -17,6 +17,8 @@ export type AccessRequest = {
   findings?: readonly Finding[];
   /** The command that approves the findings, if an approval would count for this request. */
   approveCommand?: string | undefined;
+  /** The capability of agents that know the exempt findings as such. The default is `hostAccessExemptions`. */
+  exemption?: string;
 };
 
 export type AccessDenial = {
@@ -103,7 +105,7 @@ export const checkAccess = (
   if (!strictDenial || findings.length === all.length)
     return { allowances: requiredAllowances(all), denial: strictDenial };
 
-  const exemptions = capabilities.hostAccessExemptions;
+  const exemptions = request.exemption ?? capabilities.hostAccessExemptions;
   const allowances = [...requiredAllowances(findings), exemptions];
   const denial = findAccessDenial(hosts, hasPermission, {
     ...request,

@@ -1,0 +1,88 @@
+// What a pin is in the swarm: a label on the nodes of its hosts, and a constraint on that label in the service's spec.
+// A service name has at most 63 letters, digits, `-` and `_`, all of which Swarm allows in the key of a constraint.
+import type { ServiceSpec } from './service-spec.ts';
+
+const labelPrefix = 'skep.pin.';
+export const pinLabelValue = 'true';
+/** The service label of a pin on several hosts. Its value is the user's own limit of replicas per node, or 0. */
+const replicaLimitLabel = 'skep.pinned.max-replicas-per-node';
+
+/** Service names are unique regardless of case, but Swarm compares the keys of labels exactly. */
+export const toPinLabel = (serviceName: string): string => `${labelPrefix}${serviceName.toLowerCase()}`;
+
+/** Whether a node label is reserved for pins. */
+export const isPinLabel = (key: string): boolean => key.toLowerCase().startsWith(labelPrefix);
+
+export const withoutPinLabels = (labels: Readonly<Record<string, string>>): Record<string, string> =>
+  Object.fromEntries(Object.entries(labels).filter(([key]) => !isPinLabel(key)));
+
+export const toPinConstraint = (serviceName: string): string =>
+  `node.labels.${toPinLabel(serviceName)}==${pinLabelValue}`;
+
+/** Returns the lower-case name of the service whose pin a constraint follows, or null for any other constraint. */
+export const getPinnedName = (constraint: string): string | null => {
+  const key = /^\s*node\.labels\.([\w.-]+)\s*==\s*true\s*$/i.exec(constraint)?.[1] ?? '';
+  const name = key.slice(labelPrefix.length);
+  return name !== '' && key === toPinLabel(name) ? name : null;
+};
+
+/** A constraint on the pin of another service is an ordinary one, which its user wrote. */
+export const isPinConstraint = (constraint: string, serviceName: string): boolean =>
+  getPinnedName(constraint) === serviceName.toLowerCase();
+
+export const followsPin = (service: { name: string; constraints: readonly string[] }): boolean =>
+  service.constraints.some((constraint) => isPinConstraint(constraint, service.name));
+
+const getConstraints = (spec: ServiceSpec): readonly string[] =>
+  spec.TaskTemplate?.Placement?.Constraints ?? [];
+
+export const hasPin = (spec: ServiceSpec): boolean =>
+  followsPin({ name: spec.Name ?? '', constraints: getConstraints(spec) });
+
+/** Whether the spec has a pin on several hosts, which allows one replica per node. */
+export const hasMultiHostPin = (spec: ServiceSpec): boolean =>
+  hasPin(spec) && spec.Labels?.[replicaLimitLabel] !== undefined;
+
+/** The engine omits zero values. The Placement always stays: see spec-policy/placement.ts. */
+const replacePlacement = (
+  spec: ServiceSpec,
+  Constraints: readonly string[],
+  MaxReplicas: number,
+): ServiceSpec => {
+  const { Constraints: _, MaxReplicas: __, ...rest } = spec.TaskTemplate?.Placement ?? {};
+  const Placement = {
+    ...rest,
+    ...(Constraints.length > 0 && { Constraints }),
+    ...(MaxReplicas > 0 && { MaxReplicas }),
+  };
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
+};
+
+/** Returns the spec without its pin. A limit of replicas that a user has changed meanwhile stays. */
+export const removePin = (spec: ServiceSpec): ServiceSpec => {
+  const { [replicaLimitLabel]: userLimit, ...Labels } = spec.Labels ?? {};
+  if (userLimit === undefined && !hasPin(spec)) return spec;
+  const limit = spec.TaskTemplate?.Placement?.MaxReplicas ?? 0;
+  return replacePlacement(
+    userLimit === undefined ? spec : { ...spec, Labels },
+    getConstraints(spec).filter((constraint) => !isPinConstraint(constraint, spec.Name ?? '')),
+    userLimit !== undefined && limit === 1 ? Number.parseInt(userLimit, 10) || 0 : limit,
+  );
+};
+
+/** Returns the spec with a pin. It is unchanged if it has that pin already. */
+export const addPin = (spec: ServiceSpec, isMultiHost: boolean): ServiceSpec => {
+  const unpinned = removePin(spec);
+  const userLimit = unpinned.TaskTemplate?.Placement?.MaxReplicas ?? 0;
+  return replacePlacement(
+    isMultiHost
+      ? { ...unpinned, Labels: { ...unpinned.Labels, [replicaLimitLabel]: String(userLimit) } }
+      : unpinned,
+    hasPin(spec) ? getConstraints(spec) : [...getConstraints(spec), toPinConstraint(spec.Name ?? '')],
+    isMultiHost ? 1 : userLimit,
+  );
+};
+
+/** Returns `next` with the pin of `current`, or without one if `current` has none. */
+export const carryOverPin = (current: ServiceSpec, next: ServiceSpec): ServiceSpec =>
+  hasPin(current) ? addPin(next, hasMultiHostPin(current)) : removePin(next);
