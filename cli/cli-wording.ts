@@ -35,6 +35,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   initCluster: 'swarm init',
   joinHosts: 'swarm join',
   leaveSwarm: 'swarm leave',
+  moveService: 'service move',
   pauseMaintenance: 'maintenance pause',
   pauseStack: 'stack pause',
   preflight: 'preflight',

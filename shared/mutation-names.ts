@@ -34,6 +34,7 @@ export type MutationName =
   | 'initCluster'
   | 'joinHosts'
   | 'leaveSwarm'
+  | 'moveService'
   | 'pauseMaintenance'
   | 'pauseStack'
   | 'pinService'

@@ -52,6 +52,8 @@ export const permissions = {
   'service:engine':
     'Give services the engine’s socket and data, /proc or / of their hosts: full control. Includes service:privileged. Only in the role owner.',
   'task:exec': 'Run programs in tasks, such as a shell. Each one is recorded. Only in the role owner.',
+  'volume:move':
+    'Move services with their volumes to another node, which stops them and pauses both nodes meanwhile. Only in the role owner.',
   'cluster:force': 'Force changes that can lose a cluster. Only in the role owner.',
 } as const;
 

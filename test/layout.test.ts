@@ -36,6 +36,7 @@ const slices = [
   'features/adoption',
   'features/versions',
   'features/child-operations',
+  'features/move',
   'features/fleet',
   'features/git',
   'features/rebalance',

@@ -10,6 +10,7 @@ const separatePermissions: readonly Permission[] = [
   'service:privileged',
   'service:engine',
   'task:exec',
+  'volume:move',
   'cluster:force',
   'repository:write',
 ];

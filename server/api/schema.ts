@@ -23,6 +23,7 @@ import '../features/child-operations/schema.ts';
 import '../features/fleet/schema.ts';
 import '../features/git/schema.ts';
 import '../features/maintenance/schema.ts';
+import '../features/move/schema.ts';
 import '../features/rebalance/schema.ts';
 import '../features/adoption/schema.ts';
 import '../features/what-if/schema.ts';

@@ -85,7 +85,15 @@ export type Impact = {
   unchecked?: string[];
 };
 
-export type Progress = { done: number; total: number; unit: string };
+/** A copy counts in MiB, because `done` and `total` are 32-bit integers in the API. It has the exact numbers too. */
+export type Progress = {
+  done: number;
+  total: number;
+  unit: string;
+  doneBytes?: number;
+  totalBytes?: number;
+  secondsLeft?: number | null;
+};
 
 /** The request that cancelled an operation or its parent. What the operation then reverts is credited to it. */
 export type Cancellation = { operationId: string; action: string; actor: Actor; reason: string | null };

@@ -79,6 +79,8 @@ export const failureCodes = {
   NOT_CANCELLABLE: 'The operation has ended.',
   FLEET_UNCHANGEABLE: 'The fleet document changes something that Docker cannot change in place.',
   NOT_UNDOABLE: 'Nothing that this operation changed can be restored. See the message.',
+  NOT_MOVABLE: 'Skep cannot move the data of this service. See the message.',
+  NO_TARGET: 'The node cannot take the service and its data, or no node can. See the message.',
   WEBHOOK_DISABLED: 'Enable the webhook first.',
   NOT_WAITING: 'The node does not wait for a go-ahead.',
   SYNC_PAUSED: 'The stack follows git, and its syncs are paused: `skep stack resume`.',
@@ -119,6 +121,7 @@ export const failureCodes = {
   JOURNAL_FAILED: 'The agent cannot write to its state folder, so it did nothing.',
   NOT_OBSERVED: 'The engine accepted the change, but the result did not appear in time.',
   DRAIN_DEADLINE: 'Tasks were left at the deadline. The node stays in drain.',
+  MOVE_DEADLINE: 'The copy was not complete at the deadline, so Skep put everything back.',
   NOT_CONVERGED:
     'The tasks did not stay up, or the job did not complete in time. Docker keeps trying; see `skep service ps`.',
   JOB_FAILED: 'A task of the job failed and is not restarted.',

@@ -48,6 +48,7 @@ const mutationPhrases: Readonly<Record<MutationName, Phrase>> = {
   initCluster: 'create a swarm on {host}',
   joinHosts: special.join,
   leaveSwarm: special.withForce('make {host} leave the swarm'),
+  moveService: 'move {service} to another node',
   pauseMaintenance: special.controlMaintenance('pause'),
   pauseStack: 'pause the syncs of {stack}',
   preflight: 'check the ports of {host}',

@@ -5,7 +5,7 @@ import { builder } from '../../graphql/builder.ts';
 
 export const RoleEnum = builder.enumType('Role', {
   description:
-    'Role of an API key or person: viewer < operator < admin < owner. Only an owner has secret:reveal, config:reveal, service:privileged, service:engine, task:exec, cluster:force and repository:write; others must be given them by name.',
+    'Role of an API key or person: viewer < operator < admin < owner. Only an owner has secret:reveal, config:reveal, service:privileged, service:engine, task:exec, volume:move, cluster:force and repository:write; others must be given them by name.',
   values: {
     VIEWER: {
       value: 'viewer',

@@ -96,7 +96,20 @@ addFindingFields(WarningRef);
 
 const ProgressRef = builder.objectRef<Progress>('Progress').implement({
   description: 'How much of an operation is done.',
-  fields: (t) => ({ done: t.exposeInt('done'), total: t.exposeInt('total'), unit: t.exposeString('unit') }),
+  fields: (t) => ({
+    done: t.exposeInt('done'),
+    total: t.exposeInt('total'),
+    unit: t.exposeString('unit'),
+    doneBytes: t.exposeFloat('doneBytes', {
+      nullable: true,
+      description: 'Set while data is copied, and from 0 again while the copy is checked.',
+    }),
+    totalBytes: t.exposeFloat('totalBytes', { nullable: true }),
+    secondsLeft: t.exposeInt('secondsLeft', {
+      nullable: true,
+      description: 'An estimate until all data is copied and checked. Null until the rate is known.',
+    }),
+  }),
 });
 
 const ownResponses = new WeakSet<Operation>();

@@ -1,0 +1,6 @@
+-- CreateTable
+CREATE TABLE "ServiceMove" (
+    "operationId" TEXT NOT NULL PRIMARY KEY,
+    "phase" TEXT NOT NULL,
+    "detailsJson" TEXT NOT NULL
+);

@@ -1,0 +1,77 @@
+// Describes a planned move, and the mutation that requests one.
+import * as z from 'zod';
+import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
+import type { Warning } from '../../operations/operation.ts';
+import type { Failure } from '../../platform/failure.ts';
+import type { Availability } from '../../swarm/clusters/observe/observation.ts';
+import { serviceRefSchema } from '../../swarm/services/input.ts';
+
+export const moveServiceMutation = defineMutation(
+  'moveService',
+  'volume:move',
+  z.object({
+    cluster: z.string().min(1),
+    service: serviceRefSchema,
+    to: optional(z.string().trim().min(1, 'must not be empty').max(255)),
+    deadlineSeconds: optional(z.number().int().min(1).max(604_800)),
+  }),
+);
+
+/** The source or the target. `availability` is what the node had before the move. */
+export type MoveNode = { nodeId: string; hostId: string; hostname: string; availability: Availability };
+
+/** `replicas` is the count before the move. */
+export type MovedService = { id: string; name: string; stack: string | null; replicas: number };
+
+/** It is plain JSON. */
+export type PlannedMove = {
+  clusterId: string;
+  source: MoveNode;
+  target: MoveNode;
+  /** The requested service comes first, followed by those that share its volumes. */
+  services: MovedService[];
+  /** The volumes to copy. Shared storage and disposable volumes are not among them. */
+  volumes: { name: string; bytes: number }[];
+  /** An estimate of how long the services are stopped. */
+  downtimeSeconds: number;
+};
+
+/** The plan of the operation. `move` is null if the service is on the requested node already. */
+export type MovePlan = { clusterId: string; move: PlannedMove | null; deadlineSeconds: number | null };
+
+export type MoveRequest = {
+  clusterId: string;
+  /** Services that share a volume end up in the same move. */
+  serviceIds: readonly string[];
+  /** By default, each move gets the node that fits best. */
+  targetNodeId?: string | undefined;
+  /** Nodes that must not be proposed, such as those that are being decommissioned. */
+  excludedNodeIds?: readonly string[];
+};
+
+export type MovePlanning = {
+  /** A service that is on the requested node already has neither a move nor a refusal. */
+  moves: PlannedMove[];
+  /** The downtime of each move, what a copy loses, and the services that the pause endangers. */
+  warnings: Warning[];
+  /** The requested services that cannot move. Each failure has a title, subjects and next steps. */
+  refusals: { serviceId: string; name: string; failure: Failure }[];
+};
+
+/**
+ * Plans the moves of several services together, so that the room on their targets is summed. It reads the live
+ * cluster and the hosts, and changes nothing. `createMovePlanner(deps)` of planner.ts returns it.
+ * @throws Failure only if the cluster cannot be read.
+ */
+export type PlanMoves = (request: MoveRequest) => Promise<MovePlanning>;
+
+export const sumBytes = (volumes: PlannedMove['volumes']): number =>
+  volumes.reduce((sum, { bytes }) => sum + bytes, 0);
+
+/** Returns the input of the `moveService` that executes a planned move, for example as a child operation. */
+export const toMoveInput = ({ clusterId, services, target }: PlannedMove) => ({
+  cluster: clusterId,
+  service: services[0]?.id ?? '',
+  to: target.nodeId,
+});
