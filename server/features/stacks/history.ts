@@ -139,19 +139,6 @@ export const findDrift = async (history: StackHistory, current: StackState): Pro
   };
 };
 
-/**
- * Finds the drift from the last deployment or rollback. An outside release stays drift when Skep has saved it.
- * @param drift the result of `findDrift`.
- */
-export const findDriftFromFile = async (
-  history: StackHistory,
-  current: StackState,
-  drift: Drift,
-): Promise<Drift> =>
-  history.versions[0]?.cause === 'OBSERVED'
-    ? findDrift(truncateHistory(history, findLastWritten(history)), current)
-    : drift;
-
 export type LastGoodServices = {
   services: ReadonlyMap<string, VersionService>;
   /** When the next version began, if there is one. */

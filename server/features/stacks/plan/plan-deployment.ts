@@ -12,10 +12,10 @@ import { formatApproveFilesCommand } from '../approvals/approve-command.ts';
 import { readFormerContents } from '../approvals/former-contents.ts';
 import { indexByName } from '../by-name.ts';
 import { withConcurrencyLimits } from '../concurrency.ts';
+import { findDriftFromFile } from '../file-drift.ts';
 import {
   type Drift,
   findDrift,
-  findDriftFromFile,
   findLastGood,
   findLastWritten,
   readLastGoodServices,
@@ -116,7 +116,7 @@ export const planDeployment = async (
   await refuseMissingImages(deps, clusterId, plan, missingImages);
 
   const drift = await findDrift(history, current);
-  const fileDrift = await findDriftFromFile(history, current, drift);
+  const fileDrift = await findDriftFromFile(history, current, 'ALL', drift);
   markOverwrites(plan.steps, current, fileDrift);
   // A version that is older than its cluster was copied by a rebuild. A missing service was then skipped by the rebuild
   // and not removed by a user, so creating it overwrites no change.

@@ -19,13 +19,8 @@ import { isStuck } from '../../../swarm/services/rollout/stuck.ts';
 import { isGoodVersion } from '../../../swarm/versions/version.ts';
 import { withConcurrencyLimits } from '../concurrency.ts';
 import type { RollbackPlan } from '../deployment.ts';
-import {
-  findDrift,
-  findDriftFromFile,
-  findLastWritten,
-  readStackHistory,
-  type StackHistory,
-} from '../history.ts';
+import { findDriftFromFile } from '../file-drift.ts';
+import { findDrift, findLastWritten, readStackHistory, type StackHistory } from '../history.ts';
 import { warnOfLeftData } from '../plan/local-data.ts';
 import { describeOverwrites, markOverwrites } from '../plan/overwrites.ts';
 import { readClusterState, type StackPlan } from '../plan/plan-stack.ts';
@@ -161,7 +156,7 @@ export const rollbackStackAction = (
       };
     }
     if (target.number !== null)
-      markOverwrites(steps, current, await findDriftFromFile(history, current, drift));
+      markOverwrites(steps, current, await findDriftFromFile(history, current, 'AUTOMATIC', drift));
     const skipped = target.number === null ? [] : await warnOfSkippedReleases(history, planned, drift);
     const baseline = await planBaseline(deps, history, current, drift, {
       isOverwritten: true,

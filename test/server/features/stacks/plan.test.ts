@@ -4,6 +4,7 @@ import { addTemporaryChange, toConstraint } from '../../../../shared/temporary-c
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { ignoreSigtermCommand } from '../../../support/services.ts';
 import {
+  crashingService,
   job,
   listWarningCodes,
   type StackSystem,
@@ -68,6 +69,25 @@ describe.concurrent(`the plan of a deployment, on ${enginesLabel}`, () => {
       clusterWarnings: [{ code: 'OVERWRITES_CHANGES' }],
       step: { scale_web: { restarts: 2, stops: 2, overwrites: [{ path: 'Replicas', old: 1, new: 3 }] } },
     });
+  });
+
+  it('warns of a change outside the file after an automatic rollback, until the file has it', async () => {
+    const constraints = ['node.platform.os==linux'];
+    const services = { db: service('1'), web: service('1') };
+    await lab.deploy('kept', services);
+    await lab.changeWithDocker('kept_db', ({ TaskTemplate }) =>
+      Object.assign(TaskTemplate.Placement, { Constraints: constraints }),
+    );
+    const broken = { ...services, web: crashingService('2') };
+    for (const _ of [1, 2]) {
+      expect((await lab.tryDeploy('kept', broken, { rollbackOnFailure: true })).state).toBe('FAILED');
+      expect((await lab.inspect('kept_db')).Spec.TaskTemplate.Placement.Constraints).toEqual(constraints);
+      expect((await lab.plan('kept', services)).clusterWarnings).toMatchObject([
+        { code: 'OVERWRITES_CHANGES', message: expect.stringContaining('kept_db was changed outside') },
+      ]);
+    }
+    await lab.deploy('kept', { ...services, db: service('1', { deploy: { placement: { constraints } } }) });
+    expect((await lab.plan('kept', services)).clusterWarnings).toEqual([]);
   });
 
   it('deploys the image of the file over one that a service update set', async () => {
