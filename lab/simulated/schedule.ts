@@ -181,7 +181,7 @@ const countTasksByNode = (cluster: Cluster, service?: Service): Map<string | und
 
 const formatNodeCount = (count: number): string => `${count} node${count === 1 ? '' : 's'}`;
 
-const formatSchedulingError = (cluster: Cluster): string => {
+const formatSchedulingError = (cluster: Cluster, fullCount: number): string => {
   const nodes = [...cluster.nodes.values()];
   const availableCount = nodes.filter(
     (node) => node.state === 'ready' && node.spec.Availability === 'active',
@@ -190,9 +190,10 @@ const formatSchedulingError = (cluster: Cluster): string => {
     ...(nodes.length > availableCount
       ? [`${formatNodeCount(nodes.length - availableCount)} not available for new tasks`]
       : []),
-    ...(availableCount > 0
-      ? [`scheduling constraints not satisfied on ${formatNodeCount(availableCount)}`]
+    ...(availableCount > fullCount
+      ? [`scheduling constraints not satisfied on ${formatNodeCount(availableCount - fullCount)}`]
       : []),
+    ...(fullCount > 0 ? ['max replicas per node limit exceed'] : []),
   ];
   return `no suitable node (${reasons.join('; ')})`;
 };
@@ -217,10 +218,12 @@ const placeTask = (world: World, cluster: Cluster, service: Service, task: Task,
     .sort(
       (a, b) => a.replicas - b.replicas || a.total - b.total || (toOrder(a.node) < toOrder(b.node) ? -1 : 1),
     );
-  const [best] = candidates;
+  const limit = getNumber(getObject(getObject(service.spec, 'TaskTemplate'), 'Placement'), 'MaxReplicas');
+  const best = candidates.find(({ replicas }) => limit === 0 || replicas < limit);
   if (best) startTask(world, cluster, task, best.node, delayMs);
   else if (task.error === '') {
-    setTaskState(world, cluster, task, 'pending', 'pending task scheduling', formatSchedulingError(cluster));
+    const error = formatSchedulingError(cluster, candidates.length);
+    setTaskState(world, cluster, task, 'pending', 'pending task scheduling', error);
   }
 };
 
