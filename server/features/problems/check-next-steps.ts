@@ -148,7 +148,7 @@ const restartPattern =
 const findRisks = async (context: Context, { kind, subject }: Finding, step: NextStep): Promise<string[]> => {
   const command = step.command ?? '';
   // The steps of these problems are about the data, and explain themselves.
-  if (kind === 'DATA_LEFT_BEHIND' || kind === 'ANONYMOUS_DATA' || kind === 'REPLACEMENT_WITHOUT_DATA')
+  if (['DATA_LEFT_BEHIND', 'STALE_DATA', 'ANONYMOUS_DATA', 'REPLACEMENT_WITHOUT_DATA'].includes(kind))
     return [];
   if (/^skep (?:decommission|node rm) /.test(command))
     return findRemovalRisks(context, { ...subject, id: step.view?.ref ?? subject.id });

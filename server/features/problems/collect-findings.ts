@@ -47,6 +47,7 @@ import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
+import { addCopyFindings } from './detect-stale-data.ts';
 import type { StandbyDetector } from './detect-standby.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import type { Finding, Problem } from './problem.ts';
@@ -150,9 +151,10 @@ export const createFindingCollector = (
           ),
         ),
       );
+      const leftBehind: Finding[] = [];
       for (const [id, homes] of dataTracker.listHomes(cluster.id))
         if (homes.some(({ move }) => move !== null))
-          findings.push(
+          leftBehind.push(
             ...detectDataProblems(
               cluster,
               state.service(cluster.id, id),
@@ -161,6 +163,7 @@ export const createFindingCollector = (
               hosts.list().flatMap(({ replaces }) => replaces.map((former) => former.id)),
             ),
           );
+      findings.push(...addCopyFindings(sources, cluster, leftBehind));
       for (const [id, records] of dataTracker.listAnonymousData(cluster.id))
         findings.push(...detectAnonymousData(state.service(cluster.id, id), records));
       findings.push(

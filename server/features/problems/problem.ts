@@ -30,6 +30,7 @@ export const problemKinds = {
   UPDATE_STUCK: 'An update of a service makes no progress.',
   ANONYMOUS_DATA: 'A task has data in an anonymous volume, which its replacement will not get.',
   DATA_LEFT_BEHIND: 'A task runs on another node than the one with its local volume or bind mount.',
+  STALE_DATA: 'A task runs on the outdated copy of its data that a move left behind.',
   TEMPORARY_CHANGE_LEFT: 'A service still has a constraint or replica that a drain or maintenance added.',
   REPLICAS_ON_ONE_NODE: 'All replicas of a service run on one node, although others have room.',
   LOW_SPARE_CAPACITY: 'The reservations of tasks would not fit after the loss of one node.',

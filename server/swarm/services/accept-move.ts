@@ -1,50 +1,112 @@
-// The acceptDataMove action: records that a service is meant to run without the data that it has left behind.
+// The acceptDataMove action: records that a service is meant to run without the data that it has left behind, or on a
+// copy of it that was made by hand.
+
 import * as z from 'zod';
-import { defineAction } from '../../operations/action.ts';
+import { sh } from '../../../shared/shell-quote.ts';
+import { defineAction, type ResolvedAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import { requireCluster } from '../clusters/find.ts';
+import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import { formatLocalData } from '../nodes/impact/local-data.ts';
-import { resolveService, type ServicesDeps } from './deps.ts';
-import type { DataTracker } from './inventory/tracker.ts';
+import type { FindNodes } from '../nodes/reference.ts';
+import { type AcceptDeps, planCopy, validateCopy } from './accept-copy.ts';
+import { resolveService } from './deps.ts';
+import type { DataCopy } from './inventory/check-copy.ts';
+
+type Plan = { clusterId: string; serviceId: string; copy?: DataCopy };
 
 export const acceptDataMoveMutation = defineMutation(
   'acceptDataMove',
   'service:write',
-  z.object({ cluster: z.string().min(1), service: z.string().min(1) }),
+  z.object({
+    cluster: z.string().min(1),
+    service: z.string().min(1),
+    to: z.string().trim().min(1).nullish(),
+    from: z.string().trim().min(1).nullish(),
+  }),
 );
 
-export const acceptDataMoveAction = (deps: ServicesDeps & { dataTracker: DataTracker }) => {
+export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => {
   const listLeftBehind = (clusterId: string, serviceId: string) => [
     ...(deps.dataTracker.listHomes(clusterId).get(serviceId) ?? []).filter(({ move }) => move !== null),
     ...deps.dataTracker.listLostData(requireCluster(deps.clusters, clusterId), serviceId),
   ];
+
+  const acceptMove = async (run: Run, { clusterId, serviceId }: Plan): Promise<void> => {
+    const leftBehind = listLeftBehind(clusterId, serviceId);
+    await deps.dataTracker.acceptMove(requireCluster(deps.clusters, clusterId), serviceId);
+    run.changed(
+      serviceId,
+      leftBehind.map((home) => ({
+        path: 'data',
+        old: formatLocalData(home),
+        new: home.move && formatLocalData({ ...home, ...home.move }),
+      })),
+    );
+  };
+
+  const acceptCopy = async (run: Run, { clusterId, serviceId }: Plan, copy: DataCopy): Promise<void> => {
+    await deps.dataTracker.recordMove({ ...copy, clusterId, operationId: run.operation.id });
+    run.changed(
+      serviceId,
+      copy.data
+        .filter((item) => item.serviceId === serviceId)
+        .map((item) => ({
+          path: 'data',
+          old: formatLocalData({ ...item, ...copy.from }),
+          new: formatLocalData({ ...item, ...copy.to }),
+        })),
+    );
+  };
+
   return defineAction({
     ...acceptDataMoveMutation,
     affectsTasks: false,
     writesServerData: true,
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
-    resolve: (input, requester) => resolveService(deps, input, requester, {}),
-    validate: async ({ clusterId, serviceId }, { targets }) => {
-      if (listLeftBehind(clusterId, serviceId).length === 0)
-        throw new Failure(
-          'NOT_FOUND',
-          `${targets[0]?.name} has not moved away from its data`,
-          'see: skep problems',
-        );
+    resolve: async (input, requester): Promise<ResolvedAction<Plan>> => {
+      if (input.from && !input.to)
+        throw new Failure('BAD_USER_INPUT', 'the node with the copy is missing', 'name it too');
+      const resolved = await resolveService(deps, input, requester, {});
+      if (!input.to) return resolved;
+      const { plan, targets } = resolved;
+      const { id: nodeId, hostname, hostId } = deps.find.one(input.to, plan.clusterId, requester).node;
+      const name = targets[0]?.name ?? input.service;
+      const copy = planCopy(deps, {
+        ...plan,
+        name,
+        to: { nodeId, hostname, hostId },
+        from: input.from ?? null,
+      });
+      const sharing = copy.data.filter(({ serviceId }) => serviceId !== plan.serviceId);
+      const reads = await Promise.all(
+        sharing.map(({ serviceId }) => deps.services.one(plan.clusterId, serviceId)),
+      );
+      const stacks = [
+        ...(resolved.stacks ?? []),
+        ...reads.flatMap((read) => (read ? [getStackName(read.service)] : [])),
+      ];
+      return { ...resolved, stacks: [...new Set(stacks)], plan: { ...plan, copy } };
     },
-    execute: (run, { clusterId, serviceId }) =>
-      run.forEachTarget(async () => {
-        const leftBehind = listLeftBehind(clusterId, serviceId);
-        await deps.dataTracker.acceptMove(requireCluster(deps.clusters, clusterId), serviceId);
-        run.changed(
-          serviceId,
-          leftBehind.map((home) => ({
-            path: 'data',
-            old: formatLocalData(home),
-            new: home.move && formatLocalData({ ...home, ...home.move }),
-          })),
-        );
-      }),
+    validate: async ({ clusterId, serviceId, copy }, { targets }) => {
+      if (copy) return validateCopy(deps, clusterId, copy);
+      if (listLeftBehind(clusterId, serviceId).length > 0) return {};
+      const name = targets[0]?.name ?? serviceId;
+      throw new Failure(
+        'NOT_FOUND',
+        `${name} has not moved away from its data`,
+        remedy(
+          'see: skep problems',
+          nextStep(
+            'If you have copied its data, name the node with the copy',
+            sh`skep service accept-move ${name} --to NODE`,
+          ),
+        ),
+      );
+    },
+    execute: (run, plan) =>
+      run.forEachTarget(() => (plan.copy ? acceptCopy(run, plan, plan.copy) : acceptMove(run, plan))),
   });
 };

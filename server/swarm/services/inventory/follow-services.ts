@@ -210,7 +210,11 @@ export const createServiceFollower = (deps: Deps) => {
         createRecord({ clusterId, serviceId, serviceName, kind, slot, mount, nodeId, hostname, source }),
       ];
     });
-    await inventory.apply({ saved: [...saved, ...givenUp] });
+    // A stale copy on which the service is accepted to run is its current data again.
+    const revived = inventory
+      .listInCluster(clusterId)
+      .filter((record) => saved.some((home) => home.role === 'HOME' && findStaleCopy([record], home)));
+    await inventory.apply({ saved: [...saved, ...givenUp], removed: revived });
     const service = state.service(clusterId, serviceId);
     if (service) examined.delete(service);
   };

@@ -21,6 +21,8 @@ export type DataRecord = DataHome & {
   stale?: { since: string; operationId: string; isModified: boolean };
   /** Null until it is measured. */
   isEmpty: boolean | null;
+  /** The volume had data before any task used it, so someone may have copied it there. */
+  wasFilled?: true;
   /** Whether it is disposable, given up with its machine, or declared as network storage that no host reported. */
   isExempt: boolean;
   /** Where an anonymous volume is mounted. Agents up to 0.2.0 do not report it. */

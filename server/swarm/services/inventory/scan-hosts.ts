@@ -89,7 +89,11 @@ export const createHostScanner = (deps: Deps) => {
       saved: inventory
         .listOnNode(nodeId)
         .filter((record) => measured.has(record))
-        .map((record) => ({ ...record, isEmpty: empty.has(record.source) })),
+        .map((record) => ({
+          ...record,
+          isEmpty: empty.has(record.source),
+          ...(record.serviceId === null && !empty.has(record.source) && { wasFilled: true as const }),
+        })),
     }));
   };
 

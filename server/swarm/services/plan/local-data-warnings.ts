@@ -27,6 +27,7 @@ import { type DataHome, findHomeNode } from '../inventory/homes.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import type { SwarmState } from '../state.ts';
 import { warnAboutScaleUp } from './scale-warnings.ts';
+import { warnAboutStaleCopies } from './stale-warnings.ts';
 import {
   type FormatAdvice,
   getReplicas,
@@ -187,11 +188,15 @@ export const warnAboutServiceData = async (
       stopping.flatMap(({ read }) => read?.tasks ?? []),
     ),
   ]);
+  const stale = warnAboutStaleCopies(deps.dataTracker, cluster, changes);
+  const isDistinct = ({ code, target }: Warning): boolean =>
+    !stale.some((other) => other.code === code && other.target === target);
   return [
     ...changes.flatMap((change) => warnAboutUnmounts(deps.dataTracker, cluster.id, change)),
-    ...starts,
+    ...stale,
+    ...starts.filter(isDistinct),
     ...scaleUps.flat(),
-    ...(await warnAboutReplacements(deps, cluster, changes, formatAdvice)),
+    ...(await warnAboutReplacements(deps, cluster, changes, formatAdvice)).filter(isDistinct),
     ...warnAboutRemovals(deps, cluster, changes),
   ];
 };

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../../shared/json.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import { nextStep } from '../../../platform/next-step.ts';
+import { formatNextStep, nextStep } from '../../../platform/next-step.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { createEligibilityTest } from '../../nodes/impact/cluster-model.ts';
@@ -14,6 +14,8 @@ import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
 import { type DataAdvice, warnAboutMissedData } from '../../nodes/impact/warnings.ts';
 import { toImpactTasks } from '../impact-state.ts';
 import { findMissedData, type MountStart } from '../inventory/find-missed-data.ts';
+import { findFilledVolumes, suggestAcceptingCopy } from '../inventory/manual-copy.ts';
+import type { DataRecord } from '../inventory/record.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import type { ServiceRead } from '../read.ts';
 
@@ -61,6 +63,24 @@ const listMountStarts = ({ read, spec, replacesAll }: ServiceChange): MountStart
     .filter(({ tasks }) => tasks.length < replicas);
 };
 
+/** @param isCertain the service cannot start on its known data, so the copy is probably what was meant. */
+const adviseOnCopy = (
+  name: string,
+  data: readonly DataRecord[],
+  copy: DataRecord,
+  advice: DataAdvice,
+  isCertain: boolean,
+): DataAdvice => {
+  const accept = suggestAcceptingCopy(name, data, copy);
+  const step = {
+    ...accept,
+    text: `${copy.hostname} has a volume ${copy.source} with data too. ${accept.text}`,
+  };
+  return isCertain
+    ? { ...advice, text: formatNextStep(step), steps: [step] }
+    : { ...advice, text: `${advice.text}. ${formatNextStep(step)}`, steps: [...advice.steps, step] };
+};
+
 export const warnAboutStarts = async (
   dataTracker: DataTracker,
   cluster: Cluster,
@@ -89,10 +109,12 @@ export const warnAboutStarts = async (
         ? formatAdvice(`node.hostname==${home.hostname}`, serviceId && service.name)
         : moveDataAdvice;
     const isCertain = missed.some((item) => item.isCertain);
+    const [copy] =
+      serviceId === null ? [] : candidates.flatMap(({ id }) => findFilledVolumes(records, localData, id));
     return [
       warnAboutMissedData(
         { serviceId: serviceId ?? service.name, name: service.name, isCertain, localData },
-        advice,
+        copy ? adviseOnCopy(service.name, localData, copy, advice, isCertain) : advice,
       ),
     ];
   });

@@ -1,0 +1,125 @@
+// Detects tasks that run on the stale copy that a move left behind, or on what may be a copy made by hand.
+
+import { sh } from '../../../shared/shell-quote.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { nextStep } from '../../platform/next-step.ts';
+import type { Cluster } from '../../swarm/clusters/cluster.ts';
+import { formatLocalData, formatMount } from '../../swarm/nodes/impact/local-data.ts';
+import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
+import type { EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
+import { listCurrentPlaces } from '../../swarm/services/inventory/homes.ts';
+import { findFilledVolumes, suggestAcceptingCopy } from '../../swarm/services/inventory/manual-copy.ts';
+import type { DataRecord } from '../../swarm/services/inventory/record.ts';
+import { findCurrentCopy, findStaleCopy, isStaleCopy } from '../../swarm/services/inventory/stale-copies.ts';
+import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
+import type { CachedService } from '../../swarm/services/state.ts';
+import type { Finding } from './problem.ts';
+
+const listPlaces = (records: readonly DataRecord[]): string =>
+  formatNames([...new Set(records.map(formatLocalData))], 3);
+
+const detectForService = (
+  { state, dataTracker }: EmptyStartDeps,
+  cluster: Cluster,
+  service: CachedService,
+  staleCopies: readonly DataRecord[],
+): Finding[] => {
+  const { id, name } = service;
+  const tasks = state.tasks(cluster.id, id);
+  const homes = dataTracker.listHomes(cluster.id).get(id) ?? [];
+  const context = {
+    service: toCachedImpactService(service, tasks),
+    tasks,
+    nodes: cluster.nodes,
+    resources: new Map(),
+  };
+  // A home remembers its move between two tasks of a crash loop.
+  const places = [...listCurrentPlaces(context), ...homes.flatMap(({ move }) => move ?? [])];
+  const copies = places.flatMap((place) => findStaleCopy(staleCopies, place) ?? []);
+  const [first] = copies;
+  if (!first) return [];
+  const current = copies.flatMap(
+    (copy) => findCurrentCopy(dataTracker.listInCluster(cluster.id), copy) ?? [],
+  );
+  const canReturn =
+    service.replicas === 1 && current.length > 0 && current.every((home) => homes.includes(home));
+  const input = { cluster: cluster.id, service: name };
+  return [
+    {
+      kind: 'STALE_DATA',
+      severity: 'ERROR',
+      clusterId: cluster.id,
+      subject: { kind: 'SERVICE', id, name },
+      what: `${name} runs on a stale copy of its data`,
+      summary: 'runs on a stale copy',
+      since: null,
+      cause: `it started on the ${listPlaces(copies)}, which has been outdated since the data was moved${current[0] ? ` to ${current[0].hostname}` : ''}. What it writes now stays on ${first.hostname}`,
+      next: canReturn
+        ? suggestPin('Return it to the current data', name, [], cluster.id)
+        : nextStep(
+            `Keep ${name} off ${first.hostname}, also in its stack file`,
+            sh`skep service update --constraint-add ${`node.id!=${first.nodeId}`} ${name}`,
+          ),
+      ...(homes.some(({ move }) => move !== null) && {
+        alternative: nextStep(
+          `Keep using the copy on ${first.hostname}, without what was written since the move`,
+          sh`skep service accept-move ${name}`,
+          {
+            name: 'acceptDataMove',
+            input,
+          },
+        ),
+      }),
+      graceMs: 0,
+    },
+  ];
+};
+
+/** Going back would return the service to the outdated source of a copy, so that is no longer the first step. */
+const refineForFilledVolumes = (
+  { dataTracker }: EmptyStartDeps,
+  clusterId: string,
+  finding: Finding,
+): Finding => {
+  const { id, name } = finding.subject;
+  const leftBehind = (dataTracker.listHomes(clusterId).get(id) ?? []).filter(({ move }) => move !== null);
+  const filled = findFilledVolumes(
+    dataTracker.listInCluster(clusterId),
+    leftBehind,
+    leftBehind[0]?.move?.nodeId ?? '',
+  );
+  const [first] = filled;
+  if (!first || leftBehind.some(({ move }) => move?.nodeId !== first.nodeId)) return finding;
+  const summary = 'runs on another copy of its data';
+  return {
+    ...finding,
+    what: `${name} ${summary}`,
+    summary,
+    cause: `it moved from the ${listPlaces(leftBehind)} to ${first.hostname}, where the ${formatNames(filled.map(formatMount), 3)} already had data. Skep cannot tell which is the current one`,
+    next: suggestAcceptingCopy(name, leftBehind, first, clusterId),
+    alternative: { ...finding.next, text: `If that is old data: ${finding.next.text}` },
+    destinationNodeIds: [],
+  };
+};
+
+/** @param leftBehind the findings DATA_LEFT_BEHIND of the cluster. The result replaces them. */
+export const addCopyFindings = (
+  deps: EmptyStartDeps,
+  cluster: Cluster,
+  leftBehind: readonly Finding[],
+): Finding[] => {
+  const staleCopies = deps.dataTracker.listInCluster(cluster.id).filter(isStaleCopy);
+  const stale =
+    staleCopies.length === 0
+      ? []
+      : deps.state
+          .services(cluster.id)
+          .filter(({ mounts }) => mounts.length > 0)
+          .flatMap((service) => detectForService(deps, cluster, service, staleCopies));
+  return [
+    ...stale,
+    ...leftBehind
+      .filter(({ subject }) => !stale.some((finding) => finding.subject.id === subject.id))
+      .map((finding) => refineForFilledVolumes(deps, cluster.id, finding)),
+  ];
+};

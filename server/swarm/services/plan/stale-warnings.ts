@@ -1,0 +1,71 @@
+// Warns before a change that could start a task on the stale copy that a move left behind.
+
+import { sh } from '../../../../shared/shell-quote.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { formatSubject, serviceSubject, withMessage } from '../../../platform/finding.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import { nextStep } from '../../../platform/next-step.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import { createEligibilityTest, isSchedulable } from '../../nodes/impact/cluster-model.ts';
+import { formatLocalData } from '../../nodes/impact/local-data.ts';
+import { toImpactService } from '../../nodes/impact/state.ts';
+import { isOfMount } from '../inventory/empty-starts.ts';
+import { findCurrentCopy, isStaleCopy } from '../inventory/stale-copies.ts';
+import type { DataTracker } from '../inventory/tracker.ts';
+import { suggestPin } from '../pins/next-steps.ts';
+import { getReplicas, type ServiceChange } from './start-warnings.ts';
+
+export const warnAboutStaleCopies = (
+  dataTracker: DataTracker,
+  cluster: Cluster,
+  changes: readonly ServiceChange[],
+): Warning[] => {
+  const records = dataTracker.listInCluster(cluster.id);
+  const staleCopies = records.filter(isStaleCopy);
+  if (staleCopies.length === 0) return [];
+  return changes.flatMap(({ read, spec, replacesAll }): Warning[] => {
+    if (spec === null || getReplicas(spec) === 0) return [];
+    const service = toImpactService(read?.service.id ?? '', spec);
+    const isEligible = createEligibilityTest(service);
+    const wasEligible = read && createEligibilityTest(toImpactService(service.id, read.stored.spec));
+    const startsTasks = replacesAll || getReplicas(spec) > getReplicas(read?.stored.spec ?? null);
+    const copies = staleCopies.filter((copy) => {
+      const node = cluster.nodes.get(copy.nodeId);
+      const isMounted = service.mounts.some((mount) => mount.holdsData && isOfMount(copy, mount));
+      return (
+        isMounted && node && isSchedulable(node) && isEligible(node) && (startsTasks || !wasEligible?.(node))
+      );
+    });
+    const [first] = copies;
+    if (!first) return [];
+    const { name } = service;
+    const current = findCurrentCopy(records, first);
+    const canPin = read !== null && current?.serviceId === service.id && getReplicas(spec) === 1;
+    const keep = canPin
+      ? suggestPin(`Keep ${name} with its current data`, name)
+      : nextStep(`Add the constraint node.hostname!=${first.hostname}`);
+    const remove = nextStep(
+      'If you no longer need the stale copy, remove it',
+      sh`skep volume rm ${first.source} --node ${first.hostname}`,
+    );
+    const places = formatNames([...new Set(copies.map(formatLocalData))], 3);
+    const serviceId = service.id || name;
+    const subject = serviceSubject(
+      { serviceId, name },
+      `may start on the outdated ${places}${current ? `; its data has moved to ${current.hostname}` : ''}`,
+      keep,
+    );
+    return [
+      withMessage(
+        {
+          code: 'LOCAL_DATA',
+          target: serviceId,
+          title: `${name} may start on a stale copy of its data`,
+          subjects: [subject],
+          nextSteps: [keep, ...(first.kind === 'VOLUME' ? [remove] : [])],
+        },
+        formatSubject(subject),
+      ),
+    ];
+  });
+};
