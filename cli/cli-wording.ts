@@ -55,6 +55,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   removeSecret: 'secret rm',
   removeService: 'service rm',
   removeStack: 'stack rm',
+  removeStaleVolume: 'volume rm',
   renameCluster: 'cluster rename',
   renameHost: 'host rename',
   replaceHost: 'host replace',

@@ -29,7 +29,7 @@ export const commandAlternatives: Readonly<Record<string, readonly string[]>> = 
   ],
   'skep service top or skep node top': ['stats'],
   'skep host df HOST or skep host prune HOST': ['system', 'image', 'images'],
-  'skep host prune HOST --volumes NAME': ['volume rm', 'volume prune'],
+  'skep host prune HOST --volumes NAME': ['volume prune'],
   'skep service create IMAGE': ['run'],
   'skep exec -it TASK sh': ['shell', 'attach', 'service shell'],
   [restartService]: ['restart', 'service restart', 'rollout restart'],

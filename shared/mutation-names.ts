@@ -55,6 +55,7 @@ export type MutationName =
   | 'removeSecret'
   | 'removeService'
   | 'removeStack'
+  | 'removeStaleVolume'
   | 'renameCluster'
   | 'renameHost'
   | 'replaceHost'

@@ -248,19 +248,26 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
       );
     },
   );
-  addSubcommand(
+  addSubcommand<{ to?: string; from?: string }>(
     runtime,
     service,
     'accept-move <service>',
     {
-      summary: 'Accept that a service runs without the data that it left on another node',
+      summary: 'Accept a copy of a service’s data, or that it runs without the data that it left behind',
       isAction: true,
-      examples: ["service accept-move db --reason 'restored from the backup'"],
+      examples: [
+        "service accept-move db --reason 'restored from the backup'",
+        'service accept-move db --to cloud03',
+      ],
     },
-    noOptions,
+    (command) =>
+      command
+        .option('--to <node>', 'the node to which you copied its volumes and folders while it was stopped')
+        .option('--from <node>', 'the node that you copied from; default: the only one with its data'),
     async (session, [name = ''], options) => {
       const { id: cluster } = await resolveCluster(session);
-      return runAction(session, AcceptDataMoveDocument, { cluster, service: name }, options, () => [name]);
+      const input = { cluster, service: name, to: options.to, from: options.from };
+      return runAction(session, AcceptDataMoveDocument, input, options, () => [name]);
     },
   );
   addServiceTop(runtime, service);

@@ -1,13 +1,15 @@
-// `skep volume ls`: the volumes on all nodes of a cluster.
+// `skep volume`: lists the volumes on all nodes of a cluster, and removes stale copies.
+
 import type { Command } from 'commander';
 import { formatBytes } from '../../shared/format-bytes.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime } from '../command.ts';
-import { VolumesDocument, type VolumesQuery } from '../generated/documents.ts';
+import { RemoveStaleVolumeDocument, VolumesDocument, type VolumesQuery } from '../generated/documents.ts';
 import { addFilterOption, filterRows, type ListOptions } from '../list-filters.ts';
 import { type Column, printList } from '../output/print.ts';
 import { toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
 
 type Volume = NonNullable<VolumesQuery['volumes']>['items'][number];
 
@@ -22,16 +24,20 @@ const formatUsers = ({ services, containers, inUse, lastService, anonymousPath }
     ...containers.map((name) => `${name} (container)`),
   ].join(', ') || (inUse ? 'a container' : '-');
 
+const formatStaleCopy = ({ lastService, currentHostname }: Volume): string =>
+  `stale copy (${lastService ?? 'the data'} moved${currentHostname ? ` to ${currentHostname}` : ''})`;
+
 const columns: Column<Volume>[] = [
   ['NAME', ({ name }) => name],
   ['NODE', ({ hostname }) => hostname],
   ['DRIVER', ({ driver, isShared }) => `${driver ?? '-'}${isShared ? ' (shared)' : ''}`],
   ['SIZE', ({ bytes }) => (bytes === null ? '-' : formatBytes(bytes))],
-  ['USED BY', formatUsers],
+  ['USED BY', (volume) => (volume.staleSince ? formatStaleCopy(volume) : formatUsers(volume))],
 ];
 
-const parseDangling = (text: string): boolean => {
-  if (!/^(?:true|false|1|0)$/i.test(text)) throw usageError(`dangling must be true or false, not '${text}'.`);
+const parseBoolean = (filter: string, text: string): boolean => {
+  if (!/^(?:true|false|1|0)$/i.test(text))
+    throw usageError(`${filter} must be true or false, not '${text}'.`);
   return /^(?:true|1)$/i.test(text);
 };
 
@@ -42,13 +48,10 @@ const listUnfilterableNodes = (volumes: readonly Volume[], filters: readonly str
     : [];
 
 export const addVolume = (runtime: CliRuntime, program: Command): void => {
+  const group = addGroup(program, 'volume', 'List volumes, and remove the stale copies of moved ones');
   addSubcommand<ListOptions & { node?: string; size: boolean }>(
     runtime,
-    addGroup(
-      program,
-      'volume',
-      'List volumes. To remove one while pruning its host: skep host prune HOST --volumes NAME',
-    ),
+    group,
     'ls',
     {
       summary: 'List the volumes of all nodes. Exits with 1 if a node cannot be read',
@@ -57,7 +60,7 @@ export const addVolume = (runtime: CliRuntime, program: Command): void => {
       examples: ['volume ls', 'volume ls --node cloud02 --no-size', 'volume ls --filter dangling=true'],
     },
     (command) =>
-      addFilterOption('name, driver, service, stack or dangling=true')(command)
+      addFilterOption('name, driver, service, stack, dangling=true or stale=true')(command)
         .option('--node <node>', 'only those on this node')
         .option('--no-size', 'do not measure them, which can take 30 seconds'),
     async (session, _, { filter, node, size }) => {
@@ -65,13 +68,18 @@ export const addVolume = (runtime: CliRuntime, program: Command): void => {
       const variables = { cluster: cluster.id, node, withSizes: size && !session.quiet };
       const { volumes } = await session.request(VolumesDocument, variables);
       if (!volumes) throw notFoundError(`There is no cluster ${cluster.name}.`, 'See: skep cluster ls');
-      const found = filterRows(volumes.items, filter, ({ name, driver, services, stack, inUse }) => ({
-        name: (text) => name.includes(text),
-        driver: (text) => driver === text,
-        service: (text) => services.some((service) => service.name === text),
-        stack: (text) => stack === text,
-        dangling: (text) => parseDangling(text) !== inUse,
-      }));
+      const found = filterRows(
+        volumes.items,
+        filter,
+        ({ name, driver, services, stack, inUse, staleSince }) => ({
+          name: (text) => name.includes(text),
+          driver: (text) => driver === text,
+          service: (text) => services.some((service) => service.name === text),
+          stack: (text) => stack === text,
+          dangling: (text) => parseBoolean('dangling', text) !== inUse,
+          stale: (text) => parseBoolean('stale', text) === Boolean(staleSince),
+        }),
+      );
       printList(session, found, columns);
       const { gaps, omitted } = volumes;
       for (const { hostname, isListed, failure } of gaps)
@@ -91,6 +99,23 @@ export const addVolume = (runtime: CliRuntime, program: Command): void => {
         );
       const isComplete = omitted === 0 && unfiltered.length === 0 && gaps.every(({ isListed }) => isListed);
       return isComplete ? 'succeeded' : 'failed';
+    },
+  );
+  addSubcommand<{ node?: string }>(
+    runtime,
+    group,
+    'rm <volume>',
+    {
+      summary: 'Remove the stale copy of a volume that was moved',
+      aliases: ['remove'],
+      isAction: true,
+      examples: ['volume rm shop_db_data --dry-run', 'volume rm shop_db_data --node cloud02'],
+    },
+    (command) => command.option('--node <node>', 'the node with the copy; default: the only one'),
+    async (session, [volume = ''], options) => {
+      const { id: cluster } = await resolveCluster(session);
+      const input = { cluster, volume, node: options.node };
+      return runAction(session, RemoveStaleVolumeDocument, input, options, () => [volume]);
     },
   );
 };

@@ -40,6 +40,22 @@ export const withForce =
   (request) =>
     `${fillTargets(template, request)}${request.input?.force === true ? ' by force' : ''}`;
 
+export const decommission: Phrase = (request) =>
+  `${fillTargets('decommission {node}', request)}${request.input?.force === true ? ' by force' : ''}${request.input?.moveData === true ? ' with a move of the data' : ''}`;
+
+export const acceptDataMove: Phrase = (request) =>
+  fillTargets(
+    getInputText(request, 'to')
+      ? 'accept a copy of the data of {service}'
+      : 'accept the move of {service} away from its data',
+    request,
+  );
+
+export const removeStaleVolume: Phrase = (request) => {
+  const volume = getInputText(request, 'volume');
+  return `remove the stale copy of ${volume ? `the volume ${volume}` : 'a volume'} from ${fillTargets('{host}', request)}`;
+};
+
 export const withNewName =
   (template: string, preposition: string): Phrase =>
   (request) => {

@@ -15,7 +15,7 @@ const withRelated =
       : fallback(request);
 
 const mutationPhrases: Readonly<Record<MutationName, Phrase>> = {
-  acceptDataMove: 'accept the move of {service} away from its data',
+  acceptDataMove: special.acceptDataMove,
   addRepository: 'add {the repository}',
   adoptCluster: special.withNewName('adopt {the cluster}', 'as'),
   applyFleet: special.applyFleet,
@@ -32,7 +32,7 @@ const mutationPhrases: Readonly<Record<MutationName, Phrase>> = {
   createSignInLink: 'create a sign-in link',
   createSilence: special.withSilence('silence', 'silence a problem'),
   createWebhook: 'add {the webhook}',
-  decommissionNodes: special.withForce('decommission {node}'),
+  decommissionNodes: special.decommission,
   deleteAccount: 'delete {the account}',
   deleteNotificationChannel: 'delete {the notification channel}',
   deleteSilence: special.withSilence('end the silence of', 'end a silence'),
@@ -69,6 +69,7 @@ const mutationPhrases: Readonly<Record<MutationName, Phrase>> = {
   removeSecret: 'remove {the secret}',
   removeService: 'remove {service}',
   removeStack: special.withStack('remove {the stack}'),
+  removeStaleVolume: special.removeStaleVolume,
   renameCluster: special.withNewName('rename {the cluster}', 'to'),
   renameHost: special.withNewName('rename {the host}', 'to'),
   replaceHost: special.replaceHost,

@@ -29,6 +29,8 @@ export const warnOfServiceVolumes = (
   const records = dataTracker.listOnNode(host.report?.swarm?.nodeId ?? '');
   const describeUsers = (volume: string): string[] => {
     const record = records.find(({ source }) => source === volume);
+    if (record?.stale)
+      return [`${volume} on ${host.name} is the stale copy that ${record.serviceName} left when it moved`];
     if (record?.move)
       return [
         `${volume} on ${host.name} has the data that ${record.serviceName} left behind when it moved to ${record.move.hostname}`,

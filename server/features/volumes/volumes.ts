@@ -9,6 +9,7 @@ import { startInSlices } from '../../platform/time-slices.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { assertNotCopied, type CopyDeps } from '../../swarm/nodes/copied-nodes.ts';
 import { findSuccessor } from '../../swarm/nodes/successor.ts';
+import { findCurrentCopy } from '../../swarm/services/inventory/stale-copies.ts';
 import { checkDiskCommandAllowed } from '../usage/disk.ts';
 import type { PruneDeps } from '../usage/prune.ts';
 import { indexVolumeUsers, type VolumeUser } from './volume-users.ts';
@@ -27,6 +28,8 @@ export type Volume = {
   isShared: boolean;
   lastService: string | null;
   anonymousPath: string | null;
+  /** Set for the outdated source of a move. `currentHostname` is the node with the current copy. */
+  stale: { since: Date; currentHostname: string | null } | null;
   services: VolumeUser[];
   /** The containers that belong to no service of the cluster. */
   containers: string[];
@@ -131,6 +134,13 @@ export const listVolumes = async (
           isShared: record?.isShared ?? isNetworkVolume(reported.driver ?? '', {}),
           lastService: record?.serviceName ?? null,
           anonymousPath: record?.path ?? null,
+          stale: record?.stale
+            ? {
+                since: new Date(record.stale.since),
+                currentHostname:
+                  findCurrentCopy(deps.dataTracker.listInCluster(cluster.id), record)?.hostname ?? null,
+              }
+            : null,
         };
         return restrictToStacks(volume, stacks) ?? [];
       });

@@ -231,6 +231,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'host:prune',
       selection: `pruneHosts(input: { hosts: ["nosuch"], ${dryRun} }) ${payload}`,
     },
+    removeStaleVolume: {
+      permission: 'host:prune',
+      selection: `removeStaleVolume(input: { cluster: "nosuch", volume: "x", ${dryRun} }) ${operation}`,
+    },
     createAccount: {
       permission: 'key:admin',
       selection: `createAccount(input: { name: "x", password: "a long password", role: VIEWER, ${dryRun} }) ${operation}`,

@@ -89,6 +89,7 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   removeStack: ({ cluster }) => ({ cluster, stack: 'shop' }),
   rollbackStack: ({ cluster }) => ({ cluster, stack: 'shop' }),
   undoOperation: ({ operation }) => ({ id: operation }),
+  removeStaleVolume: ({ cluster }) => ({ cluster, volume: 'x' }),
   pruneHosts: ({ host }) => ({ hosts: [host] }),
   decommissionNodes: ({ node }) => ({ nodes: [node] }),
   demoteNodes: ({ node }) => ({ nodes: [node] }),

@@ -909,6 +909,15 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   undoOperation: ['CHANGED_SINCE', 'NOT_FOUND', 'NOT_UNDOABLE'],
   // usage/prune.test.ts
   pruneHosts: ['NOT_FOUND', 'HOST_OFFLINE', 'NOT_ALLOWED'],
+  // volumes/stale-copies.long.real.test.ts
+  removeStaleVolume: [
+    'NOT_FOUND',
+    'AMBIGUOUS_REFERENCE',
+    'IN_USE',
+    'LOCAL_DATA',
+    'HOST_OFFLINE',
+    'NOT_ALLOWED',
+  ],
   // agent/identity.test.ts
   releaseHost: ['ENGINE_CLAIMED', 'ENGINE_NOT_SEEN'],
   // This mutation has no rules of its own: only the permission and the input can be wrong.
@@ -966,8 +975,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'SUBNET_FULL',
     'SUBNET_NEARLY_FULL',
   ],
-  // features/problems/local-data.test.ts
-  acceptDataMove: ['NOT_FOUND'],
+  // features/problems/local-data.test.ts and volumes/stale-copies.long.real.test.ts; the last two are warnings.
+  acceptDataMove: ['NOT_FOUND', 'IN_USE', 'LOCAL_DATA', 'COPY_NOT_COMPARED', 'NOT_PINNED'],
   rollbackService: [
     'NO_PREVIOUS_SPEC',
     'ROLLBACK_CHANGES',

@@ -45,6 +45,16 @@ const VolumeRef = builder.objectRef<Volume>('Volume').implement({
       nullable: true,
       description: 'Where an anonymous volume is mounted.',
     }),
+    isStale: t.boolean({
+      description: 'Its data was moved to another node, so it is outdated. `removeStaleVolume` deletes it.',
+      resolve: ({ stale }) => stale !== null,
+    }),
+    staleSince: t.field({ type: 'DateTime', nullable: true, resolve: ({ stale }) => stale?.since }),
+    currentHostname: t.string({
+      nullable: true,
+      description: 'For a stale copy: the node with the current one, if Skep knows it.',
+      resolve: ({ stale }) => stale?.currentHostname,
+    }),
     services: t.expose('services', { type: [VolumeServiceRef] }),
     containers: t.exposeStringList('containers', { description: 'Those that belong to no service.' }),
   }),
