@@ -48,6 +48,8 @@ export const fieldsAfter030 = [
   'rolledBackUpdates',
   'staleSince',
   'servicesStaleSince',
+  'currentHostname',
+  'isMovable',
 ];
 
 /** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */

@@ -37,6 +37,7 @@ const slices = [
   'features/versions',
   'features/child-operations',
   'features/move',
+  'features/retirement',
   'features/fleet',
   'features/git',
   'features/rebalance',

@@ -1,10 +1,20 @@
 // `skep drain` and `skep decommission`, which have no equivalent in the Docker CLI.
+
 import type { Command } from 'commander';
-import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
-import { DecommissionNodesDocument, DrainNodesDocument } from '../generated/documents.ts';
+import { formatBytes } from '../../shared/format-bytes.ts';
+import { formatTimeSpan } from '../../shared/time-span.ts';
+import { addSubcommand, type CliRuntime, listOption, parsedOption } from '../command.ts';
+import {
+  DecommissionNodesDocument,
+  DecommissionNodesWithDataDocument,
+  type DecommissionNodesWithDataMutation,
+  DrainNodesDocument,
+  type OperationFieldsFragment,
+} from '../generated/documents.ts';
+import { formatTable } from '../output/print.ts';
 import { printNodesOfHosts, toNodesInput } from '../resolve-names.ts';
-import { runAction } from '../run-action.ts';
-import { parseDuration } from '../values.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
+import { asText, parseDuration } from '../values.ts';
 
 const deadlineOption = (description: string) =>
   parsedOption('--deadline <duration>', description, parseDuration);
@@ -46,8 +56,32 @@ export const addDrain = (runtime: CliRuntime, program: Command): void => {
   );
 };
 
+type DataMoves = DecommissionNodesWithDataMutation['decommissionNodes']['dataMoves'];
+
+const formatDataMoves = (moves: DataMoves): string =>
+  moves.length === 0
+    ? 'No data has to move.'
+    : formatTable(
+        ['MOVE', 'VOLUMES', 'FROM', 'TO', 'SIZE', 'DOWNTIME'],
+        moves.map(({ services, volumes, source, target, totalBytes, downtimeSeconds }) => [
+          services.join(', '),
+          volumes.map(({ name }) => name).join(', '),
+          source.hostname,
+          target.hostname,
+          formatBytes(totalBytes),
+          `about ${formatTimeSpan(downtimeSeconds * 1_000)}`,
+        ]),
+      );
+
 export const addDecommission = (runtime: CliRuntime, program: Command): void => {
-  addSubcommand<{ deadline?: number; force?: boolean; forget?: boolean; graceful?: boolean }>(
+  addSubcommand<{
+    deadline?: number;
+    force?: boolean;
+    forget?: boolean;
+    graceful?: boolean;
+    moveData?: boolean;
+    leaveData?: string[];
+  }>(
     runtime,
     program,
     'decommission <node...>',
@@ -56,6 +90,7 @@ export const addDecommission = (runtime: CliRuntime, program: Command): void => 
       isAction: true,
       examples: [
         "decommission cloud03 --graceful --reason 'it is sold'",
+        'decommission cloud03 --move-data --leave-data shop_app',
         'decommission cloud03 --force --dry-run',
         'decommission cloud03 --forget',
       ],
@@ -64,24 +99,32 @@ export const addDecommission = (runtime: CliRuntime, program: Command): void => 
       command
         .addOption(deadlineOption('time limit for draining'))
         .option('--graceful', gracefulDescription)
+        .option('--move-data', 'first move the volumes of their services to other nodes')
+        .addOption(
+          listOption('--leave-data <service>', 'with --move-data: let its data stay (repeatable)', asText),
+        )
         .option('-f, --force', 'also remove nodes whose host cannot be reached')
         .option('--forget', 'also forget the hosts and refuse their agents; default: keep them as retired'),
-    async (session, names, options) =>
-      runAction(
+    async (session, names, options) => {
+      const { deadline: deadlineSeconds, force, forget, graceful, moveData, leaveData } = options;
+      const input = { ...(await toNodesInput(session, names)), deadlineSeconds, force, forget, graceful };
+      const listNodes = (operation: OperationFieldsFragment): readonly string[] => {
+        printNodesOfHosts(session, names, operation.targets);
+        return names;
+      };
+      // Older servers lack the fields for moves.
+      if (!moveData && !leaveData)
+        return runAction(session, DecommissionNodesDocument, input, options, listNodes);
+      const result = await performAction(
         session,
-        DecommissionNodesDocument,
-        {
-          ...(await toNodesInput(session, names)),
-          deadlineSeconds: options.deadline,
-          force: options.force,
-          forget: options.forget,
-          graceful: options.graceful,
-        },
+        DecommissionNodesWithDataDocument,
+        { ...input, moveData, leaveData },
         options,
-        (operation) => {
-          printNodesOfHosts(session, names, operation.targets);
-          return names;
-        },
-      ),
+      );
+      const status = await reportResult(session, result, listNodes);
+      if (status === 'succeeded' && options.dryRun && session.format !== 'json')
+        session.out(`\n${formatDataMoves(result.payload.dataMoves)}`);
+      return status;
+    },
   );
 };

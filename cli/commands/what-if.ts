@@ -1,5 +1,7 @@
 // `skep cluster what-if`: shows what the loss of nodes would do, and changes nothing.
+
 import type { Command } from 'commander';
+import { sh } from '../../shared/shell-quote.ts';
 import { describeQuorumAfter, summarizeHarm } from '../../shared/what-if-wording.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption, repeatableOption } from '../command.ts';
@@ -38,6 +40,9 @@ const formatLoss = (result: NonNullable<WhatIfQuery['whatIf']>): string => {
     `Unaffected services: ${unaffectedServices}`,
     ...(storedData.length > 0 ? ['Data that stays there:'] : []),
     ...storedData.map(({ summary }) => `  ${toSingleLine(summary)}`),
+    ...[...new Set(storedData.flatMap(({ isMovable, serviceName }) => (isMovable && serviceName) || []))].map(
+      (name) => toSingleLine(sh`To move its volumes to another node: skep service move ${name}`),
+    ),
     ...formatUnchecked(unchecked),
   ].join('\n');
 };

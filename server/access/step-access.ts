@@ -44,7 +44,7 @@ const commandRequirements: readonly (readonly [RegExp, Requirement])[] = [
   [/^swarm init\b/, inCluster('cluster:init')],
   [/^(?:host (?:add|enrol|release)|enrolment)\b/, inCluster('host:enrol')],
   [/^host (?:update|rename|replace|revoke|forget)\b/, inCluster('host:update')],
-  [/^host prune\b/, inCluster('host:prune')],
+  [/^(?:host prune|volume rm)\b/, inCluster('host:prune')],
   [/^preflight\b/, inCluster('host:preflight')],
   [/^network create\b/, inCluster('network:write')],
   [/^network rm\b/, inStack('network:write')],
@@ -62,6 +62,7 @@ const commandRequirements: readonly (readonly [RegExp, Requirement])[] = [
 const additionalPermissions: readonly (readonly [RegExp, readonly Permission[]])[] = [
   [/^decommission\b/, ['node:availability', 'node:demote', 'host:leave']],
   [/^decommission .*--forget/, ['host:update']],
+  [/^decommission .*--move-data/, ['volume:move']],
   [/^host replace\b/, ['host:join', 'node:availability', 'node:label', 'node:demote', 'node:remove']],
   [/^swarm join .*--restore/, ['node:label']],
   [/^(?:swarm join|host replace) .*--role manager/, ['node:promote']],

@@ -24,6 +24,7 @@ import '../features/fleet/schema.ts';
 import '../features/git/schema.ts';
 import '../features/maintenance/schema.ts';
 import '../features/move/schema.ts';
+import '../features/retirement/schema.ts';
 import '../features/rebalance/schema.ts';
 import '../features/adoption/schema.ts';
 import '../features/what-if/schema.ts';

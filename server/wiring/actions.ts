@@ -54,6 +54,7 @@ import type { RebuildDeps } from '../features/rebuild/deps.ts';
 import { rebuildClusterAction } from '../features/rebuild/rebuild.ts';
 import { isReplacedCluster } from '../features/recovery/lost-hosts.ts';
 import { replaceHostAction } from '../features/replacement/replace.ts';
+import { createDataMover } from '../features/retirement/data-mover.ts';
 import { approveStackAction } from '../features/stacks/approvals/approve.ts';
 import { revokeStackApprovalsAction } from '../features/stacks/approvals/revoke.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
@@ -64,6 +65,7 @@ import type { ParseStack } from '../features/stacks/source.ts';
 import type { UndoDeps } from '../features/undo/plan.ts';
 import { undoOperationAction } from '../features/undo/undo.ts';
 import { pruneHostsAction } from '../features/usage/prune.ts';
+import { removeStaleVolumeAction } from '../features/volumes/remove-stale.ts';
 import {
   createWebhookAction,
   deleteWebhookAction,
@@ -195,6 +197,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     replaceHostAction(deps),
     updateAgentsAction(deps),
     pruneHostsAction(deps),
+    removeStaleVolumeAction(deps),
     preflightAction(deps),
     initClusterAction(deps),
     adoptClusterAction(deps),
@@ -225,7 +228,13 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     rebuildClusterAction(deps),
     withCopyCheck(deps, removeNodesAction(deps, warnAboutNodeRemoval.bind(null, deps))),
     unlockHostsAction(deps),
-    withCopyCheck(deps, decommissionNodesAction(deps)),
+    withCopyCheck(
+      deps,
+      decommissionNodesAction(
+        deps,
+        createDataMover({ ...deps, planMoves: async () => ({ moves: [], warnings: [], refusals: [] }) }),
+      ),
+    ),
     removeTemporaryChangesAction(deps),
     createSecretOrConfigAction(deps, 'SECRET'),
     withRollbackWarning(deps, removeSecretOrConfigAction(deps, 'SECRET')),

@@ -109,12 +109,14 @@ const getWaitReason = ({ steps, targets }: Operation): string | undefined => {
 /**
  * Waits until the child reaches a final state, and shows in the parent's step what the child waits for. Cancels the
  * child if its parent is cancelled.
+ * @param onPoll receives the open child.
  */
 export const waitForChild = async (
   operations: Operations,
   run: Run,
   id: string,
   updateStep: UpdateStep,
+  onPoll?: (child: Operation) => void,
 ): Promise<Operation> => {
   const report = (waitReason?: string): void =>
     updateStep(`operation ${id}`, { childOperationId: id, waitReason });
@@ -126,6 +128,7 @@ export const waitForChild = async (
       const child = await operations.find(id);
       if (!child || isFinal(child.state)) return child;
       report(getWaitReason(child));
+      onPoll?.(child);
       if (run.cancel.aborted && !cancelRequested) {
         cancelRequested = true;
         await operations.cancel(id, run.operation.cancellation).catch((error: unknown) => {

@@ -1,156 +1,99 @@
 // The decommissionNodes action removes nodes from the cluster permanently, running the steps that apply:
 // drain, demote, leave, wait for Down, remove, retire the host. Progress is derived from the cluster's state, so
-// the action can resume after a restart.
+// the action can resume after a restart. On request, it first moves the data of their services to other nodes.
 
 import * as z from 'zod';
 import { wholeCluster } from '../../../shared/grants.ts';
-import { sh } from '../../../shared/shell-quote.ts';
-import {
-  defineAction,
-  type ResolvedAction,
-  type Run,
-  type ValidationWithEffect,
-} from '../../operations/action.ts';
+import { defineAction, type ResolvedAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
-import type { Operation, Target } from '../../operations/operation.ts';
+import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
+import { checkGuards } from '../../operations/validation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure, remedy } from '../../platform/failure.ts';
-import { nodeSubject } from '../../platform/finding.ts';
-import { nextStep } from '../../platform/next-step.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { hasLeft } from '../membership/cleanup.ts';
-import type { MembershipDeps } from '../membership/deps.ts';
 import { assertNoFormerNamesake } from '../membership/former-namesakes.ts';
 import { awaitDown, leaveHost } from '../membership/leave.ts';
-import {
-  findHostToLeave,
-  leavePartitionedHost,
-  mayStillRunWarning,
-  removeNode,
-} from '../membership/remove.ts';
-import { awaitEmpty } from '../nodes/empty.ts';
+import { leavePartitionedHost, removeNode } from '../membership/remove.ts';
+import { awaitEmpty, restoreAvailability } from '../nodes/empty.ts';
+import { moveDataStep } from '../nodes/impact/remedies.ts';
 import { findHostOfNode } from '../nodes/node-host.ts';
 import { inRequestOrder, requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
-import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
-import type { DataTracker } from '../services/inventory/tracker.ts';
+import { isDemotionReachable } from '../nodes/validate-roles.ts';
+import { retryRead } from '../services/remove-temporary.ts';
 import { releaseServiceLocks } from '../services/write-temporary.ts';
-import {
-  createTaskProgress,
-  type DrainDeps,
-  type DrainPlan,
-  drainInputSchema,
-  forEachNodeInTurn,
-} from './drain-plan.ts';
+import type { DataMover } from './data-mover.ts';
+import { createTaskProgress, drainInputSchema, forEachNodeInTurn } from './drain-plan.ts';
 import { startDrain } from './graceful.ts';
-import { warnAboutNodeRemoval } from './removal-warnings.ts';
 import { requireReplacements } from './require-replacements.ts';
-import { retireHost, warnAboutForgetting } from './retire-host.ts';
+import { retireHost } from './retire-host.ts';
 import { revertDrain } from './revert-drain.ts';
-import { validateDrain } from './validate-drain.ts';
+import {
+  assertRemovable,
+  type DecommissionDeps,
+  getRemovalMode,
+  movesData,
+  type DecommissionPlan as Plan,
+  type RemovalMode,
+  validateDecommission,
+} from './validate-decommission.ts';
 
 const inputSchema = drainInputSchema.extend({
   force: optional(z.boolean(), false),
   forget: optional(z.boolean(), false),
+  moveData: optional(z.boolean(), false),
+  leaveData: optional(z.array(z.string().trim().min(1).max(255)).max(1_000), []),
 });
-type Plan = DrainPlan & {
-  force: boolean;
-  /** The hosts that will leave through their agents, as of validation. */
-  leaving: string[];
-  /** The host of each node. This and `forget` are absent in the plans of 0.3.0 and earlier. */
-  hostIds?: Record<string, string>;
-  forget?: boolean;
-};
-
-/**
- * Determines which steps apply to a node.
- * - DOWN: nothing on the host responds.
- * - CUT_OFF: Down for the managers, but its agent can make it leave, which stops the containers that still
- * run there.
- * - LEAVES: Ready, and its agent can make it leave.
- * - LEFT: its host has left, although the managers may not have noticed yet.
- * - FORCED: not Down, and it has no agent that could make it leave.
- */
-type RemovalMode = 'DOWN' | 'CUT_OFF' | 'LEAVES' | 'LEFT' | 'FORCED';
 
 /** The permissions for the individual steps, which the caller needs in addition to the action's own. */
 const stepPermissions = ['node:availability', 'node:demote', 'host:leave'];
 
+/** How long a decommission waits for other changes of nodes after its moves. */
+const lockTimeoutMs = 3_600_000;
+
+const listLocks = ({ clusterId }: Plan, hostIds: readonly string[]): string[] => [
+  `role:${clusterId}`,
+  `availability:${clusterId}`,
+  ...hostIds.map((id) => `host:${id}`),
+];
+const toNodeLock = (nodeId: string): string => `decommission:${nodeId}`;
+
 export const decommissionNodesMutation = defineMutation('decommissionNodes', 'node:remove', inputSchema);
 
-export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dataTracker: DataTracker }) => {
-  const { change, guards, hosts, clock } = deps;
+export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataMover) => {
+  const { change, hosts, clock } = deps;
 
-  const getRemovalMode = ({ id, status }: NodeObservation): RemovalMode => {
-    if (hasLeft(deps, id)) return 'LEFT';
-    const host = findHostToLeave(deps, id);
-    if (status.state === 'DOWN') return host ? 'CUT_OFF' : 'DOWN';
-    return host?.report?.swarm?.localState === 'ACTIVE' ? 'LEAVES' : 'FORCED';
+  const listMembers = ({ nodeIds }: Plan): string[] =>
+    nodeIds.flatMap((id) => hosts.findByMember(id)?.id ?? []);
+
+  /** Moves can take hours and need the same locks, so those are taken afterwards, and all checks are repeated. */
+  const moveData = async (run: Run, plan: Plan): Promise<void> => {
+    if (!movesData(plan) || plan.isDataMoved) return;
+    const held = run.operation.locks.filter((name) => !name.startsWith(toNodeLock('')));
+    (await run.acquireLocks(held, lockTimeoutMs))();
+    await dataMover.execute(run, plan, async () => {
+      await run.acquireLocks(listLocks(plan, listMembers(plan)), lockTimeoutMs);
+      // The copy keeps the availability from before the pause in the plan.
+      const validate = () => validateDecommission(deps, { ...plan }, run.operation, null);
+      checkGuards(await retryRead(run, validate), run.operation);
+      if (run.cancel.aborted) return;
+      plan.isDataMoved = true;
+      await run.persist();
+    });
   };
 
-  const checkNode = (node: NodeObservation, force: boolean): void => {
-    if (getRemovalMode(node) === 'FORCED' && !force)
-      throw new Failure(
-        'NODE_NOT_DOWN',
-        `node ${node.hostname} is ${node.status.state}, but has no connected agent that could make its engine leave`,
-        remedy(
-          'start the host’s agent and engine, wait until the node is Down, or use force',
-          nextStep('Start the host’s agent and engine, or wait until the node is Down'),
-          nextStep('Or remove it by force', sh`skep decommission --force ${node.id}`),
-        ),
-      );
-  };
-
-  const validate = async (plan: Plan, operation: Operation): Promise<ValidationWithEffect> => {
-    const state = await change.readForRoles(plan.clusterId);
-    const targets = requireNodes(state, plan.nodeIds);
-    for (const node of targets) checkNode(node, plan.force);
-    const roles = await validateDemotion(deps, plan.clusterId, state.nodes, targets);
-    plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
-    plan.leaving = targets
-      .filter((node) => ['LEAVES', 'CUT_OFF'].includes(getRemovalMode(node)))
-      .flatMap(({ id }) => hosts.findByMember(id)?.id ?? []);
-    const drained = targets.filter((node) => ['LEAVES', 'FORCED'].includes(getRemovalMode(node)));
-    const preview = await validateDrain(
-      deps,
-      {
-        clusterId: plan.clusterId,
-        actor: operation.actor,
-        purpose: 'DECOMMISSION',
-        nodes: state.nodes,
-        batches: [drained],
-      },
-      plan.graceful === true,
-    );
-    const forced = targets.filter((node) => getRemovalMode(node) === 'FORCED');
-    return {
-      guards: [...roles.guards, ...guards.validate(operation, state.nodes, drained), ...preview.guards],
-      warnings: [
-        ...(await warnAboutNodeRemoval(deps, plan.clusterId, targets)),
-        ...roles.warnings,
-        ...targets.flatMap(({ id }) => {
-          const host = plan.forget ? hosts.find(plan.hostIds?.[id] ?? '') : null;
-          return host ? warnAboutForgetting(host, id) : [];
-        }),
-        ...targets.filter((node) => getRemovalMode(node) === 'DOWN').map(mayStillRunWarning),
-        ...forced.map(({ id, hostname }) => ({
-          code: 'ENGINE_NOT_TOLD',
-          message: `the engine of ${hostname} cannot be reached and will still think it is a member; when it is back, run on it: docker swarm leave --force`,
-          target: id,
-          title: `the engine of ${hostname} cannot be reached`,
-          subjects: [nodeSubject({ id, hostname }, 'will still think it is a member')],
-          nextSteps: [nextStep(`When ${hostname} is back, run on it`, 'docker swarm leave --force')],
-        })),
-      ],
-      impact: roles.impact,
-      effect: preview.effect,
-    };
+  /** A node that was paused for the moves gets its availability back if its turn never came. */
+  const activateSkippedNodes = async (run: Run, { clusterId, earlier }: Plan): Promise<void> => {
+    const { nodes } = await retryRead(run, () => change.readForChange(clusterId));
+    for (const { id, availability } of nodes)
+      if (availability === 'PAUSE' && earlier[id] === 'ACTIVE' && getStepStart(run, 'drain', [id]) === null)
+        await restoreAvailability(deps, run, clusterId, id, 'ACTIVE');
   };
 
   const getStepStart = ({ operation }: Run, name: string, ids: readonly string[]): string | null =>
@@ -245,14 +188,15 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
       run.observed(state.began);
       return retire(run, plan, nodeId);
     }
-    checkNode(node, plan.force);
-    const mode = getRemovalMode(node);
+    assertRemovable(deps, node, plan.force);
+    const mode = getRemovalMode(deps, node);
     const host = hosts.findByMember(nodeId);
     const targetIds = host ? [nodeId, host.id] : [nodeId];
     const pastDrain =
       getStepStart(run, 'demote', targetIds) !== null || getStepStart(run, 'leave', targetIds) !== null;
     const restored = pastDrain ? null : await drain(run, plan, node, mode, onProgress);
     if (restored) return skipTarget(target, `cancelled; ${restored}`);
+    if (plan.leaveData) await deps.dataTracker.giveUpData(nodeId, plan.leaveData);
     await demote(run, plan, node, mode === 'CUT_OFF');
     const leaves = (mode === 'LEAVES' || mode === 'CUT_OFF') && host !== null;
     if (run.cancel.aborted && getStepStart(run, 'leave', targetIds) === null)
@@ -280,18 +224,36 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
     ...decommissionNodesMutation,
     namedTargets: toNamedNodeTargets,
     resolve: async (
-      { force, forget, deadlineSeconds, graceful, ...nodes },
+      { force, forget, deadlineSeconds, graceful, moveData, leaveData, ...nodes },
       requester,
     ): Promise<ResolvedAction<Plan>> => {
+      if (leaveData.length > 0 && !moveData)
+        throw new Failure(
+          'BAD_USER_INPUT',
+          'data can be left only if the rest is moved',
+          remedy('use leaveData together with moveData', moveDataStep),
+        );
       const resolved = resolveNodes(
         deps.find,
         nodes,
         requester,
-        { force, forget, graceful, deadlineSeconds, earlier: {}, leaving: [] },
-        (cluster) => [`role:${cluster}`, `availability:${cluster}`],
+        {
+          force,
+          forget,
+          graceful,
+          deadlineSeconds,
+          earlier: {},
+          leaving: [],
+          ...(moveData && { leaveData }),
+        },
+        () => [],
         { isRemoval: true },
       );
-      const missing = [...stepPermissions, ...(forget ? ['host:update'] : [])].filter(
+      const missing = [
+        ...stepPermissions,
+        ...(forget ? ['host:update'] : []),
+        ...(moveData ? ['volume:move'] : []),
+      ].filter(
         (permission) => !deps.authorize(requester.actor, permission, wholeCluster(resolved.clusterId)),
       );
       if (missing.length > 0)
@@ -303,7 +265,6 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
           ...missing,
         );
       await assertNoFormerNamesake(deps, nodes.nodes, resolved.plan);
-      const members = resolved.plan.nodeIds.flatMap((id) => hosts.findByMember(id)?.id ?? []);
       const hostIds = Object.fromEntries(
         resolved.plan.nodeIds.flatMap((id) => {
           const node = deps.clusters.findByNode(id)?.nodes.get(id);
@@ -314,7 +275,9 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
       return {
         ...resolved,
         plan: { ...resolved.plan, hostIds },
-        locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)],
+        locks: moveData
+          ? resolved.plan.nodeIds.map(toNodeLock)
+          : listLocks(resolved.plan, listMembers(resolved.plan)),
       };
     },
     isReachable: async (plan) =>
@@ -322,11 +285,12 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
       plan.leaving.every(
         (id) => deps.agentConnections.get(id) !== null || hosts.find(id)?.retiredAt !== null,
       ) && (await isDemotionReachable(deps, plan)),
-    validate,
+    validate: (plan, operation) => validateDecommission(deps, plan, operation, dataMover),
     // Processes nodes one at a time, the leader last: each may be a manager, and tasks from one may move to
     // the next.
     execute: async (run, plan) => {
       await releaseServiceLocks(run);
+      await moveData(run, plan);
       const first = await change.readForChange(plan.clusterId);
       const order = sortForDemotion(inRequestOrder(first.nodes, plan.nodeIds)).map(({ id }) => id);
       run.operation.targets.sort((a, b) => order.indexOf(a.id ?? '') - order.indexOf(b.id ?? ''));
@@ -335,6 +299,8 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
         const { id } = target;
         if (id !== null) await decommissionNode(run, plan, target, id, (left) => progress(id, left));
       });
+      const hasSkipped = run.operation.targets.some(({ state }) => state !== 'SUCCEEDED');
+      if (plan.isDataMoved && hasSkipped) await activateSkippedNodes(run, plan);
     },
   });
 };

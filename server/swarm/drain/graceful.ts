@@ -40,6 +40,8 @@ export type GracefulPlan = BaselinePlan & {
   pins?: Record<string, string[]>;
   /** The ids of the services that were moved away from their data, by an override. */
   leftData?: string[];
+  /** The ids of the services whose data the caller has chosen to leave. */
+  acceptedData?: string[];
 };
 
 export type DrainStart = {
@@ -88,6 +90,7 @@ export const planAndPin = async (
         nodes: state.nodes,
         batches,
         leftData: plan.leftData,
+        acceptedData: plan.acceptedData,
       });
     });
   let moves = await readMoves();

@@ -48,6 +48,8 @@ export type MovesRequest = {
   batches: readonly (readonly NodeObservation[])[];
   /** The services that have left their data on an earlier node of this operation. */
   leftData?: readonly string[] | undefined;
+  /** The services that may leave their data without an override. */
+  acceptedData?: readonly string[] | undefined;
 };
 
 export const maxConcurrentReads = 8;
@@ -175,7 +177,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
   ): Promise<void> => {
     const { serviceId, name, mode, isTied, localData } = impact;
     if (mode !== 'REPLICATED') return;
-    const hasData = localData.length > 0;
+    const hasData = localData.length > 0 && !request.acceptedData?.includes(serviceId);
     // A service that is tied to the node stops with it, which is expected only if the node is known to return.
     if (isTied) {
       if (purpose === 'MAINTENANCE') return;

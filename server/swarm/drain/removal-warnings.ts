@@ -1,30 +1,71 @@
 // Names the data and the waiting services that depend on nodes which leave the cluster.
 
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getNames, listSubjects, suggestPlacement, warnIfAny } from '../../operations/task-effect.ts';
-import { nodeSubject, serviceSubject } from '../../platform/finding.ts';
+import { nodeSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { nextStep, stepView } from '../../platform/next-step.ts';
+import { inOwnCluster, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { requireCluster } from '../clusters/find.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { buildClusterModel, isSchedulable } from '../nodes/impact/cluster-model.ts';
+import { moveDataStep } from '../nodes/impact/remedies.ts';
 import { findStrandedServices } from '../nodes/impact/stranded.ts';
+import { toNodeReference } from '../nodes/node-reference.ts';
 import type { WorkloadReader } from '../nodes/workload.ts';
+import { seemsMovable } from '../services/inventory/movable.ts';
 import { formatRecord } from '../services/inventory/record.ts';
 import type { DataTracker } from '../services/inventory/tracker.ts';
+import type { Relocation } from './data-mover.ts';
+import { describePinnedServices, listPinnedServices, type PinnedDeps } from './pinned-services.ts';
+
+type RemovalDeps = PinnedDeps & { clusters: Clusters; workload: WorkloadReader; dataTracker: DataTracker };
+
+/** A decommission passes this. `relocations` is null unless it takes the data along. */
+type Decommission = { relocations: readonly Relocation[] | null };
 
 export const describeStoredData = (dataTracker: DataTracker, nodeId: string): string[] =>
   dataTracker.listStoredData(nodeId).map(formatRecord);
 
-const warnAboutStoredData = async (
-  dataTracker: DataTracker,
+/** Returns the step that takes the data of these nodes along, if any of it seems movable. */
+export const suggestMovingData = (
+  deps: RemovalDeps,
   clusterId: string,
   nodes: readonly NodeObservation[],
+  decommission?: Decommission,
+): NextStep[] => {
+  const node = nodes.find((item) =>
+    deps.dataTracker.listStoredData(item.id).some((record) => seemsMovable(deps, item, record)),
+  );
+  if (!node || decommission?.relocations) return [];
+  if (decommission) return [moveDataStep];
+  const reference = toNodeReference(node, requireCluster(deps.clusters, clusterId).nodes);
+  return [
+    nextStep(
+      `Decommission ${node.hostname} instead, and move its volumes to other nodes`,
+      sh`skep decommission ${reference} --move-data`,
+      inOwnCluster('decommissionNodes', { nodes: [node.id], moveData: true }),
+    ),
+  ];
+};
+
+const warnAboutStoredData = async (
+  deps: RemovalDeps,
+  clusterId: string,
+  nodes: readonly NodeObservation[],
+  decommission?: Decommission,
 ): Promise<Warning[]> => {
-  await dataTracker.refresh(clusterId, nodes, ({ isExempt }) => !isExempt);
-  return nodes.flatMap(({ id, hostname }) => {
-    const data = describeStoredData(dataTracker, id);
+  await deps.dataTracker.refresh(clusterId, nodes, ({ isExempt }) => !isExempt);
+  return nodes.flatMap((node) => {
+    const { id, hostname } = node;
+    const moved = decommission?.relocations?.flatMap(({ fromNodeId, volumes }) =>
+      fromNodeId === id ? volumes : [],
+    );
+    const data = deps.dataTracker
+      .listStoredData(id)
+      .filter(({ source }) => !moved?.includes(source))
+      .map(formatRecord);
     if (data.length === 0) return [];
     const title = `data stays on ${hostname}`;
     const advice = 'Copy what you need before you erase the machine';
@@ -34,34 +75,47 @@ const warnAboutStoredData = async (
       'docker volume ls',
       stepView('NODE_DISK', id),
     );
+    const nextSteps = suggestMovingData(deps, clusterId, [node], decommission);
     return {
       code: 'DATA_STAYS',
       message: `${title}: ${formatNames(data)}. ${advice}`,
       target: id,
       title,
       subjects: [nodeSubject({ id, hostname }, `keeps its data: ${formatNames(data)}`, copyStep)],
+      ...(nextSteps.length > 0 && { nextSteps }),
     };
   });
 };
 
-type RemovalDeps = { clusters: Clusters; workload: WorkloadReader; dataTracker: DataTracker };
-
 export const warnAboutNodeRemoval = async (
-  { clusters, workload, dataTracker }: RemovalDeps,
+  deps: RemovalDeps,
   clusterId: string,
   nodes: readonly NodeObservation[],
+  decommission?: Decommission,
 ): Promise<Warning[]> => {
-  const dataWarnings = await warnAboutStoredData(dataTracker, clusterId, nodes);
-  if (nodes.every(isSchedulable)) return dataWarnings;
+  const { clusters, workload } = deps;
+  const warnings = await warnAboutStoredData(deps, clusterId, nodes, decommission);
+  const movedIds = decommission?.relocations?.flatMap(({ serviceIds }) => serviceIds) ?? [];
+  const pinned = listPinnedServices(deps, clusterId, nodes).filter(
+    ({ service }) => !movedIds.includes(service.id),
+  );
+  if (pinned.length > 0) {
+    const moveSteps = suggestMovingData(deps, clusterId, nodes, decommission);
+    warnings.push(
+      withMessage({ code: 'PINNED_SERVICE', target: null, ...describePinnedServices(pinned, moveSteps) }),
+    );
+  }
+  if (nodes.every(isSchedulable)) return warnings;
   const model = await buildClusterModel(await workload.getLastObserved(requireCluster(clusters, clusterId)));
+  const explainedIds = [...movedIds, ...pinned.map(({ service }) => service.id)];
   const stranded = findStrandedServices(
     model,
     nodes.map(({ id }) => id),
-  );
+  ).filter(({ serviceId }) => !explainedIds.includes(serviceId));
   const names = getNames(stranded);
   const message = `${formatNames(names)} can run on no other node, and will stay down until you change the constraints or add a node that matches them`;
   return [
-    ...dataWarnings,
+    ...warnings,
     ...warnIfAny('UNPLACEABLE', names, message, {
       title: `${formatNames(names, 3)} can run on no other node`,
       subjects: listSubjects(stranded, (service) =>

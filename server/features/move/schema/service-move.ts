@@ -20,7 +20,7 @@ const MovedVolumeRef = builder.objectRef<PlannedMove['volumes'][number]>('MovedV
   }),
 });
 
-const ServiceMoveRef = builder.objectRef<PlannedMove>('ServiceMove').implement({
+export const ServiceMoveRef = builder.objectRef<PlannedMove>('ServiceMove').implement({
   description: 'What `moveService` copies, and where to.',
   fields: (t) => ({
     source: t.expose('source', { type: MoveNodeRef }),

@@ -10,6 +10,7 @@ import { getQuorumAdvice, type Quorum } from '../../../swarm/clusters/health/quo
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { QuorumRef } from '../../../swarm/clusters/schema/quorum.ts';
 import { LabelInput } from '../../../swarm/nodes/schema/inputs.ts';
+import { seemsMovable } from '../../../swarm/services/inventory/movable.ts';
 import { type DataRecord, formatRecord } from '../../../swarm/services/inventory/record.ts';
 import { findNodesByLabel } from '../select-nodes.ts';
 import type { FailureRanking, WhatIfResult } from '../what-if.ts';
@@ -41,6 +42,14 @@ const StoredDataRef = builder.objectRef<DataRecord>('StoredData').implement({
     anonymousPath: t.exposeString('path', {
       nullable: true,
       description: 'Where an anonymous volume is mounted.',
+    }),
+    isMovable: t.boolean({
+      description:
+        'Its service has only named volumes, all on this node, which is up. So `moveService` may take them elsewhere.',
+      resolve: (record, _, context) => {
+        const node = context.clusters.find(record.clusterId)?.nodes.get(record.nodeId);
+        return node !== undefined && seemsMovable(context, node, record);
+      },
     }),
     summary: t.string({ description: 'Such as `volume dbdata on w1 (db)`.', resolve: formatRecord }),
   }),

@@ -21,7 +21,7 @@ operationMutation(drainNodesMutation, {
 });
 operationMutation(decommissionNodesMutation, {
   description:
-    'Removes nodes for good, one at a time, the leader last. A Ready node with an agent: drain, demote, leave, wait for Down, remove. A Ready node without an agent: drain, demote, forced remove; this requires `force`. A Down node: demote, remove. The node’s host is then retired until it joins again. Steps that do not apply are SKIPPED with a reason. If you cancel before the demotion, the node gets its availability back; later, finished steps stay. Takes full ids or exact hostnames, no prefixes. Guards: as for demoteNodes and drainNodes. It stops before a node leaves if its tasks are not replaced, unless you override WORKLOAD_INCOMPLETE. Codes: NODE_NOT_DOWN, DRAIN_DEADLINE, LAST_MANAGER, WOULD_LOSE_QUORUM. Also requires the permissions node:availability, node:demote and host:leave.',
+    'Removes nodes for good, one at a time, the leader last. A Ready node with an agent: drain, demote, leave, wait for Down, remove. A Ready node without an agent: drain, demote, forced remove; this requires `force`. A Down node: demote, remove. The node’s host is then retired until it joins again. Steps that do not apply are SKIPPED with a reason. If you cancel before the demotion, the node gets its availability back; later, finished steps stay. Takes full ids or exact hostnames, no prefixes. Guards: as for demoteNodes and drainNodes, and WORKLOAD_INCOMPLETE if a service is pinned to a node. It stops before a node leaves if its tasks are not replaced, unless you override WORKLOAD_INCOMPLETE. Codes: NODE_NOT_DOWN, DRAIN_DEADLINE, LAST_MANAGER, WOULD_LOSE_QUORUM. Also requires the permissions node:availability, node:demote and host:leave.',
   fields: (t) => ({
     ...nodesFields(t),
     force: t.boolean({
@@ -30,6 +30,14 @@ operationMutation(decommissionNodesMutation, {
     forget: t.boolean({
       description:
         'Also forget the hosts, and refuse their agents from now on. Requires host:update. Warnings: AGENT_REMAINS, HOST_KEPT (it has joined again as another node). Default false.',
+    }),
+    moveData: t.boolean({
+      description:
+        'First pause the nodes, and move the volumes of their services to other nodes, each as a child `moveService`. `Operation.dataMoves` has the plan. It is refused with NOT_MOVABLE while data would stay that `leaveData` does not name. Finished moves stand after a failure or cancellation. Requires volume:move. Default false.',
+    }),
+    leaveData: t.stringList({
+      description:
+        'With `moveData`: the names of the services whose data stays on the nodes. They run on without it.',
     }),
     deadlineSeconds: t.int({
       description: 'Limit for draining each node: 1 to 86,400. Default 600.',

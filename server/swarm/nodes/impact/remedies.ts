@@ -49,6 +49,8 @@ export const suggestLabelInSpec = (label: string, value = 'true'): NextStep =>
 export const suggestStartFirst = (name: string): NextStep =>
   nextStep(`Start the new task of ${name} first`, sh`skep service update --update-order start-first ${name}`);
 
+export const moveDataStep = repeatStep('Move the volumes to other nodes first', '--move-data');
+
 export const copyDataStep = nextStep('Copy the data to the other nodes or to shared storage first');
 
 const listNames = (services: readonly NamedService[]): string =>

@@ -1,0 +1,183 @@
+// Takes the data off the nodes of a decommission: pauses them, and runs each move as a child operation.
+import { isDeepStrictEqual } from 'node:util';
+import type { Run } from '../../operations/action.ts';
+import type { Operation } from '../../operations/operation.ts';
+import { skipTarget } from '../../operations/skip-targets.ts';
+import { computeDeadline } from '../../operations/wait.ts';
+import { catchFailure, extendFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import type { DataMover } from '../../swarm/drain/data-mover.ts';
+import type { DrainDeps } from '../../swarm/drain/drain-plan.ts';
+import { addPin } from '../../swarm/drain/graceful.ts';
+import { removePins } from '../../swarm/drain/pins.ts';
+import { setAvailability } from '../../swarm/nodes/availability.ts';
+import { restoreAvailability } from '../../swarm/nodes/empty.ts';
+import { requireNodes } from '../../swarm/nodes/plan.ts';
+import { removeAllTemporary, retryRead } from '../../swarm/services/remove-temporary.ts';
+import {
+  findExistingChild,
+  startChild,
+  toChildFailure,
+  waitForChild,
+} from '../child-operations/child-operation.ts';
+import { moveServiceMutation, type PlannedMove, toMoveInput } from '../move/plan.ts';
+import { assertNoDataStays, type PlanDeps, planDataMoves, type RetirementPlan } from './plan.ts';
+
+type Deps = DrainDeps & PlanDeps;
+
+const lockTimeoutMs = 600_000;
+const pinTimeoutSeconds = 600;
+
+const toChildKey = ({ services }: PlannedMove): string => `move ${services[0]?.id}`;
+const listNames = (moves: readonly PlannedMove[]): string =>
+  formatNames(
+    moves.flatMap(({ services }) => services.map(({ name }) => name)),
+    3,
+  );
+
+const findChild = ({ operations }: Deps, run: Run, move: PlannedMove): Promise<Operation | null> =>
+  findExistingChild(operations(), run.operation, toChildKey(move), { mutation: moveServiceMutation.name });
+
+const withAvailabilityLock = async (
+  run: Run,
+  clusterId: string,
+  work: () => Promise<void>,
+): Promise<void> => {
+  const release = await run.acquireLocks([`availability:${clusterId}`], lockTimeoutMs);
+  await work().finally(release);
+};
+
+/** A task that restarts on a paused node would start elsewhere without its data, so those that wait are pinned first. */
+const pauseNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise<void> => {
+  const { clusterId, nodeIds, earlier, dataMoves = [] } = plan;
+  const deadline = computeDeadline(run.clock, run.clock.now(), pinTimeoutSeconds);
+  for (const nodeId of nodeIds.filter((id) => earlier[id] === 'ACTIVE'))
+    await run.step('pause', nodeId, async () => {
+      const waiting = dataMoves
+        .slice(1)
+        .flatMap(({ source, services }) => (source.nodeId === nodeId ? services : []))
+        .filter(({ name, replicas }) => replicas > 0 && !deps.pins.find(clusterId, name));
+      for (const { id } of waiting) await addPin(deps, run, plan, id, nodeId, deadline);
+      if (run.cancel.aborted) return;
+      await withAvailabilityLock(
+        run,
+        clusterId,
+        async () => void (await setAvailability(deps, run, clusterId, nodeId, 'PAUSE')),
+      );
+    });
+};
+
+/** @throws Failure if a service waits for its node, because it would start on another one without its pin. */
+const releasePins = async (
+  deps: Deps,
+  run: Run,
+  plan: RetirementPlan,
+  { services, source }: PlannedMove,
+): Promise<void> => {
+  const { clusterId, dataMoves = [] } = plan;
+  if (dataMoves.length < 2) return;
+  const ids = services.map(({ id }) => id);
+  const pinnedIds = plan.pins?.[source.nodeId] ?? [];
+  for (const { id, name } of services.filter((service) => pinnedIds.includes(service.id))) {
+    const read = await retryRead(run, () => deps.services.one(clusterId, id));
+    const running = read?.tasks.filter(
+      ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
+    );
+    if ((running?.length ?? 0) < (read?.service.replicas ?? 0))
+      throw new Failure(
+        'NOT_CONVERGED',
+        `a task of ${name} has stopped while it waited for its move`,
+        `when it runs again, repeat the command; see: skep service ps ${name}`,
+      );
+  }
+  plan.pins = { ...plan.pins, [source.nodeId]: pinnedIds.filter((id) => !ids.includes(id)) };
+  await run.persist();
+  const [leftover] = await removeAllTemporary(deps, run, clusterId, (_, { id }) => ids.includes(id));
+  if (leftover) throw leftover.failure;
+};
+
+const runMove = async (deps: Deps, run: Run, plan: RetirementPlan, move: PlannedMove): Promise<void> => {
+  const operations = deps.operations();
+  let child = await findChild(deps, run, move);
+  if (!child) {
+    if (run.cancel.aborted) return;
+    await releasePins(deps, run, plan, move);
+    child = await startChild(operations, run, {
+      key: toChildKey(move),
+      mutation: moveServiceMutation.name,
+      input: toMoveInput(move),
+    });
+  }
+  const { id } = child;
+  const activity = `moving ${listNames([move])} to ${move.target.hostname}`;
+  await run.step('move data', move.source.nodeId, async (updateStep) => {
+    const finished = await waitForChild(
+      operations,
+      run,
+      id,
+      (detail, fields) =>
+        updateStep(detail, {
+          ...fields,
+          waitReason: [activity, fields?.waitReason].filter(Boolean).join(': '),
+        }),
+      ({ progress }) => {
+        if (progress && !isDeepStrictEqual(progress, run.operation.progress)) run.progress(progress);
+      },
+    );
+    const failure = toChildFailure(finished);
+    if (failure && !(run.cancel.aborted && finished.state === 'CANCELLED')) throw failure;
+  });
+};
+
+/** @returns what stays changed, to be appended to a message. */
+const restoreNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise<string> => {
+  const { clusterId, nodeIds, earlier, dataMoves = [] } = plan;
+  const { nodes } = await retryRead(run, () => deps.change.readForChange(clusterId));
+  for (const { id, availability } of nodes.filter((node) => nodeIds.includes(node.id))) {
+    if (availability === 'PAUSE' && earlier[id] === 'ACTIVE')
+      await withAvailabilityLock(run, clusterId, () =>
+        restoreAvailability(deps, run, clusterId, id, 'ACTIVE'),
+      );
+    await removePins(deps, run, plan, { nodeId: id, includesOtherNodes: false });
+  }
+  const moved = dataMoves.filter(({ source, volumes }) =>
+    volumes.some(({ name }) => deps.dataTracker.findStaleCopy(source.nodeId, name)),
+  );
+  return `no node has left the swarm${moved.length > 0 ? `, but the data of ${listNames(moved)} has moved` : ''}`;
+};
+
+const moveAll = async (
+  deps: Deps,
+  run: Run,
+  plan: RetirementPlan,
+  confirm: () => Promise<void>,
+): Promise<void> => {
+  const { clusterId, nodeIds, dataMoves = [] } = plan;
+  // The first child proves that an earlier process has paused the nodes.
+  if (dataMoves[0] && !(await findChild(deps, run, dataMoves[0]))) await pauseNodes(deps, run, plan);
+  for (const move of dataMoves) await runMove(deps, run, plan, move);
+  if (run.cancel.aborted) return;
+  await retryRead(run, async () =>
+    assertNoDataStays(deps, plan, requireNodes(await deps.change.readForChange(clusterId), nodeIds)),
+  );
+  await confirm();
+};
+
+export const createDataMover = (deps: Deps): DataMover => {
+  return {
+    validate: (plan, nodes) => planDataMoves(deps, plan, nodes),
+    execute: async (run, plan: RetirementPlan, confirm) => {
+      if (!plan.dataFailure) {
+        const failure = await moveAll(deps, run, plan, confirm).catch(catchFailure);
+        if (!failure && !run.cancel.aborted) return;
+        if (failure) plan.dataFailure = toFailureInfo(failure);
+        await run.persist();
+      }
+      const restored = await restoreNodes(deps, run, plan).catch(catchFailure);
+      const state =
+        restored instanceof Failure ? `the nodes could not be restored: ${restored.message}` : restored;
+      if (plan.dataFailure) throw extendFailure(plan.dataFailure, (text) => `${text}; ${state}`);
+      for (const target of run.operation.targets) skipTarget(target, `cancelled; ${state}`);
+    },
+  };
+};

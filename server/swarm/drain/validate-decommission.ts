@@ -1,0 +1,148 @@
+// Validates a decommission, and decides which of its steps apply to each node.
+import { sh } from '../../../shared/shell-quote.ts';
+import type { ValidationWithEffect } from '../../operations/action.ts';
+import type { Guard, Operation, Warning } from '../../operations/operation.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { nodeSubject, withMessage } from '../../platform/finding.ts';
+import { nextStep } from '../../platform/next-step.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { hasLeft } from '../membership/cleanup.ts';
+import type { MembershipDeps } from '../membership/deps.ts';
+import { findHostToLeave, mayStillRunWarning } from '../membership/remove.ts';
+import { requireNodes } from '../nodes/plan.ts';
+import { validateDemotion } from '../nodes/validate-roles.ts';
+import type { DataTracker } from '../services/inventory/tracker.ts';
+import { type DataMovePlan, type DataMover, withRelocations } from './data-mover.ts';
+import type { DrainDeps, DrainPlan } from './drain-plan.ts';
+import { describePinnedServices, listPinnedServices } from './pinned-services.ts';
+import { suggestMovingData, warnAboutNodeRemoval } from './removal-warnings.ts';
+import { warnAboutForgetting } from './retire-host.ts';
+import { validateDrain } from './validate-drain.ts';
+
+export type DecommissionDeps = MembershipDeps & DrainDeps & { dataTracker: DataTracker };
+
+export type DecommissionPlan = DrainPlan & {
+  force: boolean;
+  /** The hosts that will leave through their agents, as of validation. */
+  leaving: string[];
+  /** The host of each node. This and the following fields are absent in the plans of 0.3.0 and earlier. */
+  hostIds?: Record<string, string>;
+  forget?: boolean;
+  /** Present if the data is taken along. */
+  leaveData?: string[];
+  isDataMoved?: boolean;
+};
+
+export const movesData = (plan: DecommissionPlan): plan is DecommissionPlan & DataMovePlan =>
+  plan.leaveData !== undefined;
+
+/**
+ * Determines which steps apply to a node.
+ * - DOWN: nothing on the host responds.
+ * - CUT_OFF: Down for the managers, but its agent can make it leave, which stops the containers that still
+ * run there.
+ * - LEAVES: Ready, and its agent can make it leave.
+ * - LEFT: its host has left, although the managers may not have noticed yet.
+ * - FORCED: not Down, and it has no agent that could make it leave.
+ */
+export type RemovalMode = 'DOWN' | 'CUT_OFF' | 'LEAVES' | 'LEFT' | 'FORCED';
+
+export const getRemovalMode = (deps: DecommissionDeps, { id, status }: NodeObservation): RemovalMode => {
+  if (hasLeft(deps, id)) return 'LEFT';
+  const host = findHostToLeave(deps, id);
+  if (status.state === 'DOWN') return host ? 'CUT_OFF' : 'DOWN';
+  return host?.report?.swarm?.localState === 'ACTIVE' ? 'LEAVES' : 'FORCED';
+};
+
+/** @throws Failure NODE_NOT_DOWN */
+export const assertRemovable = (deps: DecommissionDeps, node: NodeObservation, force: boolean): void => {
+  if (getRemovalMode(deps, node) === 'FORCED' && !force)
+    throw new Failure(
+      'NODE_NOT_DOWN',
+      `node ${node.hostname} is ${node.status.state}, but has no connected agent that could make its engine leave`,
+      remedy(
+        'start the host’s agent and engine, wait until the node is Down, or use force',
+        nextStep('Start the host’s agent and engine, or wait until the node is Down'),
+        nextStep('Or remove it by force', sh`skep decommission --force ${node.id}`),
+      ),
+    );
+};
+
+const warnAboutForcing = ({ id, hostname }: NodeObservation): Warning => ({
+  code: 'ENGINE_NOT_TOLD',
+  message: `the engine of ${hostname} cannot be reached and will still think it is a member; when it is back, run on it: docker swarm leave --force`,
+  target: id,
+  title: `the engine of ${hostname} cannot be reached`,
+  subjects: [nodeSubject({ id, hostname }, 'will still think it is a member')],
+  nextSteps: [nextStep(`When ${hostname} is back, run on it`, 'docker swarm leave --force')],
+});
+
+/** @param dataMover null if no data has to move, also because it has moved already. */
+export const validateDecommission = async (
+  deps: DecommissionDeps,
+  plan: DecommissionPlan,
+  operation: Operation,
+  dataMover: DataMover | null,
+): Promise<ValidationWithEffect> => {
+  const { clusterId } = plan;
+  const state = await deps.change.readForRoles(clusterId);
+  const targets = requireNodes(state, plan.nodeIds);
+  const selectTargets = (...modes: RemovalMode[]): NodeObservation[] =>
+    targets.filter((node) => modes.includes(getRemovalMode(deps, node)));
+  for (const node of targets) assertRemovable(deps, node, plan.force);
+  const roles = await validateDemotion(deps, clusterId, state.nodes, targets);
+  plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
+  plan.leaving = selectTargets('LEAVES', 'CUT_OFF').flatMap(
+    ({ id }) => deps.hosts.findByMember(id)?.id ?? [],
+  );
+  const moves = dataMover && movesData(plan) ? await dataMover.validate(plan, targets) : null;
+  const relocations = moves?.relocations ?? [];
+  const drained = selectTargets('LEAVES', 'FORCED');
+  const { effect, guards } = await validateDrain(
+    { ...deps, workload: withRelocations(deps.workload, relocations) },
+    {
+      clusterId,
+      actor: operation.actor,
+      purpose: 'DECOMMISSION',
+      nodes: state.nodes,
+      batches: [drained],
+      acceptedData: plan.acceptedData,
+    },
+    plan.graceful === true,
+  );
+  const decommission = { relocations: movesData(plan) ? relocations : null };
+  const removalWarnings = await warnAboutNodeRemoval(deps, clusterId, targets, decommission);
+  const stopped = listPinnedServices(deps, clusterId, drained).filter(
+    ({ service }) =>
+      service.replicas !== 0 && !relocations.some(({ serviceIds }) => serviceIds.includes(service.id)),
+  );
+  const moveSteps = suggestMovingData(deps, clusterId, drained, decommission);
+  const pinGuards: Guard[] =
+    stopped.length === 0
+      ? []
+      : [withMessage({ guard: 'WORKLOAD_INCOMPLETE', ...describePinnedServices(stopped, moveSteps) })];
+  // DATA_STAYS lists the data that the caller has chosen to leave.
+  const isAccepted = ({ code, target }: Warning): boolean =>
+    ['LOCAL_DATA', 'ANONYMOUS_DATA'].includes(code) && (plan.acceptedData ?? []).includes(target ?? '');
+  return {
+    guards: [
+      ...roles.guards,
+      ...deps.guards.validate(operation, state.nodes, drained),
+      ...pinGuards,
+      ...guards,
+    ],
+    warnings: [
+      ...(moves?.warnings ?? []),
+      ...removalWarnings,
+      ...roles.warnings,
+      ...targets.flatMap(({ id }) => {
+        const host = plan.forget ? deps.hosts.find(plan.hostIds?.[id] ?? '') : null;
+        return host ? warnAboutForgetting(host, id) : [];
+      }),
+      ...selectTargets('DOWN').map(mayStillRunWarning),
+      ...selectTargets('FORCED').map(warnAboutForcing),
+    ],
+    impact: roles.impact,
+    effect: { ...effect, warnings: effect.warnings.filter((warning) => !isAccepted(warning)) },
+  };
+};
