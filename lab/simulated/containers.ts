@@ -1,17 +1,44 @@
 // Implements GET /containers/json and /containers/{id}/json: the task containers and other containers of one
 // machine, and their exit status.
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { ApiError } from './api-error.ts';
 import { predictExit, predictUnhealthyMs } from './exit-code.ts';
-import { generateId } from './identifiers.ts';
-import { getObject, getString, type JsonObject } from './json-fields.ts';
-import { type Cluster, type Engine, findNodeEngine, type Task, type World } from './model.ts';
+import { getObject, getString, isJsonObject, type JsonObject } from './json-fields.ts';
+import {
+  type Cluster,
+  type Engine,
+  findNodeEngine,
+  type PlainContainer,
+  type Task,
+  type VolumeMount,
+  type World,
+} from './model.ts';
 import { parseFilters, parseFlag } from './query.ts';
 
 /** The task states in which the container has exited but still exists. */
 const EXITED_STATES = new Set(['complete', 'failed', 'shutdown']);
 
 export const getContainerId = (task: Task): string => createHash('sha256').update(task.id).digest('hex');
+
+export const generateContainerId = (): string => randomBytes(32).toString('hex');
+
+/** Docker's value for a time that is not set. */
+const NEVER = '0001-01-01T00:00:00Z';
+
+/** Reads the volume mounts of a ContainerSpec or a HostConfig. */
+export const parseVolumeMounts = ({ Mounts }: JsonObject): VolumeMount[] =>
+  (Array.isArray(Mounts) ? Mounts : [])
+    .filter(isJsonObject)
+    .filter((mount) => getString(mount, 'Type') === 'volume')
+    .map((mount) => ({
+      volume: getString(mount, 'Source'),
+      target: getString(mount, 'Target'),
+      isReadOnly: mount.ReadOnly === true,
+    }));
+
+/** Finds a container that belongs to no task by its name or id. */
+export const findPlainContainer = (engine: Engine, ref: string): [string, PlainContainer] | undefined =>
+  [...engine.containers].find(([name, { id }]) => name === ref || id === ref);
 
 const getContainerLabels = (cluster: Cluster | undefined, task: Task): Record<string, string> => {
   const service = getString(cluster?.services.get(task.serviceId)?.spec ?? {}, 'Name');
@@ -56,9 +83,16 @@ export const emitContainerEvent = (
 const toContainerJson = (
   name: string,
   labels: Record<string, string>,
-  id = generateId().padEnd(64, '0'),
-  state = 'running',
-): JsonObject => ({ Id: id, Names: [`/${name}`], State: state, Labels: labels });
+  id: string,
+  state: string,
+  mounts: readonly VolumeMount[],
+): JsonObject => ({
+  Id: id,
+  Names: [`/${name}`],
+  State: state,
+  Labels: labels,
+  Mounts: mounts.map(({ volume, target }) => ({ Type: 'volume', Name: volume, Destination: target })),
+});
 
 const listEngineTasks = ({ membership }: Engine): Task[] =>
   [...(membership?.cluster?.tasks.values() ?? [])].filter((task) => task.nodeId === membership?.nodeId);
@@ -78,7 +112,11 @@ export const listContainers = (engine: Engine, query: URLSearchParams): JsonObje
     ({ state }) => state === 'running' || (all && EXITED_STATES.has(state)),
   );
   return [
-    ...[...engine.containers].map((name) => toContainerJson(name, {})),
+    ...[...engine.containers]
+      .filter(([, { startedAt }]) => all || startedAt)
+      .map(([name, { id, labels, mounts, startedAt }]) =>
+        toContainerJson(name, labels, id, startedAt ? 'running' : 'created', mounts),
+      ),
     ...tasks.map((task) => {
       const labels = getContainerLabels(cluster, task);
       const state = task.state === 'running' ? 'running' : 'exited';
@@ -87,6 +125,9 @@ export const listContainers = (engine: Engine, query: URLSearchParams): JsonObje
         labels,
         getContainerId(task),
         state,
+        parseVolumeMounts(getObject(task.spec, 'ContainerSpec')).filter(
+          ({ volume }) => engine.disk.volumes.get(volume)?.files,
+        ),
       );
     }),
   ].filter(matchesLabels);
@@ -113,11 +154,19 @@ export const requireRunningTask = (engine: Engine, id: string): Task => {
 };
 
 /**
- * Returns the state of a task's container.
+ * Returns the state of a container.
  * @throws ApiError 404 if the container does not exist.
  */
 export const inspectContainer = (engine: Engine, id: string): JsonObject => {
+  const [, plain] = findPlainContainer(engine, id) ?? [];
+  if (plain) {
+    const { startedAt = NEVER } = plain;
+    const Running = startedAt !== NEVER;
+    const Status = Running ? 'running' : 'created';
+    return { Id: plain.id, State: { Status, Running, StartedAt: startedAt, FinishedAt: NEVER } };
+  }
   const task = requireContainerTask(engine, id);
+  const times = { StartedAt: task.startedAt ?? NEVER, FinishedAt: task.finishedAt ?? NEVER };
   const exitCode = getTaskExitCode(task);
   const isRunning = task.state === 'running';
   const cluster = engine.membership?.cluster;
@@ -128,7 +177,14 @@ export const inspectContainer = (engine: Engine, id: string): JsonObject => {
   const Health = { Status: 'unhealthy', FailingStreak: Healthcheck.Retries || 3, Log: [] };
   return {
     Id: id,
-    State: { Status, Running: isRunning, OOMKilled, ExitCode: exitCode, ...(isUnhealthy && { Health }) },
+    State: {
+      Status,
+      Running: isRunning,
+      OOMKilled,
+      ExitCode: exitCode,
+      ...times,
+      ...(isUnhealthy && { Health }),
+    },
     Config: { Tty: false, ...(isUnhealthy && { Healthcheck }) },
     HostConfig: { LogConfig: { Type: 'json-file', Config: {} } },
   };

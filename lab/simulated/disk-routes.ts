@@ -1,12 +1,13 @@
 // The routes that list and delete the images, volumes, build cache and exited containers of one machine.
 import { createHash } from 'node:crypto';
 import { ApiError } from './api-error.ts';
-import { listContainers } from './containers.ts';
+import { findPlainContainer, listContainers } from './containers.ts';
 import { getString, type JsonObject } from './json-fields.ts';
-import type { Engine } from './model.ts';
+import type { Engine, Volume } from './model.ts';
 import { parseFilters, parseFlag } from './query.ts';
+import { measureVolume } from './volume-files.ts';
 
-const toImageId = (ref: string): string => `sha256:${createHash('sha256').update(ref).digest('hex')}`;
+export const toImageId = (ref: string): string => `sha256:${createHash('sha256').update(ref).digest('hex')}`;
 
 /** Creates the initial disk contents of a machine. */
 export const createDisk = (): Engine['disk'] => ({
@@ -14,16 +15,20 @@ export const createDisk = (): Engine['disk'] => ({
   volumes: new Map(),
   deleted: new Set(),
   cacheBytes: 0,
+  capacityBytes: Number.POSITIVE_INFINITY,
 });
 
 /**
- * Lists all containers that have not been deleted, with their image. They all use `bb:1`, which never has to
+ * Lists all containers that have not been deleted, with their image. Tasks all use `bb:1`, which never has to
  * be pulled.
  */
 const listDiskContainers = (engine: Engine): JsonObject[] =>
   listContainers(engine, new URLSearchParams({ all: 'true' }))
     .filter((container) => !engine.disk.deleted.has(getString(container, 'Id')))
-    .map((container) => ({ ...container, ImageID: toImageId('bb:1'), SizeRw: 1_000 }));
+    .map((container) => {
+      const [, plain] = findPlainContainer(engine, getString(container, 'Id')) ?? [];
+      return { ...container, ImageID: toImageId(plain?.image ?? 'bb:1'), SizeRw: 1_000 };
+    });
 
 export const listImages = ({ disk }: Engine): JsonObject[] =>
   [...disk.images].map(([Id, { tags, digests, bytes }]) => ({
@@ -35,18 +40,30 @@ export const listImages = ({ disk }: Engine): JsonObject[] =>
     Containers: -1,
   }));
 
-/** Every volume is dangling, because simulated containers have no volumes. */
-export const listVolumes = ({ disk, profile }: Engine, query: URLSearchParams): JsonObject => ({
-  Volumes: parseFilters(profile, query, ['dangling']).get('dangling')?.includes('false')
-    ? []
-    : [...disk.volumes].map(([Name, { bytes, createdAt, options }]) => ({
-        Name,
-        Options: options ?? null,
-        Driver: 'local',
-        CreatedAt: createdAt,
-        UsageData: { Size: bytes, RefCount: 0 },
-      })),
+const listVolumeUsers = (engine: Engine, name: string): string[] =>
+  listDiskContainers(engine)
+    .filter(({ Mounts }) => Array.isArray(Mounts) && Mounts.some((mount) => mount.Name === name))
+    .map((container) => getString(container, 'Id'));
+
+export const toVolumeJson = (engine: Engine, Name: string, volume: Volume): JsonObject => ({
+  Name,
+  Options: volume.options ?? null,
+  Labels: volume.labels ?? null,
+  Driver: volume.driver ?? 'local',
+  CreatedAt: volume.createdAt,
+  UsageData: { Size: measureVolume(volume), RefCount: listVolumeUsers(engine, Name).length },
 });
+
+export const listVolumes = (engine: Engine, query: URLSearchParams): JsonObject => {
+  const dangling = parseFilters(engine.profile, query, ['dangling']).get('dangling');
+  return {
+    Volumes: [...engine.disk.volumes]
+      .filter(
+        ([name]) => !dangling || dangling.includes('false') === listVolumeUsers(engine, name).length > 0,
+      )
+      .map(([name, volume]) => toVolumeJson(engine, name, volume)),
+  };
+};
 
 export const getDiskUsage = (engine: Engine): JsonObject => ({
   LayersSize: [...engine.disk.images.values()].reduce((sum, { bytes }) => sum + bytes, 0),
@@ -59,14 +76,18 @@ export const getDiskUsage = (engine: Engine): JsonObject => ({
 
 /** @throws ApiError 404 if the container does not exist, or 409 if it is running. */
 export const deleteContainer = (engine: Engine, id: string): undefined => {
-  const found = listDiskContainers(engine).find((container) => getString(container, 'Id') === id);
+  const [name, plain] = findPlainContainer(engine, id) ?? [];
+  const found = listDiskContainers(engine).find(
+    (container) => getString(container, 'Id') === (plain?.id ?? id),
+  );
   if (!found) throw new ApiError(404, `No such container: ${id}`);
   if (getString(found, 'State') === 'running')
     throw new ApiError(
       409,
       `cannot remove container "${id}": container is running: stop the container before removing or force remove`,
     );
-  engine.disk.deleted.add(id);
+  if (name === undefined) engine.disk.deleted.add(id);
+  else engine.containers.delete(name);
 };
 
 /**
@@ -90,8 +111,11 @@ export const deleteImage = (engine: Engine, ref: string): JsonObject[] => {
   return [{ Untagged: ref }];
 };
 
-export const deleteVolume = ({ disk }: Engine, name: string): undefined => {
-  if (!disk.volumes.delete(name)) throw new ApiError(404, `get ${name}: no such volume`);
+/** @throws ApiError 404 if the volume does not exist, or 409 if a container refers to it. */
+export const deleteVolume = (engine: Engine, name: string): undefined => {
+  const users = listVolumeUsers(engine, name);
+  if (users.length > 0) throw new ApiError(409, `remove ${name}: volume is in use - [${users.join(', ')}]`);
+  if (!engine.disk.volumes.delete(name)) throw new ApiError(404, `get ${name}: no such volume`);
 };
 
 export const pruneBuildCache = ({ disk }: Engine): JsonObject => {

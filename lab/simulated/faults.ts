@@ -9,13 +9,17 @@ export type FaultRule = {
   readonly match: string;
   /**
    * `delay` responds late, `hold` responds when the faults are cleared, and `hang` never responds. `die`
-   * breaks the connection, `bad-json` truncates the response, and `status` responds with an error.
+   * breaks the connection, `bad-json` truncates the response, and `status` responds with an error. `cut` ends
+   * an archive after its first file, and `flip-bit` changes a byte of that file. Both still respond with 200.
    */
-  readonly kind: 'delay' | 'hold' | 'hang' | 'die' | 'bad-json' | 'status';
+  readonly kind: 'delay' | 'hold' | 'hang' | 'die' | 'bad-json' | 'status' | 'cut' | 'flip-bit';
   /** The number of requests to affect. Default: all of them until `clearFaults`. */
   readonly times?: number;
-  /** With `after`, the request takes effect and only its response is lost or late. Default: `before`. */
-  readonly when?: 'before' | 'after';
+  /**
+   * With `after`, the request takes effect and only its response is lost or late. `during` is after the first file of
+   * an archive. Default: `before`.
+   */
+  readonly when?: 'before' | 'during' | 'after';
   /** For `delay`, in real milliseconds. */
   readonly delayMs?: number;
   /** For `status`; default 500. */

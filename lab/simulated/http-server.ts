@@ -4,6 +4,7 @@ import { linkSync, renameSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ApiError } from './api-error.ts';
+import { serveArchive } from './archive-routes.ts';
 import { streamLogs } from './container-logs.ts';
 import type { EngineProfile } from './engine-versions.ts';
 import { streamEvents } from './events-route.ts';
@@ -92,6 +93,9 @@ const applyFault = async (
     case 'hold':
       await faults.whenCleared();
       return 'go on';
+    case 'cut':
+    case 'flip-bit':
+      return 'go on';
     case 'hang':
       return 'done';
     case 'die':
@@ -128,16 +132,29 @@ export const createEngineServer = ({
     const url = new URL(request.url ?? '/', 'http://engine');
     const [, version, rest] = /^\/v(\d+(?:\.\d+)?)(\/.*)$/.exec(url.pathname) ?? [];
     const path = rest ?? url.pathname;
-    const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET');
+    const [, archiveContainer] = /^\/containers\/([^/]+)\/archive$/.exec(path) ?? [];
+    const method = request.method === 'HEAD' && !archiveContainer ? 'GET' : (request.method ?? 'GET');
     response.on('finish', () => onResponse({ method, path, status: response.statusCode }));
     response.setHeader('Api-Version', profile.apiVersion);
     response.setHeader('Docker-Experimental', 'false');
     response.setHeader('Ostype', 'linux');
     response.setHeader('Server', `Docker/${profile.version} (linux)`);
-    const text = await readText(request);
+    const text = archiveContainer ? '' : await readText(request);
     if (version !== undefined) assertVersion(profile, version);
     const fault = faults.take(method, path);
-    if (fault && fault.when !== 'after' && (await applyFault(faults, fault, response)) === 'done') return;
+    const isEndedByFault = async (when: FaultRule['when']): Promise<boolean> =>
+      fault !== undefined &&
+      (fault.when ?? 'before') === when &&
+      (await applyFault(faults, fault, response)) === 'done';
+    if (fault && (await isEndedByFault('before'))) return;
+    if (archiveContainer !== undefined) {
+      const target = {
+        container: decodeURIComponent(archiveContainer),
+        path: url.searchParams.get('path') ?? '',
+      };
+      await serveArchive(engine, target, { request, response, faultKind: fault?.kind, isEndedByFault });
+      return;
+    }
     if (method === 'GET' && path === '/_ping') {
       if (profile.swarmHeader) response.setHeader('Swarm', getSwarmHeader(engine));
       response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': 2 }).end('OK');
@@ -165,12 +182,15 @@ export const createEngineServer = ({
       body,
       apiVersion: version ?? profile.apiVersion,
     });
-    if (fault?.when === 'after' && (await applyFault(faults, fault, response)) === 'done') return;
+    if (fault && (await isEndedByFault('after'))) return;
     send(response, found.route.status ?? 200, result);
   };
 
   const server = createServer((request, response) => {
-    handleRequest(request, response).catch((error: unknown) => sendError(response, error));
+    handleRequest(request, response).catch((error: unknown) => {
+      if (response.headersSent) response.destroy();
+      else sendError(response, error);
+    });
   });
   server.keepAliveTimeout = 0;
   server.requestTimeout = 0;

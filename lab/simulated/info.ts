@@ -103,6 +103,7 @@ export const getInfoJson = async (world: World, engine: Engine): Promise<JsonObj
   ExperimentalBuild: false,
   ServerVersion: engine.profile.version,
   Swarm: await getSwarmInfo(world, engine),
+  SecurityOptions: engine.daemonSetting === 'userns-remap' ? ['name=userns'] : [],
   LiveRestoreEnabled: engine.daemonSetting === 'live-restore',
   ...(engine.daemonSetting?.endsWith('nftables') ? { FirewallBackend: { Driver: 'nftables' } } : {}),
   Warnings: null,

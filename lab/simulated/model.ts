@@ -69,6 +69,9 @@ export type Task = {
   message: string;
   error: string;
   stateAt: string;
+  /** When its container started and exited. */
+  startedAt?: string;
+  finishedAt?: string;
   desiredState: 'running' | 'shutdown' | 'remove';
   /**
    * Whether the task is waiting for the delay of its restart policy. The API reports this as the desired
@@ -199,6 +202,31 @@ export type Membership = {
 /** A join that the engine is still retrying. */
 type PendingJoin = { readonly remote: string; stop: () => void };
 
+/** A number stands for that many zeros, which take no memory. */
+export type FileContent = Buffer | number;
+
+export type Volume = {
+  /** The size of a volume without `files`. It is read as one file of zeros, and -1 means that it cannot be measured. */
+  bytes: number;
+  /** The files by path. Only a volume that has them is listed among the mounts of tasks. */
+  files?: Map<string, FileContent>;
+  createdAt?: string;
+  driver?: string;
+  options?: Record<string, string>;
+  labels?: Record<string, string>;
+};
+
+export type VolumeMount = { volume: string; target: string; isReadOnly: boolean };
+
+export type PlainContainer = {
+  readonly id: string;
+  readonly image: string;
+  readonly labels: Record<string, string>;
+  readonly mounts: readonly VolumeMount[];
+  /** Undefined if it was only created. */
+  readonly startedAt: string | undefined;
+};
+
 /** One machine with its engine. */
 export type Engine = {
   readonly index: number;
@@ -234,18 +262,20 @@ export type Engine = {
   startError: string;
   readonly feed: EventFeed;
   /** A daemon setting that affects compatibility with swarm mode. */
-  daemonSetting: 'live-restore' | 'nftables' | 'swarm-nftables' | undefined;
-  /** Names of running containers that belong to no task. */
-  readonly containers: Set<string>;
+  daemonSetting: 'live-restore' | 'nftables' | 'swarm-nftables' | 'userns-remap' | undefined;
+  /** The containers that belong to no task, by name. */
+  readonly containers: Map<string, PlainContainer>;
   /** The contents of the machine's disk. */
   readonly disk: {
     /** The images by id. */
     readonly images: Map<string, { tags: string[]; digests: string[]; bytes: number }>;
     /** The volumes by name. */
-    readonly volumes: Map<string, { bytes: number; createdAt?: string; options?: Record<string, string> }>;
+    readonly volumes: Map<string, Volume>;
     /** The ids of exited containers that were removed. */
     readonly deleted: Set<string>;
     cacheBytes: number;
+    /** An import fails when all volumes together would be larger. */
+    capacityBytes: number;
   };
 };
 

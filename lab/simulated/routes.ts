@@ -3,6 +3,7 @@
 import { ApiError } from './api-error.ts';
 import { accessCluster } from './cluster-access.ts';
 import { inspectContainer } from './containers.ts';
+import { createContainer, createVolume, importImage } from './create-routes.ts';
 import {
   deleteContainer,
   deleteImage,
@@ -74,7 +75,7 @@ export type Route = {
   readonly handle: (context: RouteContext) => Promise<unknown> | unknown;
 };
 
-/** All JSON routes. The HTTP server handles `/_ping`, `/events` and container logs itself. */
+/** All JSON routes. The HTTP server handles `/_ping`, `/events`, container logs and archives itself. */
 const ROUTES: readonly Route[] = [
   { pattern: 'GET /info', handle: ({ world, engine }) => getInfoJson(world, engine) },
   { pattern: 'GET /version', handle: ({ engine }) => getVersionJson(engine) },
@@ -226,6 +227,19 @@ const ROUTES: readonly Route[] = [
   { pattern: 'DELETE /images/*', handle: ({ engine, ref }) => deleteImage(engine, ref) },
   { pattern: 'GET /volumes', handle: ({ engine, query }) => listVolumes(engine, query) },
   { pattern: 'DELETE /volumes/*', status: 204, handle: ({ engine, ref }) => deleteVolume(engine, ref) },
+  {
+    pattern: 'POST /volumes/create',
+    bodyType: 'volume.CreateOptions',
+    status: 201,
+    handle: ({ world, engine, body }) => createVolume(world, engine, body),
+  },
+  { pattern: 'POST /images/create', handle: ({ engine, query }) => importImage(engine, query) },
+  {
+    pattern: 'POST /containers/create',
+    bodyType: 'container.CreateRequest',
+    status: 201,
+    handle: ({ world, engine, query, body }) => createContainer(world, engine, query, body),
+  },
   { pattern: 'GET /system/df', handle: ({ engine }) => getDiskUsage(engine) },
   { pattern: 'POST /build/prune', handle: ({ engine }) => pruneBuildCache(engine) },
   {

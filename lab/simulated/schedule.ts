@@ -67,6 +67,8 @@ const setTaskState = (
   task.message = message;
   task.error = error;
   task.stateAt = formatGoTime(bumpVersion(world, cluster, task));
+  if (state === 'running') task.startedAt = task.stateAt;
+  else if (wasRunning) task.finishedAt = task.stateAt;
   if (state === 'running') emitContainerEvent(world, cluster, task, 'start');
   else if (wasRunning && state !== 'orphaned') emitContainerEvent(world, cluster, task, 'die');
 };

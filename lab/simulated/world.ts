@@ -7,6 +7,7 @@ import { createFastClock } from '../../shared/fast-clock.ts';
 import type { LabHost } from '../host.ts';
 import { ERROR_MESSAGES } from './api-error.ts';
 import { createWorldClock } from './clock.ts';
+import { generateContainerId } from './containers.ts';
 import { createDisk } from './disk-routes.ts';
 import type { Effect } from './effect.ts';
 import { type EngineVersion, getEngineProfile } from './engine-versions.ts';
@@ -51,7 +52,7 @@ export type SimulatedEngine = LabHost & {
   /** Makes a worker keep this network of its swarm after it leaves, as real engines sometimes do. */
   leakNetwork(name: string): void;
   /** Runs a container that belongs to no task, as `docker run` does. */
-  runContainer(name: string): void;
+  runContainer(name: string, mount?: { volume: string; target: string }): void;
   /** The contents of the machine's disk, which a test may modify. */
   readonly disk: Engine['disk'];
   /** Returns the latest 1,000 completed requests, oldest first. */
@@ -135,7 +136,7 @@ const createEngine = (options: EngineOptions, index: number, version: EngineVers
   startError: '',
   daemonSetting: undefined,
   feed: createEventFeed(),
-  containers: new Set(),
+  containers: new Map(),
   disk: createDisk(),
 });
 
@@ -269,7 +270,14 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
       const networks = [...(engine.membership?.cluster.networks.values() ?? [])];
       engine.leakedNetworks.push(...networks.filter((network) => network.name === name));
     },
-    runContainer: (name) => void engine.containers.add(name),
+    runContainer: (name, mount) =>
+      void engine.containers.set(name, {
+        id: generateContainerId(),
+        image: 'bb:1',
+        labels: {},
+        mounts: mount ? [{ ...mount, isReadOnly: false }] : [],
+        startedAt: world.clock.now().toISOString(),
+      }),
     disk: engine.disk,
     calls: () => calls,
   };

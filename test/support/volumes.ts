@@ -1,0 +1,51 @@
+// Writes and reads the volumes of simulated engines. Tasks do not create volumes there, but their containers mount
+// those that `writeVolume` or a copy has created.
+//
+// To break a copy, use the engine that `getSimulatedEngine` returns:
+//   engine.fault({ match: archiveCalls.export, kind: 'cut' })            also 'flip-bit', and on archiveCalls.import
+//   engine.fault({ match: archiveCalls.import, kind: 'hold', when: 'during', times: 1 })
+//     stops after the first file, from `faultsLeft() === 0` until `clearFaults()`
+//   engine.disk.capacityBytes = 10                                       a full disk
+//   engine.runContainer('backup', { volume, target: '/data' })           a running user
+import type { LabHost } from '../../lab/host.ts';
+import type { FileContent, Volume } from '../../lab/simulated/model.ts';
+import { getVolumeFiles, readContent } from '../../lab/simulated/volume-files.ts';
+import type { SimulatedEngine } from '../../lab/simulated/world.ts';
+
+/** A copy reads its source twice, and its target once. */
+export const archiveCalls = { export: 'GET /containers/*/archive', import: 'PUT /containers/*/archive' };
+
+export const getSimulatedEngine = (host: LabHost): SimulatedEngine => {
+  if (!('disk' in host)) throw new Error(`${host.hostname} is not simulated`);
+  return host as SimulatedEngine;
+};
+
+/**
+ * Adds or replaces files, and creates the volume if it does not exist.
+ * @param files by path. A number stands for that many zeros, which take no memory.
+ */
+export const writeVolume = (
+  host: LabHost,
+  name: string,
+  files: Record<string, string | FileContent>,
+  settings: Pick<Volume, 'labels' | 'options' | 'driver'> = {},
+): void => {
+  const { volumes } = getSimulatedEngine(host).disk;
+  const volume = volumes.get(name) ?? { bytes: 0 };
+  const contents = getVolumeFiles(volume);
+  for (const [path, content] of Object.entries(files))
+    contents.set(path, typeof content === 'string' ? Buffer.from(content) : content);
+  volumes.set(name, Object.assign(volume, settings, { files: contents }));
+};
+
+/** Returns the text of each file by path, or null if the host has no such volume. */
+export const readVolume = (host: LabHost, name: string): Record<string, string> | null => {
+  const volume = getSimulatedEngine(host).disk.volumes.get(name);
+  if (!volume) return null;
+  return Object.fromEntries(
+    [...getVolumeFiles(volume)].map(([path, content]) => [
+      path,
+      Buffer.concat([...readContent(content)]).toString(),
+    ]),
+  );
+};
