@@ -29,6 +29,10 @@ import { createChannels } from './streams/channels.ts';
 import { readLogs } from './streams/read-logs.ts';
 import { runInTask } from './streams/run-in-task.ts';
 import { createUpdateAgent } from './update.ts';
+import type { VolumeDeps } from './volumes/deps.ts';
+import { digestVolume, exportVolume } from './volumes/export-volume.ts';
+import { createHolders } from './volumes/holders.ts';
+import { importVolume } from './volumes/import-volume.ts';
 
 /** A running agent. */
 export interface Agent {
@@ -95,6 +99,9 @@ export async function startAgent({
     clock,
     log,
   });
+  const holders = createHolders({ engine, clock });
+  const { hostRoot, stateFolder } = config;
+  const volumeDeps: VolumeDeps = { engine, holders, hostRoot, stateFolder, clock };
   const commands = createCommands({
     journal,
     execute: createExecute({
@@ -104,6 +111,7 @@ export async function startAgent({
       serviceRules,
       update: createUpdateAgent(config),
       clock,
+      volumeDeps,
     }),
     allow: config.allow,
     traced: engineTrace.trace,
@@ -112,10 +120,20 @@ export async function startAgent({
     onEffect: (isOfNode) => (isOfNode ? reporter.pollSoon() : reporter.poll()),
   });
   const channels = createChannels({
-    serve: (body, channel) =>
-      body.kind === 'ReadLogs'
-        ? readLogs(engine, body, channel, clock)
-        : runInTask({ engine, serviceRules, log }, body, channel),
+    serve: (body, channel) => {
+      switch (body.kind) {
+        case 'ReadLogs':
+          return readLogs(engine, body, channel, clock);
+        case 'RunInTask':
+          return runInTask({ engine, serviceRules, log }, body, channel);
+        case 'ExportVolume':
+          return exportVolume(volumeDeps, body, channel);
+        case 'ImportVolume':
+          return importVolume(volumeDeps, body, channel);
+        case 'DigestVolume':
+          return digestVolume(volumeDeps, body, channel);
+      }
+    },
     allow: config.allow,
     log,
   });
@@ -160,7 +178,11 @@ export async function startAgent({
     signal: stopping.signal,
     clock,
     lastRead,
-    onOpen: (ended) => void engineStart.onEventStreamOpen(ended),
+    onOpen: (ended) => {
+      void engineStart.onEventStreamOpen(ended);
+      // The agent or its engine has just started, perhaps after a crash in the middle of a copy.
+      if (config.allow.has('RemoveVolumeCopy')) void holders.removeOrphans().catch(() => {});
+    },
     onBreak: reporter.onEventStreamEnd,
     onNotice: async (notice) => {
       // Without a connection the notice is dropped, because the server reads everything again on reconnect.

@@ -11,6 +11,7 @@ import {
   engineControlGrant,
   groupsOffByDefault,
   privilegedGrant,
+  privilegedGroups,
   serviceReadCommands,
 } from '../protocol/allow.ts';
 import type { HostAddress } from '../protocol/report.ts';
@@ -39,7 +40,7 @@ const settingsShape = z.object({
   SKEP_AGENT_ENROLMENT: z.optional(z.string()),
   /** File with the enrolment secret; `-` reads standard input. */
   SKEP_AGENT_ENROLMENT_FILE: z.optional(z.string()),
-  /** [What the host allows](hosts.md#what-a-host-allows): `default`, which also reads services, or some of `reads`, `secrets`, `membership`, `nodes`, `recovery`, `spec`, `networks`, `swarm-secrets`, `probes`, `logs`, `disk`. Not in `default`: `services`, `services:privileged`, `services:engine`, `exec`, `update`. */
+  /** [What the host allows](hosts.md#what-a-host-allows): `default`, which also reads services, or some of `reads`, `secrets`, `membership`, `nodes`, `recovery`, `spec`, `networks`, `swarm-secrets`, `probes`, `logs`, `disk`. Not in `default`: `services`, `services:privileged`, `services:engine`, `exec`, `update`, `volumes`. */
   SKEP_AGENT_ALLOW: z._default(z.string(), 'default'),
   /** More addresses of the host, such as behind NAT: `203.0.113.5,10.0.0.5/24`. */
   SKEP_AGENT_ADDRESSES: z._default(z.string(), ''),
@@ -246,9 +247,8 @@ function readAllowed(name: string): readonly AllowedName[] {
       ...[...allowGroups].flatMap(([group, names]) => (groupsOffByDefault.has(group) ? [] : names)),
       ...serviceReadCommands,
     ];
-  const names =
-    allowGroups.get([privilegedGrant, engineControlGrant].includes(name) ? 'services' : name) ??
-    allowedNames.filter((command) => command === name);
+  if ([privilegedGrant, engineControlGrant].includes(name)) return privilegedGroups.flatMap(readAllowed);
+  const names = allowGroups.get(name) ?? allowedNames.filter((command) => command === name);
   if (names.length > 0) return names;
   throw new ConfigError(
     `SKEP_AGENT_ALLOW: unknown command or group '${name}'; use ${['default', ...allowGroups.keys(), privilegedGrant, engineControlGrant, ...allowedNames].join(', ')}`,

@@ -20,11 +20,14 @@ export const allowGroups: ReadonlyMap<string, readonly AllowedName[]> = new Map(
 export const serviceReadCommands: readonly AllowedName[] = ['ReadServices', 'ReadServiceTasks'];
 
 /** These groups are allowed only if they are listed explicitly. */
-export const groupsOffByDefault: ReadonlySet<string> = new Set(['services', 'update', 'exec']);
+export const groupsOffByDefault: ReadonlySet<string> = new Set(['services', 'update', 'exec', 'volumes']);
+
+/** The groups that `services:privileged` implies. Whoever may mount the host's folders can read its volumes too. */
+export const privilegedGroups: readonly string[] = ['services', 'volumes'];
 
 /**
- * Allows privileged settings in service commands. It is not a command group, but it implies the `services`
- * group.
+ * Allows privileged settings in service commands. It is not a command group, but it implies
+ * `privilegedGroups`.
  */
 export const privilegedGrant = 'services:privileged';
 /**

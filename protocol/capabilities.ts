@@ -21,6 +21,8 @@ export const capabilities = {
   nodeRewrite: 'node-rewrite',
   /** A reported leave was checked. Older agents can take a shutdown of Engine 20.10 for one. */
   checkedLeaves: 'checked-leaves',
+  /** The group `volumes` exists. Older agents report the same as one that does not allow it. */
+  volumeTransfer: 'volume-transfer',
 } as const;
 
 export const capabilityNames: readonly string[] = Object.values(capabilities);

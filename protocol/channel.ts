@@ -4,6 +4,7 @@
 // reader stalls only its own sender, and neither side buffers more than that. Either side can end it, with or
 // without a failure.
 import * as z from 'zod/mini';
+import { createAdaptiveWindow } from './adaptive-window.ts';
 
 const failureSchema = z.object({ code: z.string(), message: z.string() });
 export type ChannelFailure = z.infer<typeof failureSchema>;
@@ -16,6 +17,23 @@ export const channelMessageSchema = z.union([
   z.object({ channel: channelIdSchema, data: z.unknown() }),
 ]);
 export type ChannelMessage = z.infer<typeof channelMessageSchema>;
+
+/** A binary frame is this byte, which starts no JSON text, the length of the channel's id, the id, and the data. */
+const binaryMarker = 0;
+
+const encodeBinaryFrame = (id: string, data: Buffer): Buffer =>
+  Buffer.concat([Buffer.from([binaryMarker, Buffer.byteLength(id)]), Buffer.from(id), data]);
+
+/** Returns null if the frame is not binary data of a channel. */
+export const parseBinaryFrame = (frame: unknown): { channel: string; data: Buffer } | null => {
+  if (!Buffer.isBuffer(frame) || frame[0] !== binaryMarker) return null;
+  const dataStart = 2 + (frame[1] ?? 0);
+  if (frame.length <= dataStart) return null;
+  return { channel: frame.toString('utf8', 2, dataStart), data: frame.subarray(dataStart) };
+};
+
+/** Sends a text frame or a binary frame. */
+export type SendFrame = (frame: string | Buffer) => Promise<void> | void;
 
 /**
  * The window limits the unacknowledged characters: another chunk is sent while there are fewer. A larger
@@ -30,7 +48,10 @@ const maxBufferedSize = 32 * 1024 * 1024;
  * validated it.
  */
 export type Channel<Outgoing = never> = {
-  /** Waits for room in the window, then sends. Returns false if the channel has ended. */
+  /**
+   * Waits for room in the window, then sends. Returns false if the channel has ended. A Buffer is sent as a binary
+   * frame, and anything else as JSON.
+   */
   write: (data: Outgoing) => Promise<boolean>;
   /** Yields incoming chunks until the channel ends, including those that arrived before the end. */
   read(): AsyncGenerator<unknown>;
@@ -51,16 +72,18 @@ export type Channel<Outgoing = never> = {
 };
 
 /**
- * @param send must resolve only when the text has left this machine, so that nothing queues up in front of
+ * @param send must resolve only when the frame has left this machine, so that nothing queues up in front of
  * the socket.
- * @param windowSize the number of unacknowledged characters that this side may send.
+ * @param windowSize the number of unacknowledged characters that this side may send. Binary data gets less on a slow
+ * connection.
  */
 export const createChannel = <Outgoing>(
   id: string,
-  send: (text: string) => Promise<void> | void,
+  send: SendFrame,
   windowSize: number = minWindowSize,
 ): Channel<Outgoing> => {
-  const unackedSizes: number[] = [];
+  const unacked: { size: number; onAck: (() => void) | null }[] = [];
+  const binaryWindow = createAdaptiveWindow(minWindowSize, windowSize);
   const buffer: { data: unknown; size: number }[] = [];
   const ended = new AbortController();
   let unackedSize = 0;
@@ -90,12 +113,14 @@ export const createChannel = <Outgoing>(
 
   return {
     write: async (data) => {
-      while (unackedSize >= windowSize && !ended.signal.aborted) await waitForChange();
+      const isBinary = Buffer.isBuffer(data);
+      while (unackedSize >= (isBinary ? binaryWindow.size() : windowSize) && !ended.signal.aborted)
+        await waitForChange();
       if (ended.signal.aborted) return false;
-      const text = JSON.stringify({ channel: id, data });
-      unackedSizes.push(text.length);
-      unackedSize += text.length;
-      await send(text);
+      const frame = isBinary ? encodeBinaryFrame(id, data) : JSON.stringify({ channel: id, data });
+      unacked.push({ size: frame.length, onAck: isBinary ? binaryWindow.track(frame.length) : null });
+      unackedSize += frame.length;
+      await send(frame);
       return !ended.signal.aborted;
     },
     async *read() {
@@ -114,7 +139,10 @@ export const createChannel = <Outgoing>(
     ended: ended.signal,
     receive: (message, size) => {
       if ('took' in message) {
-        for (const chunkSize of unackedSizes.splice(0, Math.max(0, message.took))) unackedSize -= chunkSize;
+        for (const chunk of unacked.splice(0, Math.max(0, message.took))) {
+          unackedSize -= chunk.size;
+          chunk.onAck?.();
+        }
         wake();
       } else if ('end' in message) finish(message.end);
       else if (!ended.signal.aborted) {

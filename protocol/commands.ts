@@ -55,6 +55,7 @@ export const groupNames = [
   'probes',
   'update',
   'disk',
+  'volumes',
 ] as const;
 export type CommandGroup = (typeof groupNames)[number];
 
@@ -152,6 +153,15 @@ export const commands = {
     subnetSize: optionalIntSchema,
     autolock: booleanSchema,
   }),
+  /**
+   * Reads what decides whether these volumes can be copied from or to this host, and which of the images it has.
+   * `withSizes` takes minutes if the host's volumes are large.
+   */
+  InspectVolumes: defineCommand('read', 'volumes', {
+    volumes: resourceListSchema,
+    images: resourceListSchema,
+    withSizes: booleanSchema,
+  }),
   /** `cluster` is the cluster that the token belongs to. It is used for the report. */
   JoinSwarm: defineCommand(
     'effect',
@@ -237,6 +247,16 @@ export const commands = {
   RemoveNode: defineCommand('effect', 'nodes', { node: stringSchema, force: booleanSchema }),
   RemoveSecret: defineCommand('effect', 'swarm-secrets', { secret: stringSchema }),
   RemoveService: defineCommand('effect', 'services', { service: stringSchema }),
+  /**
+   * Removes a plain local volume, and the stopped task containers that still refer to it. Fails with IN_USE if a
+   * running container uses it, or one that belongs to no task.
+   */
+  RemoveVolume: defineCommand('effect', 'volumes', { volume: stringSchema }),
+  /**
+   * Removes the volume if `operation` created it as a copy. It leaves any other volume alone, so it is safe to repeat.
+   * Fails with IN_USE if a container refers to the copy.
+   */
+  RemoveVolumeCopy: defineCommand('read', 'volumes', { volume: stringSchema, operation: stringSchema }),
   /**
    * Like UpdateService, but with a full ServiceSpec: omitted fields are removed. `spec` may use names, as in
    * CreateService.

@@ -3,7 +3,7 @@
 // The agent sends `hello`, and the server responds with a signed `welcome`. After that the agent sends
 // requests (`ask` on the wire), and each gets one response (`answer`) or one `failure` with the same id.
 // After the `listen` request, the server also sends commands and audit log heads, and opens two-way channels
-// (see channel.ts).
+// (see channel.ts). Only the bytes of a volume travel in binary frames.
 import * as z from 'zod/mini';
 import { channelMessageSchema } from './channel.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
@@ -136,6 +136,11 @@ export const failureCodes = [
   'EXPIRED',
   'INTERRUPTED',
   'JOURNAL_FAILED',
+  'VOLUME_UNSUPPORTED',
+  'VOLUME_CHANGED',
+  'COPY_DAMAGED',
+  'DISK_FULL',
+  'FLUSH_FAILED',
 ] as const;
 export type FailureCode = (typeof failureCodes)[number];
 

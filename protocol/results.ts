@@ -8,6 +8,7 @@ import * as networks from './results/networks.ts';
 import * as probes from './results/probes.ts';
 import * as secrets from './results/secrets.ts';
 import * as services from './results/services.ts';
+import * as volumes from './results/volumes.ts';
 import * as workload from './results/workload.ts';
 
 /** A field that is added to a result has to be optional, because older agents do not send it. */
@@ -23,6 +24,7 @@ export const resultSchemas = {
   CreateService: services.createServiceResult,
   FreeDisk: disk.freeDiskResult,
   InitSwarm: unvalidated<{ nodeId: string; clusterId: string }>(),
+  InspectVolumes: volumes.inspectVolumesResult,
   JoinSwarm: z.object({ nodeId: z.string().check(z.minLength(1)) }),
   LeaveSwarm: unvalidated<{ left: true }>(),
   ReadCluster: cluster.readClusterResult,
@@ -50,6 +52,8 @@ export const resultSchemas = {
   RemoveNode: unvalidated<RemoveResult>(),
   RemoveSecret: unvalidated<RemoveResult>(),
   RemoveService: unvalidated<RemoveResult>(),
+  RemoveVolume: unvalidated<RemoveResult>(),
+  RemoveVolumeCopy: volumes.removeVolumeCopyResult,
   ReplaceService: services.serviceWriteResult,
   RollBackService: services.serviceWriteResult,
   RotateJoinToken: cluster.rotateJoinTokenResult,

@@ -4,6 +4,7 @@
 import * as z from 'zod/mini';
 import type { Channel } from './channel.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
+import type { DigestOutput, ExportOutput, ImportInput, ImportOutput } from './volume-transfer.ts';
 
 const stringSchema = z.string();
 const booleanSchema = z.boolean();
@@ -67,6 +68,21 @@ export const streams = {
       mayControlEngine: booleanSchema,
     }),
   },
+  /** Sends a volume as a tar archive. The items of this and the next two streams are in volume-transfer.ts. */
+  ExportVolume: { group: 'volumes', args: z.object({ volume: stringSchema }) },
+  /** Creates a volume from such an archive, and flushes it to disk. It replaces only a copy of the same operation. */
+  ImportVolume: {
+    group: 'volumes',
+    args: z.object({
+      volume: stringSchema,
+      operation: stringSchema.check(z.minLength(1)),
+      labels: z.record(stringSchema, stringSchema),
+      /** The size of the source. */
+      bytes: z.number(),
+    }),
+  },
+  /** Reads a volume, and sends only its summary. */
+  DigestVolume: { group: 'volumes', args: z.object({ volume: stringSchema }) },
 } as const;
 
 export type StreamName = keyof typeof streams;
@@ -119,6 +135,9 @@ export const parseShellInput = (data: unknown): ShellInput | null =>
 type StreamItems = {
   ReadLogs: { agent: LogChunk; server: never };
   RunInTask: { agent: ShellOutput; server: ShellInput };
+  ExportVolume: { agent: ExportOutput; server: never };
+  ImportVolume: { agent: ImportOutput; server: ImportInput };
+  DigestVolume: { agent: DigestOutput; server: never };
 };
 /** The agent's end of a stream. */
 export type AgentChannel<Name extends StreamName> = Channel<StreamItems[Name]['agent']>;

@@ -6,6 +6,7 @@ export type AllowPreset = (typeof allowPresetNames)[number];
 
 /** The value of SKEP_AGENT_ALLOW for each preset. */
 export const allowPresets: Record<AllowPreset, readonly string[]> = {
+  // `services:engine` includes `volumes`.
   full: ['default', 'services:engine', 'exec', 'update'],
   restricted: ['default', 'services'],
   // Join tokens and the unlock key are left out, because they are enough to take over a swarm.

@@ -84,6 +84,7 @@ const inRealTime = [
   'agent/streams/read-output.ts',
   'agent/streams/run-in-task.ts',
   'agent/update.ts',
+  'agent/volumes/flush.ts',
   'agent/observe/watch.ts',
   'server/api/certificate.ts',
   'server/swarm/clusters/managers/query-manager.ts',

@@ -219,9 +219,13 @@ export function createCommands({
   };
 }
 
+function changesDisk({ kind }: CommandBody): boolean {
+  return kind === 'FreeDisk' || kind === 'RemoveVolume';
+}
+
 function getLane(body: CommandBody): string | null {
   if ('service' in body) return `service:${body.service}`;
-  if (body.kind === 'FreeDisk') return 'disk';
+  if (changesDisk(body)) return 'disk';
   if (body.kind === 'CreateService') return `service:${String(body.spec.Name)}`;
   return body.kind === 'UpdateNode' || body.kind === 'RemoveNode' ? body.node : null;
 }
@@ -229,7 +233,7 @@ function getLane(body: CommandBody): string | null {
 /** The host report does not include services, disks, or the labels and availability of nodes. */
 function mayAffectReport(body: CommandBody): boolean {
   if (body.kind === 'UpdateNode') return body.role != null;
-  return !('service' in body || body.kind === 'CreateService' || body.kind === 'FreeDisk');
+  return !('service' in body || body.kind === 'CreateService' || changesDisk(body));
 }
 
 function toRefusal(code: 'NOT_ALLOWED' | 'INVALID_ARGUMENT' | 'EXPIRED', message: string): Completion {

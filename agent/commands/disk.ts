@@ -4,6 +4,7 @@ import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { DiskContainer, DiskImage } from '../../protocol/results/disk.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
+import { isHolder, isHolderImage } from '../volumes/holders.ts';
 import { CommandFailure } from './failure.ts';
 
 type EngineImage = Awaited<ReturnType<Engine['images']>>[number];
@@ -32,6 +33,12 @@ const toDiskContainer = ({ Id, Names, ImageID, State, Labels, SizeRw }: EngineCo
   bytes: toSize(SizeRw),
 });
 
+// Holders are left out, so that no prune offers to remove them in the middle of a copy.
+const toDiskImages = (images: readonly EngineImage[]): DiskImage[] =>
+  images.filter((image) => !isHolderImage(image)).map(toDiskImage);
+const toDiskContainers = (containers: readonly EngineContainer[]): DiskContainer[] =>
+  containers.filter((container) => !isHolder(container)).map(toDiskContainer);
+
 /**
  * Calls GET /system/df, sharing one call among concurrent callers. Engines before 23.0 refuse a second call,
  * and all engines scan the disk for each one.
@@ -42,8 +49,8 @@ export function createDiskReader(engine: Engine): () => Promise<ResultOf<'ReadDi
     const { LayersSize, Images, Containers, Volumes, BuildCache } = await engine.diskUsage();
     return {
       layersBytes: toSize(LayersSize),
-      images: Images.map(toDiskImage),
-      containers: Containers.map(toDiskContainer),
+      images: toDiskImages(Images),
+      containers: toDiskContainers(Containers),
       volumes: Volumes.map(({ Name, UsageData }) => ({
         name: Name,
         bytes: toSize(UsageData?.Size),
@@ -76,8 +83,8 @@ export async function readRemovable(engine: Engine): Promise<ResultOf<'ReadRemov
   // The engine also calls the volumes of plugins and of the cluster dangling, although other hosts may use them.
   const volumes = Volumes.filter(({ Driver }) => Driver === 'local');
   return {
-    images: images.map(toDiskImage),
-    containers: containers.map(toDiskContainer),
+    images: toDiskImages(images),
+    containers: toDiskContainers(containers),
     volumes: volumes.map(({ Name }) => Name),
     volumeTimes: volumes.map(({ Name, CreatedAt }) => ({ name: Name, createdAt: CreatedAt })),
     buildCacheBytes:

@@ -7,6 +7,10 @@ import type { Engine } from '../engine/engine.ts';
 import { createNodeCache, type NodeCache } from '../engine/node-cache.ts';
 import { createServiceCache } from '../engine/service-cache.ts';
 import type { UpdateAgent } from '../update.ts';
+import type { VolumeDeps } from '../volumes/deps.ts';
+import { createHolders } from '../volumes/holders.ts';
+import { inspectVolumes } from '../volumes/inspect-volumes.ts';
+import { removeVolume, removeVolumeCopy } from '../volumes/remove-volume.ts';
 import { createNodeDiffer } from './changed-nodes.ts';
 import { readCluster, readJoinToken, readUnlockKey, rotateJoinToken } from './cluster.ts';
 import type { ExecutionResult } from './completion.ts';
@@ -62,6 +66,7 @@ export type Execute = (body: CommandBody) => Promise<ExecutionResult>;
  * @param hostRoot - the folder at which the agent sees the host's files
  * @param serviceRules - the host access that services may have; none by default
  * @param update - replaces this agent's program
+ * @param volumeDeps - shared with the streams that copy volumes
  */
 export function createExecute({
   engine,
@@ -72,6 +77,7 @@ export function createExecute({
     throw new CommandFailure('FAILED', 'ENGINE_ERROR', 'this agent has no program of its own');
   },
   clock = createClock(),
+  volumeDeps = { engine, holders: createHolders({ engine, clock }), hostRoot, stateFolder: null, clock },
 }: {
   engine: Engine;
   hostRoot?: string;
@@ -79,6 +85,7 @@ export function createExecute({
   serviceRules?: ServiceRules;
   update?: UpdateAgent;
   clock?: Clock;
+  volumeDeps?: VolumeDeps;
 }): Execute {
   const listener = createProbeListener();
   const readDiskOnce = createDiskReader(engine);
@@ -106,6 +113,7 @@ export function createExecute({
     CreateService: (body) => createService(engine, body, serviceRules),
     FreeDisk: (body) => freeDisk(engine, body),
     InitSwarm: (body) => listener.close().then(() => initSwarm(engine, body)),
+    InspectVolumes: (body) => inspectVolumes(volumeDeps, body),
     JoinSwarm: (body) => listener.close().then(() => joinSwarm(engine, body)),
     LeaveSwarm: (body) => leaveSwarm(engine, body),
     ReadCluster: readClusterChanges,
@@ -133,6 +141,8 @@ export function createExecute({
     RemoveNode: (body) => removeNode(engine, body),
     RemoveSecret: (body) => removeSecretOrConfig(engine, 'secrets', body.secret),
     RemoveService: (body) => removeService(engine, body),
+    RemoveVolume: (body) => removeVolume(volumeDeps, body),
+    RemoveVolumeCopy: (body) => removeVolumeCopy(volumeDeps, body),
     ReplaceService: (body) => replaceService(engine, body, serviceRules, lastServices),
     RollBackService: (body) => rollBackService(engine, body, serviceRules),
     RotateJoinToken: (body) => rotateJoinToken(engine, body),

@@ -2,6 +2,7 @@
 import type { ContainerLog } from '../../protocol/results/disk.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
+import { listContainers } from '../volumes/holders.ts';
 import { estimateLogSize, type LogSample, sampleLog } from './estimate-log-size.ts';
 import { hasCode } from './failure.ts';
 
@@ -60,7 +61,7 @@ async function inspectLog(engine: Engine, container: EngineContainer): Promise<I
 }
 
 async function readLogSizes(engine: Engine): Promise<ResultOf<'ReadLogSizes'>> {
-  const containers = await engine.allContainers();
+  const containers = await listContainers(engine);
   const inspected: InspectedLog[] = [];
   for (const container of containers.slice(0, maxContainers)) {
     const item = await inspectLog(engine, container);

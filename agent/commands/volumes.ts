@@ -1,12 +1,13 @@
 // Lists this host's volumes and the containers that mount them, without measuring anything.
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
+import { listContainers } from '../volumes/holders.ts';
 
 type Volume = ResultOf<'ReadVolumes'>['volumes'][number];
 
 export async function readVolumes(engine: Engine): Promise<ResultOf<'ReadVolumes'>> {
   const { Volumes } = await engine.volumes();
-  const containers = Volumes.length === 0 ? [] : await engine.allContainers();
+  const containers = Volumes.length === 0 ? [] : await listContainers(engine);
   const volumes = new Map(
     Volumes.map(({ Name, Driver, Labels }): [string, Volume] => [
       Name,

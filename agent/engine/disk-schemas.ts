@@ -33,6 +33,7 @@ const containerSchema = z.object({
 const volumeSchema = z.object({
   Name: z.string(),
   Driver: nullableStringSchema,
+  Mountpoint: nullableStringSchema,
   CreatedAt: nullableStringSchema,
   /** These can contain passwords, so they never leave the agent. */
   Options: labelsSchema,
@@ -57,6 +58,12 @@ export const imagesSchema = listOf(imageSchema);
 export const allContainersSchema = listOf(containerSchema);
 /** GET /volumes. */
 export const volumesSchema = z.object({ Volumes: listOf(volumeSchema) });
+/** POST /volumes/create. */
+export const createdVolumeSchema = volumeSchema;
+/** GET /containers/{id}/json, reduced to when it last ran. */
+export const containerTimesSchema = z.object({
+  State: z.object({ StartedAt: nullableStringSchema, FinishedAt: nullableStringSchema }),
+});
 /** GET /system/df. */
 export const diskUsageSchema = z.object({
   LayersSize: sizeSchema,

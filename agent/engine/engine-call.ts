@@ -27,6 +27,8 @@ export interface CallOptions {
   readonly useEngineVersion?: boolean;
   /** A read reuses an open connection unless this is set. */
   readonly useNewConnection?: boolean;
+  /** Ends the call before its timeout. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The state of one call. `method`, `path` and `status` describe its latest HTTP request. */
@@ -129,8 +131,9 @@ export function createEngineCall({
     // AbortSignal.timeout cannot be cancelled, so it would create an error for every call that has long ended.
     const timer = setTimeout(() => timeout.abort(), options.timeoutMs);
     try {
+      const signal = options.signal ? AbortSignal.any([options.signal, timeout.signal]) : timeout.signal;
       // Every call starts with a ping while the engine's version is unknown.
-      return await work({ ...options, signal: timeout.signal, method: 'GET', path: '/_ping', status: null });
+      return await work({ ...options, signal, method: 'GET', path: '/_ping', status: null });
     } finally {
       clearTimeout(timer);
     }

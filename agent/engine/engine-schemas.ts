@@ -32,6 +32,7 @@ export const infoSchema = z.object({
   /** Since 27.0. */
   Containerd: z.nullish(z.object({ Address: text })),
   Labels: z.nullish(z.array(z.string())),
+  SecurityOptions: z.nullish(z.array(z.string())),
   LiveRestoreEnabled: z.nullish(z.boolean()),
   /** Since 28.0. */
   FirewallBackend: z.nullish(z.object({ Driver: text })),

@@ -21,6 +21,7 @@ import {
   secretsOrConfigsSchema,
   serviceReferencesSchema,
 } from './secret-schemas.ts';
+import { createVolumeCalls } from './volume-calls.ts';
 
 /** How long the engine may take to respond, in milliseconds. */
 export interface EngineTimeouts {
@@ -91,7 +92,8 @@ export function createEngine({
   called?: EngineTrace['recordCall'];
   deadlines?: Partial<EngineTimeouts>;
 }) {
-  const { json, run, stream, hijack } = createEngineCall({ socketPath, onCallEnd: called });
+  const engineCall = createEngineCall({ socketPath, onCallEnd: called });
+  const { json, run, stream, hijack } = engineCall;
   const { readMs, clusterReadMs, writeMs, joinMs, recoverMs, diskMs } = { ...defaultTimeouts, ...deadlines };
   const localRead: CallOptions = { kind: 'read', timeoutMs: readMs };
   const clusterRead: CallOptions = { kind: 'read', timeoutMs: clusterReadMs };
@@ -351,9 +353,8 @@ export function createEngine({
     resizeExec: (id: string, columns: number, rows: number) =>
       run((docker) => docker.getExec(encode(id)).resize(withoutBody({ w: columns, h: rows })), write),
 
-    /** Takes seconds to minutes, because the engine walks every volume and container. */
-    diskUsage: () => json((docker) => docker.df(), disk.diskUsageSchema, diskRead),
-    /** Avoids that walk from API 1.42 on. */
+    ...createVolumeCalls(engineCall, { localRead, write, diskRead }),
+    /** Avoids the walk of `diskUsage` from API 1.42 on. */
     buildCache: () => {
       const query = { type: 'build-cache' };
       // Docker.df does not send its options.

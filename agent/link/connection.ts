@@ -5,6 +5,7 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import WebSocket, { type ClientOptions } from 'ws';
 import type { z } from 'zod/mini';
+import { parseBinaryFrame } from '../../protocol/channel.ts';
 import {
   agentRequests,
   type Binding,
@@ -95,6 +96,11 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
     perMessageDeflate: false,
     handshakeTimeout: connectTimeoutMs,
     ca,
+    // Masking protects proxies that read the stream (RFC 6455, section 10.3), and none can on these connections. A
+    // mask of zeros saves both sides a pass over each byte of a volume.
+    ...((hello.binding === 'tls-exporter' || url.startsWith('ws+unix:')) && {
+      generateMask: (mask: Buffer) => void mask.fill(0),
+    }),
     ...tlsOptions[hello.binding],
   });
   let rawSocket: Socket | undefined;
@@ -124,6 +130,8 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
   const welcomed = new Promise<Welcome>((resolve) => {
     socket.on('message', (data) => {
       lastReceivedAt = monotonicMs();
+      const chunk = parseBinaryFrame(data);
+      if (chunk !== null) return onPush(chunk, chunk.data.length);
       const text = String(data);
       const message = serverMessageSchema.safeParse(parseJson(text)).data;
       // Unknown messages are ignored, because a newer server may send more types.
@@ -187,10 +195,10 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
         });
         socket.send(JSON.stringify({ id, ask: name, input }));
       }),
-    /** Resolves when the text has left this machine, or the connection has ended. */
-    send: (text: string): Promise<void> =>
+    /** Resolves when the frame has left this machine, or the connection has ended. */
+    send: (frame: string | Buffer): Promise<void> =>
       new Promise((resolve) => {
-        if (socket.readyState === WebSocket.OPEN) socket.send(text, () => resolve());
+        if (socket.readyState === WebSocket.OPEN) socket.send(frame, () => resolve());
         else resolve();
       }),
     /**

@@ -44,17 +44,44 @@ const listDataFolders = (
 const findFullest = (capacities: readonly Capacity[]): Capacity | undefined =>
   capacities.filter(({ total }) => total > 0).sort((a, b) => b.used / b.total - a.used / a.total)[0];
 
+/** An agent in a container does not see the folder, but a file on the same disk. */
+const statDataFolder = (
+  { path, containerPath }: Omit<DataFolder, 'isOptional'>,
+  hostRoot: string,
+  statfs: Statfs,
+): Promise<StatsFs> =>
+  statfs(join(hostRoot, path)).catch((error: unknown) => {
+    if (mountedHostname.test(readText('/proc/self/mountinfo'))) return statfs(containerPath);
+    throw error;
+  });
+
+/** Reads the disk that holds the volumes. Returns null if the agent cannot see it, or if it has no limit. */
+export async function readVolumeDisk(
+  { DockerRootDir }: EngineInfo,
+  hostRoot: string,
+  statfs: Statfs,
+): Promise<StatsFs | null> {
+  if (!DockerRootDir) return null;
+  const volumes = join(DockerRootDir, 'volumes');
+  // Only root may enter the data-root, so the parent stands in for the folder unless that is a disk of its own.
+  const isMountPoint = readText('/proc/self/mountinfo').includes(` ${join(hostRoot, volumes)} `);
+  const disk = await statfs(join(hostRoot, volumes))
+    .catch(() =>
+      isMountPoint
+        ? null
+        : statDataFolder({ path: DockerRootDir, containerPath: '/etc/hostname' }, hostRoot, statfs),
+    )
+    .catch(() => null);
+  return disk?.blocks ? disk : null;
+}
+
 /** Reads space and inode usage, each from the disk where it is highest. It never rejects. */
 export async function readDisks(info: EngineInfo, hostRoot: string, statfs: Statfs): Promise<DiskReading> {
   const disks: StatsFs[] = [];
   let unreadableDisk: UnreadableDisk | undefined;
   for (const { path, containerPath, isOptional } of listDataFolders(info, hostRoot))
     try {
-      const disk = await statfs(join(hostRoot, path)).catch((error: unknown) => {
-        if (mountedHostname.test(readText('/proc/self/mountinfo'))) return statfs(containerPath);
-        throw error;
-      });
-      disks.push(disk);
+      disks.push(await statDataFolder({ path, containerPath }, hostRoot, statfs));
     } catch (error) {
       const { code = 'UNKNOWN' } = error as NodeJS.ErrnoException;
       if (!isOptional || code !== 'ENOENT') unreadableDisk ??= { path, code };

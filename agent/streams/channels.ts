@@ -43,9 +43,9 @@ export function createChannels({
 
   // Only one chunk of all channels is in the socket at a time, so a command result or a heartbeat waits for
   // one chunk at most.
-  const send = (text: string): Promise<void> => {
+  const send = (frame: string | Buffer): Promise<void> => {
     const sender = session;
-    sendQueue = sendQueue.then(() => sender?.send(text));
+    sendQueue = sendQueue.then(() => sender?.send(frame));
     return sendQueue;
   };
 

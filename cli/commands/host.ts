@@ -120,7 +120,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
         .addOption(
           repeatableOption(
             '--allow <rights>',
-            'what these hosts allow: full (gives the server root on them), restricted or read-only; or add services, services:privileged, services:engine, exec, update',
+            'what these hosts allow: full (gives the server root on them), restricted or read-only; or add services, services:privileged, services:engine, exec, update, volumes',
           ),
         )
         .option('-o, --output <file>', 'write the line to a file that only you can read'),

@@ -318,8 +318,8 @@ run_in_container() {
   docker rmi skep-agent-host > /dev/null 2>&1 || true
   head -c 10240 /dev/zero | docker import - skep-agent-host > /dev/null
   set -- --volume "$state:$state" --volume "$(dirname "$settings"):$(dirname "$settings"):ro"
-  # The usage of tasks is read from /sys/fs/cgroup.
-  for folder in /usr /lib /lib64 /lib/modules /sys/fs/cgroup; do
+  # The usage of tasks is read from /sys/fs/cgroup. The copy of a volume needs sync, which Alpine has in /bin.
+  for folder in /usr /bin /lib /lib64 /lib/modules /sys/fs/cgroup; do
     [ ! -e "$folder" ] || set -- "$@" --volume "$folder:$folder:ro"
   done
   ca=$(get_setting SKEP_AGENT_CA_FILE)

@@ -1,5 +1,6 @@
 // The connected agents: one connection per host, each with a queue of commands to send.
 import { EventEmitter, setMaxListeners } from 'node:events';
+import type { SendFrame } from '../../../protocol/channel.ts';
 import type { CommandBody } from '../../../protocol/commands.ts';
 import { createWakeSignal } from '../../platform/wake-signal.ts';
 
@@ -26,7 +27,7 @@ const idleMs = 60_000;
 export type AgentSocket = {
   close(code: number, reason: string): void;
   probe(): Promise<boolean>;
-  send: ((text: string) => void) | null;
+  send: SendFrame | null;
 };
 
 export const createAgentConnection = (hostId: string, bootId: string, socket: AgentSocket) => {

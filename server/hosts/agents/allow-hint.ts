@@ -5,6 +5,7 @@ import {
   engineControlGrant,
   groupsOffByDefault,
   privilegedGrant,
+  privilegedGroups,
   serviceReadCommands,
 } from '../../../protocol/allow.ts';
 import { capabilityNames, listUnmetNeeds } from '../../../protocol/capabilities.ts';
@@ -26,7 +27,9 @@ const serviceLevels = [engineControlGrant, privilegedGrant, 'services'];
 
 const omitImplied = (values: readonly string[]): string[] => {
   const highest = serviceLevels.find((level) => values.includes(level));
-  return [...new Set(values)].filter((value) => value === highest || !serviceLevels.includes(value));
+  const implied =
+    highest === undefined || highest === 'services' ? [] : [...serviceLevels, ...privilegedGroups];
+  return [...new Set(values)].filter((value) => value === highest || !implied.includes(value));
 };
 
 /** Returns the values of SKEP_AGENT_ALLOW that add the missing entries. A read never adds writes to a read-only agent. */
@@ -61,7 +64,7 @@ export const buildAllowValue = (allow: readonly string[], missing: readonly stri
   );
   const defaultGroups = isDefault ? ['default'] : completeGroups.filter((group) => !isOffByDefault(group));
   const extraGroups = completeGroups
-    .filter((group) => isOffByDefault(group) && !(group === 'services' && grant !== undefined))
+    .filter((group) => isOffByDefault(group) && !(privilegedGroups.includes(group) && grant !== undefined))
     .concat(grant ?? []);
   return [...defaultGroups, ...extraGroups, ...singleCommands].join(',');
 };

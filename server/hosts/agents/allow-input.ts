@@ -9,6 +9,7 @@ export const extraAgentPermissions = [
   'services:engine',
   'exec',
   'update',
+  'volumes',
 ] as const;
 
 /** Each entry can be a comma-separated list, as SKEP_AGENT_ALLOW is. */

@@ -17,7 +17,7 @@ export type Channels = {
   /**
    * The channel ends with HOST_OFFLINE when the connection closes.
    * @throws Failure HOST_OFFLINE, NOT_ALLOWED
-   * @param window how many characters the agent may send ahead. This much is buffered for a slow reader.
+   * @param window how many characters each side may send ahead. This much is buffered for a slow reader.
    */
   open<Name extends StreamName>(
     host: Host,
@@ -37,6 +37,9 @@ export const getChannelFailure = (channel: Channel): Failure | null => {
 const purposes: Readonly<Record<StreamName, string>> = {
   ReadLogs: 'reading logs',
   RunInTask: 'running programs in tasks',
+  ExportVolume: 'copying volumes',
+  ImportVolume: 'copying volumes',
+  DigestVolume: 'copying volumes',
 };
 
 export const createChannels = (agentConnections: AgentConnections): Channels => {
@@ -50,7 +53,7 @@ export const createChannels = (agentConnections: AgentConnections): Channels => 
       if (send === null || !host.report?.allow.includes(body.kind))
         throw agentNotAllowed(host, [body.kind], { purpose: purposes[body.kind], isOlder: send === null });
       const id = uuidv7();
-      const channel = createChannel(id, send);
+      const channel = createChannel(id, send, window);
       const channels = channelsByConnection.get(connection) ?? new Map<string, Channel>();
       channelsByConnection.set(connection, channels.set(id, channel));
       const onDisconnect = (): void =>
@@ -66,7 +69,7 @@ export const createChannels = (agentConnections: AgentConnections): Channels => 
         connection.ended.removeEventListener('abort', onDisconnect);
         channels.delete(id);
       });
-      send(JSON.stringify({ open: { channel: id, window, body } }));
+      void send(JSON.stringify({ open: { channel: id, window, body } }));
       return channel;
     },
     receive: (connection, message, size) =>

@@ -92,7 +92,7 @@ export const createAgentEndpoint = ({
           queued -= 1;
           inFlight += 1;
           applyBackpressure();
-          handleMessage(String(data))
+          handleMessage(data)
             .catch(onError)
             .finally(() => {
               inFlight -= 1;

@@ -1,5 +1,7 @@
 // Communicates with an agent using the messages of protocol/messages.ts.
 
+import type { RawData } from 'ws';
+import { parseBinaryFrame } from '../../../protocol/channel.ts';
 import { agentMessageSchema } from '../../../protocol/messages.ts';
 import { parseJson } from '../../../shared/json.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -9,7 +11,7 @@ import type { AgentSession } from './agent-session.ts';
 export type AgentTransport = {
   send(message: string): void;
   close(code: number, reason: string): void;
-  onMessage(handler: (text: string) => Promise<void>): void;
+  onMessage(handler: (frame: RawData) => Promise<void>): void;
 };
 
 /**
@@ -45,7 +47,10 @@ export const serveAgent = (transport: AgentTransport, session: AgentSession, mas
     }
   };
 
-  transport.onMessage(async (text) => {
+  transport.onMessage(async (frame) => {
+    const chunk = parseBinaryFrame(frame);
+    if (chunk !== null) return session.receive(chunk, chunk.data.length);
+    const text = String(frame);
     const { data } = agentMessageSchema.safeParse(parseJson(text));
     if (data === undefined) return transport.close(4400, 'not a message');
     if ('channel' in data) return session.receive(data, text.length);

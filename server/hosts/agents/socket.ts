@@ -12,9 +12,11 @@ const probeTimeoutMs = 5_000;
 export const toAgentSocket = (socket: WebSocket): AgentSocket => ({
   send:
     socket.protocol === protocolName
-      ? (text) => {
-          if (socket.readyState === socket.OPEN) socket.send(text);
-        }
+      ? (frame) =>
+          new Promise((resolve) => {
+            if (socket.readyState === socket.OPEN) socket.send(frame, () => resolve());
+            else resolve();
+          })
       : null,
   close: (code, reason) => {
     socket.close(code, reason);

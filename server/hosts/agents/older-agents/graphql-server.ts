@@ -71,7 +71,14 @@ export const createOlderAgentServer = (
     onError: (_context, _id, _payload, errors) => maskErrors(errors),
   });
   return (transport, conversation) => {
-    const onClose = server.opened({ protocol: olderProtocol, ...transport }, { conversation });
+    const onClose = server.opened(
+      {
+        ...transport,
+        protocol: olderProtocol,
+        onMessage: (handleMessage) => transport.onMessage((frame) => handleMessage(String(frame))),
+      },
+      { conversation },
+    );
     return () => void onClose(1000, '');
   };
 };

@@ -1,0 +1,40 @@
+// The agent commands that come before and after the copy of a volume. Both can be repeated.
+import type { ResultOf } from '../../../../protocol/results.ts';
+import type { TransferDeps } from './deps.ts';
+
+/** A little more than the agent gives its engine to measure or delete volumes. */
+const diskTimeoutMs = 16 * 60_000;
+
+/**
+ * Reads the volumes, their containers and the free space of a host. Volumes and images that it lacks are omitted.
+ * @param withSizes makes the engine walk all volumes of the host, which can take minutes.
+ * @throws Failure HOST_OFFLINE, NOT_ALLOWED, or the engine's failure.
+ */
+export const inspectVolumes = (
+  { commands }: Pick<TransferDeps, 'commands'>,
+  hostId: string,
+  {
+    volumes,
+    images = [],
+    withSizes = false,
+  }: { volumes: readonly string[]; images?: readonly string[]; withSizes?: boolean },
+): Promise<ResultOf<'InspectVolumes'>> =>
+  commands.read(
+    hostId,
+    { kind: 'InspectVolumes', volumes, images, withSizes },
+    withSizes ? diskTimeoutMs : undefined,
+  );
+
+/**
+ * Removes the copy that this operation made on a host, whether it is complete or not, and no other volume. Never call
+ * it after the switch: the volume keeps its label when it becomes the service's data.
+ * @returns false if there was no such copy.
+ * @throws Failure IN_USE if a container refers to the copy, HOST_OFFLINE, or the engine's failure.
+ */
+export const removeVolumeCopy = async (
+  { commands }: Pick<TransferDeps, 'commands'>,
+  { hostId, volume, operationId }: { hostId: string; volume: string; operationId: string },
+): Promise<boolean> => {
+  const body = { kind: 'RemoveVolumeCopy', volume, operation: operationId } as const;
+  return (await commands.read(hostId, body, diskTimeoutMs)).isRemoved;
+};
