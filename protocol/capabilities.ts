@@ -15,7 +15,7 @@ export const capabilities = {
   externalCas: 'external-cas',
   /** Time zone binds, restarts and temporary constraints need no host access. */
   hostAccessExemptions: 'host-access-exemptions',
-  /** Adding or removing the pin of a service needs no host access. */
+  /** Adding or removing the pin or the temporary hold of a service needs no host access. */
   servicePins: 'service-pins',
   /** UpdateNode takes `rewrite`. Older agents would write nothing. */
   nodeRewrite: 'node-rewrite',

@@ -8,17 +8,45 @@ import type { ServiceSpec } from './service-spec.ts';
 export type TemporaryConstraint = { kind: 'EXCLUSION' | 'PIN'; nodeId: string; operationId: string };
 /** One more replica than the user's `replicas`. */
 export type TemporaryReplica = { kind: 'REPLICA'; replicas: number; operationId: string };
-export type TemporaryChange = TemporaryConstraint | TemporaryReplica;
+/**
+ * Leaves the replicas of one node no other node to start on, without touching the other replicas: it excludes the
+ * nodes that have none, and limits the replicas per node so that the remaining ones are full.
+ */
+export type TemporaryHold = {
+  kind: 'HOLD';
+  nodeId: string;
+  operationId: string;
+  maxReplicas: number;
+  /** The limit to restore. 0 means none. */
+  userMaxReplicas: number;
+  excludedNodeIds: readonly string[];
+};
+export type TemporaryChange = TemporaryConstraint | TemporaryReplica | TemporaryHold;
 
-const labelPattern = /^skep\.temporary\.(?:(exclusion|pin)\.([a-z0-9]+)|replica\.(\d{1,9}))$/;
+const labelPattern = /^skep\.temporary\.(?:(exclusion|pin|hold)\.([a-z0-9]+)|replica\.(\d{1,9}))$/;
 
-/** The label's value is the id of the operation that made the change. */
 export const toTemporaryLabel = (change: TemporaryChange): string =>
   `skep.temporary.${change.kind.toLowerCase()}.${change.kind === 'REPLICA' ? change.replicas : change.nodeId}`;
+
+/** The value is the id of the operation that made the change. A hold adds its other fields. */
+export const toTemporaryLabelValue = (change: TemporaryChange): string =>
+  change.kind === 'HOLD'
+    ? [change.operationId, change.maxReplicas, change.userMaxReplicas, ...change.excludedNodeIds].join(',')
+    : change.operationId;
+
+const parseHold = (nodeId: string, value: string): TemporaryHold[] => {
+  if (!/^[^,]+(?:,\d{1,9}){2}(?:,[a-z0-9]+)*$/.test(value)) return [];
+  const [operationId = '', max, userMax, ...excludedNodeIds] = value.split(',');
+  const limits = { maxReplicas: Number(max), userMaxReplicas: Number(userMax) };
+  return [{ kind: 'HOLD', nodeId, operationId, ...limits, excludedNodeIds }];
+};
 
 /** Swarm ignores the case of `node.ID`. The unusual spelling keeps it apart from a constraint of the user. */
 export const toConstraint = ({ kind, nodeId }: Pick<TemporaryConstraint, 'kind' | 'nodeId'>): string =>
   `node.ID${kind === 'PIN' ? '==' : '!='}${nodeId}`;
+
+export const listHoldConstraints = ({ excludedNodeIds }: TemporaryHold): string[] =>
+  excludedNodeIds.map((nodeId) => toConstraint({ kind: 'EXCLUSION', nodeId }));
 
 /** Recognizes the spelling of `toConstraint`. A label would prove nothing, because any operator can set one. */
 export const isTemporaryConstraint = (constraint: string): boolean =>
@@ -35,6 +63,7 @@ export const listTemporaryChanges = (labels: unknown): TemporaryChange[] =>
     const [match, kind, nodeId, replicas] = labelPattern.exec(key) ?? [];
     if (match === undefined) return [];
     const operationId = String(value);
+    if (kind === 'hold' && nodeId !== undefined) return parseHold(nodeId, operationId);
     return nodeId === undefined
       ? [{ kind: 'REPLICA', replicas: Number(replicas), operationId }]
       : [{ kind: kind === 'pin' ? 'PIN' : 'EXCLUSION', nodeId, operationId }];
@@ -50,32 +79,62 @@ const withConstraints = (spec: ServiceSpec, constraints: readonly string[]): Ser
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
 };
 
+const getMaxReplicas = (spec: ServiceSpec): number => spec.TaskTemplate?.Placement?.MaxReplicas ?? 0;
+
+/** The engine omits a limit of 0. */
+const withMaxReplicas = (spec: ServiceSpec, MaxReplicas: number): ServiceSpec => {
+  const { MaxReplicas: _, ...placement } = spec.TaskTemplate?.Placement ?? {};
+  const Placement = MaxReplicas > 0 ? { ...placement, MaxReplicas } : placement;
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
+};
+
+const addHold = (spec: ServiceSpec, hold: TemporaryHold): ServiceSpec =>
+  withConstraints(withMaxReplicas(spec, hold.maxReplicas), [
+    ...getConstraints(spec),
+    ...listHoldConstraints(hold).filter((constraint) => !getConstraints(spec).includes(constraint)),
+  ]);
+
+/** A limit that a user has changed meanwhile stays. */
+const removeHold = (spec: ServiceSpec, hold: TemporaryHold): ServiceSpec => {
+  const added = listHoldConstraints(hold);
+  return withConstraints(
+    getMaxReplicas(spec) === hold.maxReplicas ? withMaxReplicas(spec, hold.userMaxReplicas) : spec,
+    getConstraints(spec).filter((constraint) => !added.includes(constraint)),
+  );
+};
+
 const withReplicas = (spec: ServiceSpec, Replicas: number): ServiceSpec => ({
   ...spec,
   Mode: { Replicated: { ...spec.Mode?.Replicated, Replicas } },
 });
 
 /** False if a user has removed the constraint or scaled the service, so that only the label is left. */
-export const isInEffect = (spec: ServiceSpec, change: TemporaryChange): boolean =>
-  change.kind === 'REPLICA'
-    ? spec.Mode?.Replicated?.Replicas === change.replicas + 1
-    : getConstraints(spec).includes(toConstraint(change));
+export const isInEffect = (spec: ServiceSpec, change: TemporaryChange): boolean => {
+  if (change.kind === 'REPLICA') return spec.Mode?.Replicated?.Replicas === change.replicas + 1;
+  if (change.kind !== 'HOLD') return getConstraints(spec).includes(toConstraint(change));
+  return (
+    getMaxReplicas(spec) === change.maxReplicas &&
+    listHoldConstraints(change).every((constraint) => getConstraints(spec).includes(constraint))
+  );
+};
 
 export const addTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): ServiceSpec => {
   const labelled = {
     ...spec,
-    Labels: { ...spec.Labels, [toTemporaryLabel(change)]: change.operationId },
+    Labels: { ...spec.Labels, [toTemporaryLabel(change)]: toTemporaryLabelValue(change) },
   };
   if (isInEffect(spec, change)) return labelled;
+  if (change.kind === 'HOLD') return addHold(labelled, change);
   return change.kind === 'REPLICA'
     ? withReplicas(labelled, change.replicas + 1)
     : withConstraints(labelled, [...getConstraints(spec), toConstraint(change)]);
 };
 
 /** A replica count that a user has changed meanwhile stays. */
-const removeTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): ServiceSpec => {
+export const removeTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): ServiceSpec => {
   const { [toTemporaryLabel(change)]: _, ...Labels } = spec.Labels ?? {};
   const unlabelled = { ...spec, Labels };
+  if (change.kind === 'HOLD') return removeHold(unlabelled, change);
   if (!isInEffect(spec, change)) return unlabelled;
   if (change.kind === 'REPLICA') return withReplicas(unlabelled, change.replicas);
   const constraint = toConstraint(change);
@@ -98,5 +157,8 @@ export const carryOverTemporaryChanges = (current: Json, next: Json): ServiceSpe
   return listTemporaryChanges(current.Labels)
     .filter((change) => isInEffect(current, change))
     .filter((change) => change.kind !== 'REPLICA' || stripped.Mode?.Replicated?.Replicas === change.replicas)
+    .map((change) =>
+      change.kind === 'HOLD' ? { ...change, userMaxReplicas: getMaxReplicas(stripped) } : change,
+    )
     .reduce(addTemporaryChange, stripped);
 };

@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../json.ts';
 import { hasPin, isPinConstraint } from '../service-pins.ts';
-import { isTemporaryConstraint } from '../temporary-changes.ts';
+import { isTemporaryConstraint, listTemporaryChanges } from '../temporary-changes.ts';
 import { serviceFields } from './fields.ts';
 import type { Finding } from './finding.ts';
 import { type EnginePathTest, isEnginePath as isUsualEnginePath } from './host-paths.ts';
@@ -68,15 +68,16 @@ export function classifyService(
 /**
  * What runs and where it may run. A pin or a temporary constraint only narrows the nodes that the others allow.
  * @param pinnedName the name of the service if it has or gets a pin, which can also limit its replicas per node.
+ * @param isHeld whether it has or gets a temporary hold, which does that too.
  */
-function getTaskSettings(spec: Json, pinnedName: string | null): unknown {
+function getTaskSettings(spec: Json, pinnedName: string | null, isHeld: boolean): unknown {
   const { ForceUpdate: _, Placement, ...template } = Object(spec.TaskTemplate);
   const { Constraints, MaxReplicas, ...placement } = Object(Placement);
   const constraints: readonly string[] = Constraints ?? [];
   return [
     template,
     placement,
-    pinnedName === null ? MaxReplicas : null,
+    pinnedName === null && !isHeld ? MaxReplicas : null,
     constraints.filter(
       (constraint) => !isTemporaryConstraint(constraint) && !isPinConstraint(constraint, pinnedName ?? ''),
     ),
@@ -91,7 +92,13 @@ function getTaskSettings(spec: Json, pinnedName: string | null): unknown {
 export function changesHostAccess(stored: Json, next: Json): boolean {
   const pinnedName =
     hasPin(stored) || hasPin({ ...next, Name: String(stored.Name) }) ? String(stored.Name) : null;
-  if (!isDeepStrictEqual(getTaskSettings(stored, pinnedName), getTaskSettings(next, pinnedName))) return true;
+  const isHeld = [stored.Labels, next.Labels]
+    .flatMap(listTemporaryChanges)
+    .some(({ kind }) => kind === 'HOLD');
+  if (
+    !isDeepStrictEqual(getTaskSettings(stored, pinnedName, isHeld), getTaskSettings(next, pinnedName, isHeld))
+  )
+    return true;
   if (classifyUnknownFields(serviceFields, next, stored).length > 0) return true;
   // A template can take a host path from the labels of the service.
   return (

@@ -6,6 +6,7 @@ import { requireCluster } from '../../swarm/clusters/find.ts';
 import { waitForKnownNodes } from '../../swarm/drain/await-known-nodes.ts';
 import { awaitWorkload, createWorkloadCheck, formatShortfalls } from '../../swarm/drain/await-workload.ts';
 import type { Baseline } from '../../swarm/drain/baseline.ts';
+import { releaseFullHold } from '../../swarm/drain/pins.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { hasNotEnded } from '../../swarm/nodes/tasks.ts';
 import type { MaintenanceDeps } from './deps.ts';
@@ -20,7 +21,7 @@ import { createServiceRestarter } from './stopped-services.ts';
 /** A node that does not become active again gets neither its global services back nor those tied to it. */
 export const getExpectedServices = (
   { clusters, state }: MaintenanceDeps,
-  { clusterId, baselines }: MaintenancePlan,
+  { clusterId, baselines, heldServices }: MaintenancePlan,
   nodeId: string,
   { earlier, clusterBaseline }: NodeMaintenance,
 ): Baseline => {
@@ -30,6 +31,7 @@ export const getExpectedServices = (
   return (clusterBaseline ?? baseline).filter(({ id }) => {
     const onNode = baseline.find((service) => service.id === id);
     if (!onNode) return true;
+    if (heldServices?.[nodeId]?.includes(id)) return false;
     const constraints = state.service(clusterId, id)?.constraints ?? [];
     return !onNode.isGlobal && others.some((node) => matchesAllConstraints(constraints, node));
   });
@@ -49,6 +51,7 @@ export const waitForServices = async (
   if (baseline.length === 0) return;
   const seconds = plan.workloadDeadlineSeconds ?? defaultWorkloadDeadlineSeconds;
   const isOverridden = run.operation.overrides.includes('WORKLOAD_INCOMPLETE');
+  const restartService = createServiceRestarter(deps, run, plan.clusterId, nodeId, baseline);
   await run.step('await services', nodeId, async (updateStep) => {
     // A manager that has just started lists the tasks as it stored them, until their nodes report again.
     if (work.causesOutage) await waitForKnownNodes(deps, run, plan.clusterId, seconds * 1_000);
@@ -61,7 +64,10 @@ export const waitForServices = async (
         baseline,
         node: 'BACK',
         deadline: computeDeadline(run.clock, new Date(work.activatedAt ?? work.since), seconds),
-        repair: createServiceRestarter(deps, run, plan.clusterId, nodeId, baseline),
+        repair: async (serviceId) => {
+          await releaseFullHold(deps, run, plan, nodeId, serviceId);
+          await restartService(serviceId);
+        },
         failFast: isOverridden,
         shouldStop: () => work.waitEndedBy !== undefined,
       },

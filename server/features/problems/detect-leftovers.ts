@@ -3,8 +3,11 @@
 import { describeNodeChange } from '../../../shared/node-change-verbs.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import {
+  addTemporaryChange,
+  listHoldConstraints,
   listTemporaryChanges,
   type TemporaryChange,
+  type TemporaryHold,
   toConstraint,
   toTemporaryLabel,
 } from '../../../shared/temporary-changes.ts';
@@ -13,10 +16,12 @@ import { ignoreFailure } from '../../platform/failure.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import { keepsData } from '../../swarm/drain/pins.ts';
 import type { NodeChangeEntry, NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
 import { toNodeView } from '../../swarm/nodes/node.ts';
 import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
+import { toHoldParts } from '../../swarm/services/write-temporary.ts';
 import type { Finding } from './problem.ts';
 
 /** A reboot takes less than this. */
@@ -66,6 +71,38 @@ export const createDrainedNodeDetector = (nodeChanges: NodeChangeHistory) => {
   };
 };
 
+const describeHold = (
+  cluster: Cluster,
+  { id, name }: Pick<CachedService, 'id' | 'name'>,
+  hold: TemporaryHold,
+): Pick<Finding, 'what' | 'cause' | 'next' | 'alternative'> => {
+  const node = cluster.nodes.get(hold.nodeId);
+  const flags = [
+    ...listHoldConstraints(hold).map((constraint) => sh`--constraint-rm ${constraint}`),
+    `--replicas-max-per-node ${hold.userMaxReplicas} --label-rm ${toTemporaryLabel(hold)}`,
+  ];
+  const { within, without } = toHoldParts(hold, addTemporaryChange({}, hold));
+  const release = nextStep(
+    'Let the replica start elsewhere, without its data',
+    `skep service update ${flags.join(' ')} ${sh`${name}`}`,
+    { name: 'updateService', input: { cluster: cluster.id, service: id, from: within, spec: without } },
+  );
+  const held = {
+    what: `a replica of ${name} still waits for ${node?.hostname ?? 'a node that is gone'}`,
+    cause: 'maintenance kept it for the node with its data, and ended before it ran there again',
+  };
+  if (!node) return { ...held, next: release };
+  const next =
+    node.availability === 'ACTIVE'
+      ? nextStep(
+          `Bring ${node.hostname} back. The replica then starts there`,
+          sh`skep service ps ${name}`,
+          stepView('SERVICE'),
+        )
+      : activateStep(`Activate ${node.hostname} when it is up. The replica then starts there`, cluster, node);
+  return { ...held, next, alternative: release };
+};
+
 const describeLeftover = (
   cluster: Cluster,
   { id, name, labels }: CachedService,
@@ -84,6 +121,7 @@ const describeLeftover = (
   const node = cluster.nodes.get(change.nodeId);
   const hostname = node?.hostname ?? change.nodeId;
   if (change.kind === 'EXCLUSION') return { what: `${name} is still kept off ${hostname}`, ...unfinished };
+  if (change.kind === 'HOLD') return describeHold(cluster, { id, name }, change);
   const label = toTemporaryLabel(change);
   const unpin = nextStep(
     'Let it start elsewhere, without its data',
@@ -127,7 +165,7 @@ export const detectTemporaryChanges = (
     const leftovers = listTemporaryChanges(service.labels).filter(
       ({ operationId }) => !openIds.has(operationId),
     );
-    const change = leftovers.find(({ kind }) => kind === 'PIN') ?? leftovers[0];
+    const change = leftovers.find(keepsData) ?? leftovers[0];
     if (!change) return [];
     return [
       {

@@ -1,4 +1,5 @@
 // Explains what a running maintenance or decommission does to a service, and what the user can do meanwhile.
+import { followsPin } from '../../../shared/service-pins.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { listTemporaryChanges } from '../../../shared/temporary-changes.ts';
 import type { Operation } from '../../operations/operation.ts';
@@ -32,15 +33,28 @@ export const suggestContinuing = ({ id, hostname, operation }: AwaitedNode): Nex
   );
 };
 
-/** @returns null unless the maintenance has pinned the service to its node. */
+/** @returns null unless a pin or the maintenance keeps the service's tasks for the node. */
 export const explainPinnedStop = (
-  { name, labels }: Service,
-  { id, hostname }: AwaitedNode,
-): Required<Pick<Finding, 'what' | 'summary' | 'cause'>> | null =>
-  listTemporaryChanges(labels).some((change) => change.kind === 'PIN' && change.nodeId === id)
+  service: Service,
+  { id, hostname, operation }: AwaitedNode,
+): Required<Pick<Finding, 'what' | 'summary' | 'cause'>> | null => {
+  if (operation.action !== 'rollMaintenance') return null;
+  const { name, labels, replicas } = service;
+  const isHeld = (operation.plan as MaintenancePlan).heldServices?.[id]?.includes(service.id);
+  if (isHeld || (followsPin(service) && (replicas ?? 1) > 1))
+    return {
+      what: `${name} waits for the maintenance of ${hostname}`,
+      summary: 'waits for maintenance',
+      cause: `its tasks on ${hostname} stay with their data, and start again when that node takes tasks`,
+    };
+  const isPinned =
+    followsPin(service) ||
+    listTemporaryChanges(labels).some((change) => change.kind === 'PIN' && change.nodeId === id);
+  return isPinned
     ? {
         what: `${name} is stopped for the maintenance of ${hostname}`,
         summary: 'stopped for maintenance',
         cause: `it stays with its data on ${hostname}, and starts again when that node takes tasks`,
       }
     : null;
+};

@@ -17,7 +17,7 @@ import { getRolloutStatus } from '../services/rollout/rollout-status.ts';
 import type { SwarmState } from '../services/state.ts';
 import { canRemoveNow, removeTemporary } from '../services/write-temporary.ts';
 import { stableAfterFailureMs } from './await-workload.ts';
-import { canUnpin } from './pins.ts';
+import { canUnpin, keepsData } from './pins.ts';
 
 const actionName = 'removeTemporaryChanges';
 const intervalMs = 5_000;
@@ -53,7 +53,7 @@ const listRemovable = async (
       !isSafeToScaleDown(read, clock.now())
     )
       continue;
-    if (change.kind !== 'PIN' || canUnpin(clusters, clusterId, change.nodeId, read)) removable.push(change);
+    if (!keepsData(change) || canUnpin(clusters, clusterId, change, read)) removable.push(change);
   }
   return removable;
 };

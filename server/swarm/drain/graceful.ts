@@ -1,6 +1,10 @@
 // Sets a node to drain after its tasks have moved: pin local data, pause the node, move the tasks, drain it.
 // Docker's own drain stops all tasks at once and starts their replacements afterwards (docker/docs#9917).
-import { type TemporaryChange, toTemporaryLabel } from '../../../shared/temporary-changes.ts';
+import {
+  listTemporaryChanges,
+  type TemporaryChange,
+  toTemporaryLabel,
+} from '../../../shared/temporary-changes.ts';
 import type { Run } from '../../operations/action.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import {
@@ -26,6 +30,7 @@ import {
   readBaseline,
   recordBaseline,
 } from './baseline.ts';
+import { changesPlacement, type HoldSettings } from './holds.ts';
 import { moveTasks } from './move-tasks.ts';
 import { type DrainPurpose, type Moves, planMoves } from './plan-moves.ts';
 
@@ -38,6 +43,8 @@ export type GracefulPlan = BaselinePlan & {
   moveFailures?: Record<string, FailureInfo>;
   /** The ids of the services that are pinned to a node, by node id. It reveals a pin that another client removed. */
   pins?: Record<string, string[]>;
+  /** The ids of the services whose replicas wait for a node while the others run on, by node id. */
+  heldServices?: Record<string, string[]>;
   /** The ids of the services that were moved away from their data, by an override. */
   leftData?: string[];
   /** The ids of the services whose data the caller has chosen to leave. */
@@ -69,6 +76,28 @@ export const addPin = async (
   await addTemporary(deps, run, { clusterId: plan.clusterId, serviceId, change, deadline });
   if (run.cancel.aborted) return;
   plan.pins = { ...plan.pins, [nodeId]: [...new Set([...(plan.pins?.[nodeId] ?? []), serviceId])] };
+};
+
+const addHold = async (
+  deps: GracefulDeps,
+  run: Run,
+  plan: GracefulPlan,
+  serviceId: string,
+  settings: HoldSettings,
+  deadline: Date,
+): Promise<void> => {
+  const { clusterId } = plan;
+  const { nodeId } = settings;
+  const change = { kind: 'HOLD', operationId: run.operation.id, ...settings } as const;
+  // A resumed operation may have written its hold, with the settings of that time.
+  const read = await retryRead(run, () => deps.services.one(clusterId, serviceId));
+  const isWritten = listTemporaryChanges(read?.service.labels).some(
+    (other) => other.kind === 'HOLD' && other.nodeId === nodeId && other.operationId === change.operationId,
+  );
+  if (!isWritten && changesPlacement(settings))
+    await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
+  if (run.cancel.aborted) return;
+  plan.heldServices = { ...plan.heldServices, [nodeId]: [...(plan.heldServices?.[nodeId] ?? []), serviceId] };
 };
 
 /** Decides what happens to each service of the node, and pins those with local data. */
@@ -103,9 +132,12 @@ export const planAndPin = async (
   plan.leftData = [...new Set([...(plan.leftData ?? []), ...moves.leavingData])];
   const pinned = plan.pins?.[nodeId] ?? [];
   const unpinned = moves.pinned.filter((serviceId) => !pinned.includes(serviceId));
-  if (unpinned.length === 0) return moves;
+  const unheld = moves.held.filter(({ serviceId }) => !plan.heldServices?.[nodeId]?.includes(serviceId));
+  if (unpinned.length + unheld.length === 0) return moves;
   await run.step('pin', nodeId, async () => {
     for (const serviceId of unpinned) await addPin(deps, run, plan, serviceId, nodeId, deadline);
+    for (const { serviceId, settings } of unheld)
+      await addHold(deps, run, plan, serviceId, settings, deadline);
   });
   return moves;
 };

@@ -1,10 +1,11 @@
-// Removes the pins of a node. A pin stays until its service runs there again, because Swarm would otherwise start
+// Removes the pins and holds of a node. Each stays until its service runs there again, because Swarm would otherwise start
 // the service on another node, without its data.
 
 import { sh } from '../../../shared/shell-quote.ts';
 import {
   listTemporaryChanges,
   type TemporaryChange,
+  type TemporaryHold,
   toConstraint,
 } from '../../../shared/temporary-changes.ts';
 import type { Run } from '../../operations/action.ts';
@@ -17,7 +18,9 @@ import type { ServicesDeps } from '../services/deps.ts';
 import type { ServiceRead } from '../services/read.ts';
 import { removeAllTemporary, retryRead, warnOfLeftover } from '../services/remove-temporary.ts';
 import type { Service } from '../services/swarm-service.ts';
+import { removeTemporary } from '../services/write-temporary.ts';
 import type { GracefulPlan } from './graceful.ts';
+import { canReleaseHold } from './holds.ts';
 
 type PinDeps = ServicesDeps & { read: ClusterReader };
 /** The node whose maintenance ends. For a manager outage, services on the other nodes were pinned too. */
@@ -34,18 +37,47 @@ const isActive = (clusters: Clusters, clusterId: string, nodeId: string): boolea
   return node?.availability === 'ACTIVE' && node.status.state === 'READY';
 };
 
+type Pin = { kind: 'PIN'; nodeId: string; operationId: string };
+
+/** Whether the change keeps tasks with their data. */
+export const keepsData = (change: TemporaryChange): change is Pin | TemporaryHold =>
+  change.kind === 'PIN' || change.kind === 'HOLD';
+
 export const canUnpin = (
   clusters: Clusters,
   clusterId: string,
-  nodeId: string,
-  { service, tasks }: Pick<ServiceRead, 'service' | 'tasks'>,
-): boolean =>
-  isActive(clusters, clusterId, nodeId) &&
-  tasks.filter(
-    (task) => task.nodeId === nodeId && task.state === 'RUNNING' && task.desiredState === 'RUNNING',
-  ).length >= (service.replicas ?? 0);
+  change: Pin | TemporaryHold,
+  read: Pick<ServiceRead, 'service' | 'tasks'>,
+): boolean => {
+  const { nodeId } = change;
+  if (change.kind === 'HOLD')
+    return canReleaseHold(change, read, clusters.find(clusterId)?.nodes.values() ?? []);
+  return (
+    isActive(clusters, clusterId, nodeId) &&
+    read.tasks.filter(
+      (task) => task.nodeId === nodeId && task.state === 'RUNNING' && task.desiredState === 'RUNNING',
+    ).length >= (read.service.replicas ?? 0)
+  );
+};
 
-type Pin = { kind: 'PIN'; nodeId: string; operationId: string };
+/** Ends the hold of a node that is back as soon as it is full, because it keeps any further replica from starting. */
+export const releaseFullHold = async (
+  deps: ServicesDeps,
+  run: Run,
+  { clusterId, heldServices }: GracefulPlan,
+  nodeId: string,
+  serviceId: string,
+): Promise<void> => {
+  if (!heldServices?.[nodeId]?.includes(serviceId)) return;
+  const read = await deps.services.one(clusterId, serviceId);
+  const change = listTemporaryChanges(read?.service.labels)
+    .filter(keepsData)
+    .find(
+      (found) => found.kind === 'HOLD' && found.nodeId === nodeId && found.operationId === run.operation.id,
+    );
+  if (read && change && canUnpin(deps.clusters, clusterId, change, read))
+    await removeTemporary(deps, run, { clusterId, serviceId, change, deadline: run.clock.now() });
+};
 
 /**
  * Warns of each service that has lost its pin.
@@ -79,14 +111,15 @@ const unpinServices = async (
   services: readonly Service[],
   { nodeId, includesOtherNodes }: PinScope,
 ): Promise<void> => {
-  const isPin = (change: TemporaryChange): change is Pin =>
-    change.kind === 'PIN' &&
+  const isPin = (change: TemporaryChange): change is Pin | TemporaryHold =>
+    keepsData(change) &&
     change.operationId === run.operation.id &&
     (includesOtherNodes || change.nodeId === nodeId);
-  const findPin = (labels: unknown): Pin | undefined => listTemporaryChanges(labels).find(isPin);
+  const findPin = (labels: unknown): Pin | TemporaryHold | undefined =>
+    listTemporaryChanges(labels).find(isPin);
   if (!services.some(({ labels, previous }) => findPin(labels) ?? findPin(previous?.labels))) return;
   await run.step('unpin', nodeId, async () => {
-    const waiting = new Map<string, { service: Service; pin: Pin }>();
+    const waiting = new Map<string, { service: Service; pin: Pin | TemporaryHold }>();
     for (const service of services) {
       const pin = findPin(service.labels);
       if (pin) waiting.set(service.id, { service, pin });
@@ -96,7 +129,7 @@ const unpinServices = async (
     const poll = async (): Promise<true | null> => {
       for (const [id, { pin }] of waiting) {
         const read = await deps.services.one(clusterId, id).catch(ignoreFailure);
-        if (read && canUnpin(deps.clusters, clusterId, pin.nodeId, read)) waiting.delete(id);
+        if (read && canUnpin(deps.clusters, clusterId, pin, read)) waiting.delete(id);
       }
       return (
         [...waiting.values()].every(({ pin }) => !isActive(deps.clusters, clusterId, pin.nodeId)) || null

@@ -1,5 +1,6 @@
-// Decides for each service on a node what a graceful drain does with it: move it, pin it, or leave it to the drain.
+// Decides for each service on a node what a graceful drain does with it: move it, pin or hold it, or leave it to the drain.
 
+import { followsPin } from '../../../shared/service-pins.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import type { ServiceImpact } from '../../operations/service-impact.ts';
@@ -25,6 +26,7 @@ import {
   findUnfinishedUpdate,
 } from '../services/write-temporary.ts';
 import type { WorkloadDeps } from './await-workload.ts';
+import { changesPlacement, type HoldSettings, planHold } from './holds.ts';
 
 /** Only a node in maintenance is known to return. */
 export type DrainPurpose = 'DRAIN' | 'DECOMMISSION' | 'MAINTENANCE';
@@ -33,6 +35,10 @@ export type DrainPurpose = 'DRAIN' | 'DECOMMISSION' | 'MAINTENANCE';
 export type Moves = {
   moved: string[];
   pinned: string[];
+  /** The services whose replicas on a node wait for it, while the others run on. */
+  held: { serviceId: string; settings: HoldSettings }[];
+  /** The services that a stored pin keeps on the node. */
+  tied: string[];
   plain: string[];
   leavingData: string[];
   guards: Guard[];
@@ -142,10 +148,45 @@ const readCandidate = async (
   return { read, denial };
 };
 
+/**
+ * @returns a hold for each of the nodes that has a replica, or why there can be none.
+ * @throws Failure UPDATE_PAUSED or BUSY
+ */
+const planHolds = async (
+  deps: WorkloadDeps,
+  { clusterId, actor, nodes }: MovesRequest,
+  read: ServiceRead,
+  nodeIds: ReadonlySet<string>,
+): Promise<HoldSettings[] | Failure | string> => {
+  const holds: HoldSettings[] = [];
+  for (const nodeId of nodeIds) {
+    if (!read.tasks.some((task) => task.nodeId === nodeId && hasNotEnded(task))) continue;
+    const planned = planHold(read, nodes, nodeId);
+    if (typeof planned === 'string') return planned;
+    holds.push(planned);
+  }
+  if (!holds.some(changesPlacement)) return holds;
+  const denial = await authorizeTemporary(deps, actor, clusterId, read, 'HOLD').catch(catchFailure);
+  if (denial && toFailureInfo(denial).retryable) throw denial;
+  if (denial) return denial;
+  const unfinished = findUnfinishedUpdate(read);
+  if (unfinished) throw unfinished;
+  return holds;
+};
+
 /** @throws Failure NOT_ALLOWED, UPDATE_PAUSED, BUSY, or that of a read. */
 export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Promise<Moves> => {
   const { purpose, batches } = request;
-  const moves: Moves = { moved: [], pinned: [], plain: [], leavingData: [], guards: [], warnings: [] };
+  const moves: Moves = {
+    moved: [],
+    pinned: [],
+    held: [],
+    tied: [],
+    plain: [],
+    leavingData: [],
+    guards: [],
+    warnings: [],
+  };
   const limit = createConcurrencyLimit(maxConcurrentReads);
   const candidates = new Map<string, Promise<Candidate | null>>();
   const options = {
@@ -170,6 +211,9 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     });
   };
 
+  const getConstraints = (serviceId: string): readonly string[] =>
+    state.services.find(({ id }) => id === serviceId)?.constraints ?? [];
+
   const planService = async (
     impact: ServiceImpact,
     nodeIds: ReadonlySet<string>,
@@ -180,7 +224,11 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     const hasData = localData.length > 0 && !request.acceptedData?.includes(serviceId);
     // A service that is tied to the node stops with it, which is expected only if the node is known to return.
     if (isTied) {
-      if (purpose === 'MAINTENANCE') return;
+      if (purpose === 'MAINTENANCE') {
+        if (hasData && followsPin({ name, constraints: getConstraints(serviceId) }))
+          moves.tied.push(serviceId);
+        return;
+      }
       if (hasData && purpose === 'DECOMMISSION') moves.guards.push(toStrandedDataGuard(impact));
       const advice =
         purpose === 'DRAIN'
@@ -190,7 +238,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
         guard: 'WORKLOAD_INCOMPLETE',
         message: `${name} can run on no other node${advice}`,
         ...describeStop(impact),
-        nextSteps: purpose === 'DRAIN' ? [suggestMaintenance(targets, services)] : [],
+        nextSteps: purpose === 'DRAIN' ? [suggestMaintenance(targets)] : [],
       });
       return;
     }
@@ -207,12 +255,20 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
       request.leftData?.includes(serviceId) && impact.tasksStopping > 1 && impact.tasksUnplaced === 0;
     const needsPin = hasData && purpose === 'MAINTENANCE' && !movesAgain && runsOnlyOn(read, nodeIds);
     const isPinned = needsPin && !denial;
+    const needsHold =
+      hasData && purpose === 'MAINTENANCE' && !needsPin && !request.leftData?.includes(serviceId);
+    const holds = needsHold ? await planHolds(deps, request, read, nodeIds) : null;
+    if (Array.isArray(holds)) {
+      moves.held.push(...holds.map((settings) => ({ serviceId, settings })));
+      return;
+    }
     if (hasData && !isPinned) {
       moves.leavingData.push(serviceId);
-      const obstacle = denial?.message ?? 'it also runs on other nodes';
+      const cause = holds ?? denial ?? 'it has left its data on an earlier node';
+      const obstacle = typeof cause === 'string' ? cause : cause.message;
       moves.guards.push(
-        needsPin && denial?.hint
-          ? toPinDeniedGuard(impact, denial)
+        (needsPin || needsHold) && typeof cause !== 'string' && cause.hint
+          ? toPinDeniedGuard(impact, cause)
           : toLocalDataGuard(
               impact,
               purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : '',

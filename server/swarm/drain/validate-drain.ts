@@ -65,7 +65,15 @@ export const validateDrain = async (
   const { clusterId, nodes, batches } = request;
   const moves = graceful ? await planMoves(deps, request) : null;
   const options = moves
-    ? { graceful, plainServiceIds: new Set(moves.plain), pinnedServiceIds: new Set(moves.pinned) }
+    ? {
+        graceful,
+        plainServiceIds: new Set(moves.plain),
+        pinnedServiceIds: new Set([
+          ...moves.pinned,
+          ...moves.tied,
+          ...moves.held.map(({ serviceId }) => serviceId),
+        ]),
+      }
     : {};
   const isTemporary = request.purpose === 'MAINTENANCE';
   const effect = await previewRoll(deps.workload, clusterId, nodes, batches, {

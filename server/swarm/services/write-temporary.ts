@@ -2,16 +2,22 @@
 // merge of that change alone, so it can be repeated and never overwrites what others changed.
 
 import { isDeepStrictEqual } from 'node:util';
+import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import {
   addTemporaryChange,
   isInEffect,
+  listHoldConstraints,
   listTemporaryChanges,
+  removeTemporaryChange,
   stripTemporaryChanges,
   type TemporaryChange,
+  type TemporaryHold,
   toConstraint,
   toTemporaryLabel,
+  toTemporaryLabelValue,
 } from '../../../shared/temporary-changes.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Run } from '../../operations/action.ts';
@@ -54,6 +60,15 @@ const listOutdatedTasks = ({ tasks, upToDate }: ServiceRead): Task[] =>
 export const assertAgentsCanWrite = ({ managers, clusters }: ServicesDeps, clusterId: string): void =>
   void findSuitableManagers(managers, requireCluster(clusters, clusterId), housekeepingNeeds);
 
+/** Released agents ask for host access to change the limit of replicas per node. */
+const toTemporaryRequest = (
+  read: ServiceRead,
+  kind?: TemporaryChange['kind'],
+): ReturnType<typeof toAccessRequest> => ({
+  ...toAccessRequest(read),
+  ...(kind === 'HOLD' && { exemption: capabilities.servicePins }),
+});
+
 /**
  * Checks that the actor and an agent may change where the service runs.
  * @throws Failure FORBIDDEN, NOT_ALLOWED, INVALID_ARGUMENT unless the service is a server
@@ -63,6 +78,7 @@ export const authorizeTemporary = async (
   actor: Actor,
   clusterId: string,
   read: ServiceRead,
+  changeKind?: TemporaryChange['kind'],
 ): Promise<void> => {
   const { kind } = getServiceKind(read);
   if (kind !== 'server')
@@ -70,7 +86,12 @@ export const authorizeTemporary = async (
       'INVALID_ARGUMENT',
       `${read.service.name} ${kind === 'once' ? 'is a one-time service' : 'is periodic'}, and moving it would start another run`,
     );
-  authorizeChange(deps, actor, getServicePlace(clusterId, read.service), toAccessRequest(read));
+  authorizeChange(
+    deps,
+    actor,
+    getServicePlace(clusterId, read.service),
+    toTemporaryRequest(read, changeKind),
+  );
 };
 
 /** Any write would resume the update. Returns null for a running update, which ends by itself. */
@@ -89,6 +110,9 @@ export const canRemoveNow = (read: ServiceRead, change: TemporaryChange): boolea
   const { spec, previous } = read.stored;
   const outdated = listOutdatedTasks(read);
   if (outdated.length === 0 && !isUpdateRunning(read)) return true;
+  // A start-first update needs room for one more task on a node, so it cannot end while the hold lasts.
+  const isStartFirst = (spec as ServiceSpec).UpdateConfig?.Order === 'start-first';
+  if (change.kind === 'HOLD' && isStartFirst && read.service.updateStatus?.state === 'updating') return true;
   const getUserTemplate = (of: Json): unknown => withPlacement(stripTemporaryChanges(of)).TaskTemplate;
   if (previous === null || !isDeepStrictEqual(getUserTemplate(previous), getUserTemplate(spec))) return false;
   // A running update that empties another node is left to finish.
@@ -104,8 +128,28 @@ export const canRemoveNow = (read: ServiceRead, change: TemporaryChange): boolea
 const hasLabel = (spec: Json | null, change: TemporaryChange): boolean =>
   listTemporaryChanges(spec?.Labels).some((other) => isDeepStrictEqual(other, change));
 
+type SpecParts = { without: Json; within: Json };
+
+/** @param spec has the hold, or is about to get it. */
+export const toHoldParts = (hold: TemporaryHold, spec: ServiceSpec): SpecParts => {
+  const isHeld = toTemporaryLabel(hold) in (spec.Labels ?? {});
+  const toPart = (of: ServiceSpec, isPresent: boolean): Json => {
+    const MaxReplicas = of.TaskTemplate?.Placement?.MaxReplicas;
+    const Constraints = isPresent ? listHoldConstraints(hold) : [];
+    return {
+      Labels: isPresent ? { [toTemporaryLabel(hold)]: toTemporaryLabelValue(hold) } : {},
+      TaskTemplate: { Placement: { Constraints, ...(MaxReplicas ? { MaxReplicas } : {}) } },
+    };
+  };
+  return {
+    without: toPart(isHeld ? removeTemporaryChange(spec, hold) : spec, false),
+    within: toPart(isHeld ? spec : addTemporaryChange(spec, hold), true),
+  };
+};
+
 /** Returns the parts of a spec that the change affects, with and without it. */
-const toSpecParts = (change: TemporaryChange, hasEffect: boolean): { without: Json; within: Json } => {
+const toSpecParts = (change: TemporaryChange, spec: ServiceSpec, hasEffect: boolean): SpecParts => {
+  if (change.kind === 'HOLD') return toHoldParts(change, spec);
   const toPart = (isPresent: boolean): Json => ({
     Labels: isPresent ? { [toTemporaryLabel(change)]: change.operationId } : {},
     ...(hasEffect &&
@@ -187,12 +231,31 @@ export const addTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite
       if (isDeepStrictEqual(addTemporaryChange(stored.spec, change), stored.spec)) return 'DONE';
       if (change.kind === 'REPLICA' && service.replicas !== change.replicas)
         throw new Failure('CHANGED_SINCE', `${service.name} was scaled meanwhile`, 'try again');
+      // Two holds would each restore the limit of the other.
+      if (
+        change.kind === 'HOLD' &&
+        listTemporaryChanges(stored.spec.Labels).some(({ kind }) => kind === 'HOLD')
+      )
+        return new Failure(
+          'BUSY',
+          `a replica of ${service.name} still waits for its node`,
+          'see why: skep problems',
+        );
       if (isUpdateRunning(read)) return updateInProgress(read);
       const unfinished = findUnfinishedUpdate(read);
       if (unfinished) throw unfinished;
-      await authorizeTemporary(deps, run.operation.actor, clusterId, read);
-      const { without, within } = toSpecParts(change, true);
-      await writeSpec(deps, run, clusterId, read, without, within);
+      await authorizeTemporary(deps, run.operation.actor, clusterId, read, change.kind);
+      const { without, within } = toSpecParts(change, stored.spec, true);
+      await writeSpec(
+        deps,
+        run,
+        clusterId,
+        read,
+        without,
+        within,
+        false,
+        toTemporaryRequest(read, change.kind),
+      );
       return 'WRITTEN';
     },
     () => run.cancel.aborted,
@@ -227,11 +290,21 @@ export const removeTemporary = async (deps: ServicesDeps, run: Run, write: Tempo
         if (unfinished) throw unfinished;
         return updateInProgress(read);
       }
-      const { without, within } = toSpecParts(change, isInEffect(spec, change));
+      const { without, within } = toSpecParts(change, spec, isInEffect(spec, change));
       // A pin in place of the exclusion makes Swarm keep the running tasks and drop their replacements.
       if (change.kind === 'EXCLUSION' && hasOnlyUnstartedReplacements(read, change.nodeId))
         pin = { ...change, kind: 'PIN' };
-      await writeSpec(deps, run, clusterId, read, within, pin ? toSpecParts(pin, true).within : without);
+      const after = pin ? toSpecParts(pin, spec, true).within : without;
+      await writeSpec(
+        deps,
+        run,
+        clusterId,
+        read,
+        within,
+        after,
+        false,
+        toTemporaryRequest(read, change.kind),
+      );
       return 'WRITTEN';
     },
     () => false,

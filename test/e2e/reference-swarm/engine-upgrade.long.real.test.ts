@@ -27,8 +27,6 @@ describe.skipIf(engines.kind !== 'real')('an engine upgrade with the server kill
       onTestFinished(() => receiver.close());
       await run('skep notify create all --type json --url-file -', receiver.url);
       expect(await swarm.tickScheduler()).toBe('complete');
-      // The app has a folder on both workers, so it cannot be pinned. The refusal suggests this label.
-      if (!isSingleNode) await run('skep service update --label-add skep.disposable-volumes=true shop_app');
       const listServices = async () => (await swarm.listContainers()).map(({ service }) => service).sort();
       const before = await listServices();
 

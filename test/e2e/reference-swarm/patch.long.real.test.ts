@@ -124,15 +124,15 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
     it('leads from a drain of the database’s node to a patch that keeps every row', async () => {
       const dialog = await openAction('Drain');
       await dialog.getByRole('button', { name: 'Patch this node' }).click();
-      // The app has a folder on both workers, so it cannot be pinned to one.
       await page
         .getByRole('dialog', { name: /^Patch/ })
         .getByRole('table')
         .waitFor();
-      const leavingData = dialog.getByRole('row').filter({ has: page.locator('[data-code=LOCAL_DATA]') });
-      expect(await leavingData.locator('b').allInnerTexts()).toEqual(['shop_app']);
-      await getConsent(dialog).check();
+      expect(await getConsent(page.getByRole('dialog')).count()).toBe(0);
       await patch(databaseHost);
+      const hosts = (await installation.swarm.listContainers('shop_app')).map(({ host }) => host.hostname);
+      expect(hosts.sort()).toEqual(['worker1', 'worker2']);
+      expect((await installation.run('skep problems')).out).not.toContain('without its data');
     });
 
     it('patches the only manager', async () => {

@@ -125,9 +125,7 @@ it('offers a maintenance before disposable data, alike in the guard and the warn
   });
   const guard = guards.find(({ code }) => code === 'LOCAL_DATA');
   expect(guard).toMatchObject({ title: 'the data of shop_app, shop_db is at risk' });
-  expect(JSON.stringify(guard?.nextSteps)).toMatch(
-    /Copy the data of shop_app .*dealt with the data of shop_app/,
-  );
+  expect(guard?.nextSteps[0]).toMatchObject({ command: `skep maintenance roll ${dbNode} --graceful` });
   expect(guard?.subjects.filter(isDatabase)).toEqual(warning?.subjects);
   expect(failure).toMatchObject({
     code: 'LOCAL_DATA',

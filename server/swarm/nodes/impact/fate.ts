@@ -82,8 +82,11 @@ const summarizeAvailability = (displacement: Displacement, minRunning: number): 
   const { service, isPinned, isRolling } = displacement;
   if (minRunning === service.running && minRunning > 0)
     return isRolling ? 'New tasks start before the old ones stop' : `Its ${minRunning} running tasks stay`;
-  if (minRunning > 0)
-    return `${minRunning} of ${service.running} tasks ${minRunning === 1 ? 'keeps' : 'keep'} running`;
+  if (minRunning > 0) {
+    const waiting =
+      service.running - minRunning === 1 ? 'The other waits with its' : 'The others wait with their';
+    return `${minRunning} of ${service.running} tasks ${minRunning === 1 ? 'keeps' : 'keep'} running${isPinned ? `. ${waiting} data until the node is back` : ''}`;
+  }
   if (isPinned) return 'Down until its node is back';
   if (isGlobal(service.spec) && !isRolling && displacement.candidates.length === 0)
     return 'Down: it runs one task per node, and on no other node';

@@ -59,16 +59,8 @@ const listNames = (services: readonly NamedService[]): string =>
 export const suggestCopyingData = (services: readonly NamedService[]): NextStep =>
   nextStep(`Copy the data of ${listNames(services)} to the other nodes or to shared storage first`);
 
-/** @param services all that a drain of the nodes affects. A maintenance is refused for those that it cannot keep. */
-export const suggestMaintenance = (
-  nodes: readonly NamedNode[],
-  services: readonly ServiceImpact[],
-): NextStep => {
-  const obstacles = services.filter((service) => service.fate === 'LEAVES_DATA' && !canStayWithData(service));
-  const text =
-    obstacles.length === 0
-      ? 'Use a maintenance, which keeps services with their data'
-      : `After you have dealt with the data of ${listNames(obstacles)}, use a maintenance, which keeps the other services with their data`;
+export const suggestMaintenance = (nodes: readonly NamedNode[]): NextStep => {
+  const text = 'Use a maintenance, which keeps services with their data';
   if (nodes.length > maxNamedNodes) return nextStep(text, 'skep maintenance roll NODES --graceful');
   return nextStep(
     text,
@@ -81,7 +73,3 @@ export const gracefulMaintenanceStep = repeatStep(
   'Make the maintenance graceful, which keeps services with their data',
   '--graceful',
 );
-
-/** A maintenance can keep a service with its data only if all of its tasks are on one node. */
-export const canStayWithData = ({ localData, tasksStopping, runningBefore }: ServiceImpact): boolean =>
-  tasksStopping >= runningBefore && new Set(localData.map(({ nodeId }) => nodeId)).size === 1;

@@ -25,7 +25,6 @@ import type { DrainOptions } from './displace.ts';
 import type { ImpactAnalysis } from './impact.ts';
 import { disposableLabel, formatLocalData } from './local-data.ts';
 import {
-  canStayWithData,
   copyDataStep,
   gracefulMaintenanceStep,
   type NamedNode,
@@ -91,10 +90,9 @@ export const suggestKeepingData = (
   { graceful, isTemporary, isRemoval }: DrainOptions,
   services: readonly ServiceImpact[],
 ): NextStep => {
-  const mustMove = (item: ServiceImpact): boolean => isRemoval === true || !canStayWithData(item);
-  const moving = services.filter((item) => item.fate === 'LEAVES_DATA' && mustMove(item));
-  if (mustMove(service)) return suggestCopyingData(moving.includes(service) ? moving : [service]);
-  if (!isTemporary) return suggestMaintenance(nodes, services);
+  const moving = services.filter((item) => item.fate === 'LEAVES_DATA');
+  if (isRemoval) return suggestCopyingData(moving.includes(service) ? moving : [service]);
+  if (!isTemporary) return suggestMaintenance(nodes);
   return graceful ? suggestCopyingData([service]) : gracefulMaintenanceStep;
 };
 

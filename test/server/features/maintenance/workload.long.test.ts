@@ -175,7 +175,12 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
   });
 
   it('moves replicas again that it has gathered on one node, and still pins a single one', async () => {
-    await lab.create('app', [1, 2], { container: localVolume, placement: workers });
+    await lab.create('app', [1, 2], {
+      container: localVolume,
+      placement: workers,
+      restart: 'none',
+      labels: { 'skep.kind': 'server' },
+    });
     await lab.create('db', [2], { container: localVolume });
     const input = toInput({ graceful: true, override: ['LOCAL_DATA'], reason: 'uploads' });
     expect(await lab.perform('rollMaintenance', input)).toMatchObject({ state: 'SUCCEEDED' });
@@ -221,12 +226,46 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     );
   });
 
-  it('refuses a service with local data on several nodes', async () => {
-    await lab.create('db', [1, 2], { container: localVolume });
+  it('refuses replicas with local data if one of them could start on a node without any', async () => {
+    await lab.create('db', [1, 2], { container: localVolume, replicas: 3 });
     expect(await lab.perform('rollMaintenance', toInput({ graceful: true }))).toMatchObject({
       state: 'REFUSED',
-      failure: { code: 'LOCAL_DATA' },
+      failure: { code: 'LOCAL_DATA', message: expect.stringContaining('more replicas there') },
     });
+  });
+
+  it('keeps an uneven number of replicas on the nodes with their data', async () => {
+    const spec = await lab.create('app', [1, 2], { container: localVolume, placement: workers, replicas: 3 });
+    expect(await lab.perform('rollMaintenance', toInput({ graceful: true }))).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    await lab.expectRestored(spec);
+    expect([
+      [1, 1, 2],
+      [1, 2, 2],
+    ]).toContainEqual(await lab.getNodes('app'));
+  });
+
+  it('keeps a replica waiting through an update, and after a cancellation until its node is back', async () => {
+    const spec = await lab.create('app', [1, 2], { container: localVolume });
+    const input = toInput({ nodes: [lab.ids[1]], graceful: true, proceed: 'GO_AHEAD' });
+    const id = await lab.start('rollMaintenance', input);
+    await lab.waitForStep(id, 'go-ahead');
+    const constraints = ['node.platform.os==linux'];
+    await lab.perform('updateService', { service: 'app', constraints, detach: true });
+    expect((await lab.inspect('app')).Spec.TaskTemplate.Placement).toEqual({
+      Constraints: [...constraints, `node.ID!=${lab.ids[0]}`],
+      MaxReplicas: 1,
+    });
+    await lab.cancel(id);
+    expect(await lab.finish(id)).toMatchObject({ state: 'CANCELLED' });
+    await until(
+      async () => !(await lab.inspect('app')).Spec.TaskTemplate.Placement.MaxReplicas,
+      'the hold ends',
+    );
+    spec.TaskTemplate.Placement.Constraints = constraints;
+    expect((await lab.inspect('app')).Spec).toEqual(spec);
+    expect(await lab.getNodes('app')).toEqual([1, 2]);
   });
 
   it('warns of the pin that stays after a cancellation while the node is down', async () => {
