@@ -91,13 +91,15 @@ export const createFaultProxy = async ({
   const relay = (from: WebSocket, to: WebSocket, direction: Direction): void => {
     let queue: Promise<void> = Promise.resolve();
     let heldBack: string | null = null;
-    const send = (text: string): void => {
-      if (to.readyState === WebSocket.OPEN) to.send(text);
+    const send = (frame: string | Buffer): void => {
+      if (to.readyState === WebSocket.OPEN) to.send(frame);
     };
-    const forward = async (text: string): Promise<void> => {
+    const forward = async (text: string | Buffer): Promise<void> => {
       if (delayMs > 0) await delay(delayMs);
       if (bytesPerSecond > 0) await delay((text.length / bytesPerSecond) * 1_000);
       counts.passed += 1;
+      // The bytes of a volume are only delayed.
+      if (typeof text !== 'string') return send(text);
       for (const match of collect ? text.matchAll(collect) : []) collected.add(match[0]);
       if (shouldInject('corrupt')) return send(text.slice(0, random.below(text.length)));
       const isCommand = isCommandMessage(direction, text);
@@ -120,9 +122,9 @@ export const createFaultProxy = async ({
       if (isCommand) replayable.push(text);
       if (replayable.length > maxReplayHistory) replayable.shift();
     };
-    from.on('message', (data: RawData) => {
-      const text = data.toString();
-      queue = queue.then(() => forward(text));
+    from.on('message', (data: RawData, isBinary) => {
+      const frame = isBinary && Buffer.isBuffer(data) ? data : data.toString();
+      queue = queue.then(() => forward(frame));
     });
   };
 

@@ -310,7 +310,7 @@ describe('the agents refuse', () => {
     expect(readVolume(source, 'data')).toEqual(files);
   });
 
-  it.each([{}, { 'skep.copy.operation': 'op-0' }])(
+  it.each<Record<string, string>>([{}, { 'skep.copy.operation': 'op-0' }])(
     'to overwrite or remove a target with the labels %j',
     async (labels) => {
       writeVolume(target, 'data', { own: 'rows' }, { labels });
