@@ -28,7 +28,7 @@ const formerNodeCount = 10;
 
 /**
  * Each successful operation changes its nodes, so a million records yield about 740,000 entries of their history.
- * The busiest key, `somebody 0`, only sets labels. The label `owner` and paused nodes are rare.
+ * The busiest key, `key-0`, only sets labels. The label `owner` and paused nodes are rare.
  */
 const createChange: CreateChange = ({ action, actor, seq }) => {
   const isRare = seq % 2_000 === 1;

@@ -38,8 +38,11 @@ export type HistoryRange = {
   take: number;
 };
 
-/** A column with an index that continues with `at` and `id`, and the values that it may have. */
+/** The first column of an index, and the values that it may have. */
 type IndexedCondition = { column: string; values: readonly string[] };
+
+/** The indexes of these columns continue with `field`, `at` and `id`, and the others with `at` and `id`. */
+const columnsWithField: ReadonlySet<string> = new Set(['newValue', 'actorId']);
 
 const allFields: readonly HistoryField[] = [...membershipFields, 'ROLE', 'AVAILABILITY', 'LABELS'];
 const joinValues = (['MANAGER', 'WORKER', undefined] as const).flatMap((role) =>
@@ -67,8 +70,8 @@ const listIndexedConditions = (filter: HistoryFilter): IndexedCondition[] =>
     newValue: filter.newValues?.flatMap(expandValue),
     actorId: filter.actorIds,
     labelKey: filter.labelKeys?.map(toIndexedText),
-    // Only the changes of labels have a key.
-    field: filter.labelKeys && filter.fields ? (filter.fields.includes('LABELS') ? null : []) : filter.fields,
+    // The index of the keys does not contain the field, which is always LABELS.
+    field: filter.labelKeys ? null : filter.fields,
     clusterId: filter.clusterIds,
   }).flatMap(([column, values]) => (values ? { column, values: [...new Set(values)] } : []));
 
@@ -76,6 +79,25 @@ const oneOf = (expression: string, values: readonly string[]): SqlCondition => [
   `${expression} IN (${values.map(() => '?').join()})`,
   ...values,
 ];
+
+const toIndexConditions = (
+  { column, values }: IndexedCondition,
+  fields: readonly HistoryField[],
+): SqlCondition[] => [
+  oneOf(`"${column}"`, values),
+  ...(columnsWithField.has(column) ? [oneOf('"field"', fields)] : []),
+];
+
+/** Splits a condition into the parts of its index that are sorted by time. */
+const listIndexRanges = (
+  { column, values }: IndexedCondition,
+  fields: readonly HistoryField[],
+): SqlCondition[] =>
+  values.flatMap((value): SqlCondition[] =>
+    columnsWithField.has(column)
+      ? fields.map((field) => [`"${column}" = ? AND "field" = ?`, value, field])
+      : [[`"${column}" = ?`, value]],
+  );
 
 const listTimeConditions = (
   { since, until }: HistoryFilter,
@@ -97,15 +119,40 @@ const toWhere = (conditions: readonly SqlCondition[]) => ({
   values: conditions.flatMap(([, ...values]) => values),
 });
 
+/**
+ * Returns the fields whose rows can match. Conditions that are frequent but never occur together, such as drains by a
+ * key that only sets labels, would otherwise scan a whole index.
+ */
+const listPossibleFields = async (
+  sql: PreparedRead,
+  filter: HistoryFilter,
+  indexed: readonly IndexedCondition[],
+): Promise<HistoryField[]> => {
+  const conditions = indexed.filter(({ column }) => columnsWithField.has(column));
+  const isPossible = async (field: HistoryField): Promise<boolean> => {
+    if (filter.labelKeys && field !== 'LABELS') return false;
+    for (const condition of conditions) {
+      const { text, values } = toWhere(toIndexConditions(condition, [field]));
+      const rows = await sql.all(`SELECT 1 FROM "NodeChange" WHERE ${text} LIMIT 1`, values);
+      if (rows.length === 0) return false;
+    }
+    return true;
+  };
+  const fields: HistoryField[] = [];
+  for (const field of new Set(filter.fields ?? allFields)) if (await isPossible(field)) fields.push(field);
+  return fields;
+};
+
 const chooseIndex = async (
   sql: PreparedRead,
   candidates: readonly IndexedCondition[],
+  fields: readonly HistoryField[],
   times: readonly SqlCondition[],
 ): Promise<IndexedCondition> => {
   let best = { condition: candidates[0] ?? { column: 'field', values: allFields }, count: maxCounted };
   if (candidates.length < 2) return best.condition;
   for (const condition of candidates) {
-    const { text, values } = toWhere([oneOf(`"${condition.column}"`, condition.values), ...times]);
+    const { text, values } = toWhere([...toIndexConditions(condition, fields), ...times]);
     const [row] = await sql.all<{ count: number }>(
       `SELECT COUNT(*) AS "count" FROM (SELECT 1 FROM "NodeChange" WHERE ${text} LIMIT ?) counted`,
       [...values, best.count],
@@ -140,7 +187,9 @@ export const readHistoryRows = async (
 ): Promise<HistoryRow[]> => {
   const indexed = listIndexedConditions(filter);
   if (indexed.some(({ values }) => values.length === 0)) return [];
-  const chosen = await chooseIndex(sql, indexed, listTimeConditions(filter, range));
+  const fields = await listPossibleFields(sql, filter, indexed);
+  if (fields.length === 0) return [];
+  const chosen = await chooseIndex(sql, indexed, fields, listTimeConditions(filter, range));
   const conditions: SqlCondition[] = [
     ['NOT "isInternal"'],
     // The concatenation keeps the database from using the index of the column.
@@ -152,16 +201,20 @@ export const readHistoryRows = async (
   const { order, take } = range;
   const sign = order === 'asc' ? 1 : -1;
   let rows: HistoryRow[] = [];
-  // An index returns rows in order for one value only. With several, the database would sort all matches.
-  await mapInSlices(chosen.values, async (value) => {
+  // With several ranges in one query, the database would sort all matches.
+  await mapInSlices(listIndexRanges(chosen, fields), async (indexRange) => {
     // Once the page is full, only rows that come before its last one can change it.
     const last = rows[take - 1];
     const bound = last && { [order === 'asc' ? 'below' : 'above']: { at: new Date(last.at), id: last.id } };
-    const { text, values } = toWhere([...conditions, ...listTimeConditions(filter, { ...range, ...bound })]);
+    const { text, values } = toWhere([
+      indexRange,
+      ...conditions,
+      ...listTimeConditions(filter, { ...range, ...bound }),
+    ]);
     // Without the cast, SQLite compiles the statement again each time its limit is bound.
     const found = await sql.all<HistoryRow>(
-      `SELECT * FROM "NodeChange" WHERE "${chosen.column}" = ? AND ${text} ORDER BY "at" ${order}, "id" ${order} LIMIT CAST(? AS INTEGER)`,
-      [value, ...values, take],
+      `SELECT * FROM "NodeChange" WHERE ${text} ORDER BY "at" ${order}, "id" ${order} LIMIT CAST(? AS INTEGER)`,
+      [...values, take],
     );
     rows = [...rows, ...found]
       .sort((a, b) => sign * (a.at < b.at ? -1 : a.at > b.at ? 1 : a.id - b.id))

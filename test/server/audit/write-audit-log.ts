@@ -104,7 +104,7 @@ function* generateRecords(count: number, subjects: Subjects) {
       action: seeded.actions[randomSkewed(randomBelow, seeded.actions.length)],
       actorKind: 'API_KEY',
       actorId: seeded.actors[actor],
-      actorName: `somebody ${actor}`,
+      actorName: `key-${actor}`,
       clusterId: subjects.clusters[randomSkewed(randomBelow, subjects.clusters.length)],
       targetsJson: JSON.stringify(targets),
       reason: randomBelow(3) === 0 ? `change ${randomBelow(10_000)}` : null,
