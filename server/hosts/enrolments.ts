@@ -263,6 +263,7 @@ export const createEnrolments = ({
             memberships: [],
             replaces: [],
             retiredAt: null,
+            isEphemeral: false,
             renames: [],
           };
           const isSpent = enrolment.hostsLeft <= 0;

@@ -82,6 +82,8 @@ export type Host = {
   replaces: readonly FormerHost[];
   /** When it was decommissioned. The registry clears it when the host joins again. */
   retiredAt: Date | null;
+  /** Whether its install line removes it when it vanishes. */
+  isEphemeral: boolean;
   /** Newest first. */
   renames: readonly HostRename[];
   /** What the next report is compared with. It is set only while `report` does not tell (renames.ts). */

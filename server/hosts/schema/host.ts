@@ -160,6 +160,9 @@ export const HostRef = builder.objectRef<Host>('Host').implement({
       nullable: true,
       description: 'When it was decommissioned. Null if it never was, or has joined a swarm since.',
     }),
+    isEphemeral: t.exposeBoolean('isEphemeral', {
+      description: 'Whether its install line removes it when it vanishes.',
+    }),
     replaces: t.expose('replaces', {
       type: [FormerHostRef],
       description: 'The hosts that it replaced, and those that they had replaced. Newest first.',

@@ -36,6 +36,7 @@ const hostOf = (name: string, addresses: Record<string, string>, hostname = name
   memberships: [],
   replaces: [],
   retiredAt: null,
+  isEphemeral: false,
   renames: [],
   report: {
     hostname,
