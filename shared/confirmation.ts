@@ -7,6 +7,7 @@ export const confirmationCodes = [
   'TWO_WRITERS',
   'DATA_STAYS',
   'SERVICE_STOPS',
+  'MOVE_DOWNTIME',
 ] as const;
 
 export type ConfirmationCode = (typeof confirmationCodes)[number];

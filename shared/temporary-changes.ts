@@ -21,12 +21,21 @@ export type TemporaryHold = {
   userMaxReplicas: number;
   excludedNodeIds: readonly string[];
 };
-export type TemporaryChange = TemporaryConstraint | TemporaryReplica | TemporaryHold;
+/** No replicas instead of the user's `replicas`, while a move copies the service's data. */
+export type TemporaryStop = { kind: 'STOP'; replicas: number; operationId: string };
+export type TemporaryChange = TemporaryConstraint | TemporaryReplica | TemporaryHold | TemporaryStop;
 
-const labelPattern = /^skep\.temporary\.(?:(exclusion|pin|hold)\.([a-z0-9]+)|replica\.(\d{1,9}))$/;
+export const isReplicaChange = (change: TemporaryChange): change is TemporaryReplica | TemporaryStop =>
+  change.kind === 'REPLICA' || change.kind === 'STOP';
+
+/** Returns the replica count while the change is in effect. */
+export const getTemporaryReplicas = ({ kind, replicas }: TemporaryReplica | TemporaryStop): number =>
+  kind === 'STOP' ? 0 : replicas + 1;
+
+const labelPattern = /^skep\.temporary\.(?:(exclusion|pin|hold)\.([a-z0-9]+)|(replica|stop)\.(\d{1,9}))$/;
 
 export const toTemporaryLabel = (change: TemporaryChange): string =>
-  `skep.temporary.${change.kind.toLowerCase()}.${change.kind === 'REPLICA' ? change.replicas : change.nodeId}`;
+  `skep.temporary.${change.kind.toLowerCase()}.${isReplicaChange(change) ? change.replicas : change.nodeId}`;
 
 /** The value is the id of the operation that made the change. A hold adds its other fields. */
 export const toTemporaryLabelValue = (change: TemporaryChange): string =>
@@ -60,12 +69,12 @@ const toEntries = (labels: unknown): [string, unknown][] =>
 /** @param labels the labels of a service: Docker's `spec.Labels`, or a list of keys and values. */
 export const listTemporaryChanges = (labels: unknown): TemporaryChange[] =>
   toEntries(labels).flatMap(([key, value]): TemporaryChange[] => {
-    const [match, kind, nodeId, replicas] = labelPattern.exec(key) ?? [];
+    const [match, kind, nodeId, countKind, replicas] = labelPattern.exec(key) ?? [];
     if (match === undefined) return [];
     const operationId = String(value);
     if (kind === 'hold' && nodeId !== undefined) return parseHold(nodeId, operationId);
     return nodeId === undefined
-      ? [{ kind: 'REPLICA', replicas: Number(replicas), operationId }]
+      ? [{ kind: countKind === 'stop' ? 'STOP' : 'REPLICA', replicas: Number(replicas), operationId }]
       : [{ kind: kind === 'pin' ? 'PIN' : 'EXCLUSION', nodeId, operationId }];
   });
 
@@ -110,7 +119,7 @@ const withReplicas = (spec: ServiceSpec, Replicas: number): ServiceSpec => ({
 
 /** False if a user has removed the constraint or scaled the service, so that only the label is left. */
 export const isInEffect = (spec: ServiceSpec, change: TemporaryChange): boolean => {
-  if (change.kind === 'REPLICA') return spec.Mode?.Replicated?.Replicas === change.replicas + 1;
+  if (isReplicaChange(change)) return spec.Mode?.Replicated?.Replicas === getTemporaryReplicas(change);
   if (change.kind !== 'HOLD') return getConstraints(spec).includes(toConstraint(change));
   return (
     getMaxReplicas(spec) === change.maxReplicas &&
@@ -125,8 +134,8 @@ export const addTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): 
   };
   if (isInEffect(spec, change)) return labelled;
   if (change.kind === 'HOLD') return addHold(labelled, change);
-  return change.kind === 'REPLICA'
-    ? withReplicas(labelled, change.replicas + 1)
+  return isReplicaChange(change)
+    ? withReplicas(labelled, getTemporaryReplicas(change))
     : withConstraints(labelled, [...getConstraints(spec), toConstraint(change)]);
 };
 
@@ -136,7 +145,7 @@ export const removeTemporaryChange = (spec: ServiceSpec, change: TemporaryChange
   const unlabelled = { ...spec, Labels };
   if (change.kind === 'HOLD') return removeHold(unlabelled, change);
   if (!isInEffect(spec, change)) return unlabelled;
-  if (change.kind === 'REPLICA') return withReplicas(unlabelled, change.replicas);
+  if (isReplicaChange(change)) return withReplicas(unlabelled, change.replicas);
   const constraint = toConstraint(change);
   return withConstraints(
     unlabelled,
@@ -150,13 +159,13 @@ export const stripTemporaryChanges = (spec: ServiceSpec): ServiceSpec =>
 
 /**
  * Returns `next` with the temporary changes of `current` and no others. A new replica count ends a temporary
- * replica. Read `current` while holding the service's lock, which Skep also holds to add and remove them.
+ * replica or stop. Read `current` while holding the service's lock, which Skep also holds to add and remove them.
  */
 export const carryOverTemporaryChanges = (current: Json, next: Json): ServiceSpec => {
   const stripped = stripTemporaryChanges(next);
   return listTemporaryChanges(current.Labels)
     .filter((change) => isInEffect(current, change))
-    .filter((change) => change.kind !== 'REPLICA' || stripped.Mode?.Replicated?.Replicas === change.replicas)
+    .filter((change) => !isReplicaChange(change) || stripped.Mode?.Replicated?.Replicas === change.replicas)
     .map((change) =>
       change.kind === 'HOLD' ? { ...change, userMaxReplicas: getMaxReplicas(stripped) } : change,
     )

@@ -39,6 +39,7 @@ import { parseCount } from '../values.ts';
 import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceChanges, addWaitingFlags } from './service-changes.ts';
+import { addServiceMove } from './service-move.ts';
 import { addServiceRollback } from './service-rollback.ts';
 import { addServiceTop } from './top.ts';
 
@@ -270,5 +271,6 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
       return runAction(session, AcceptDataMoveDocument, input, options, () => [name]);
     },
   );
+  addServiceMove(runtime, service);
   addServiceTop(runtime, service);
 };

@@ -7,7 +7,7 @@ import { createFastClock } from '../../shared/fast-clock.ts';
 import type { LabHost } from '../host.ts';
 import { ERROR_MESSAGES } from './api-error.ts';
 import { createWorldClock } from './clock.ts';
-import { generateContainerId } from './containers.ts';
+import { generateContainerId, listContainers } from './containers.ts';
 import { createDisk } from './disk-routes.ts';
 import type { Effect } from './effect.ts';
 import { type EngineVersion, getEngineProfile } from './engine-versions.ts';
@@ -53,6 +53,8 @@ export type SimulatedEngine = LabHost & {
   leakNetwork(name: string): void;
   /** Runs a container that belongs to no task, as `docker run` does. */
   runContainer(name: string, mount?: { volume: string; target: string }): void;
+  /** Lists the running containers like GET /containers/json, but at once. */
+  listContainers(): readonly JsonObject[];
   /** The contents of the machine's disk, which a test may modify. */
   readonly disk: Engine['disk'];
   /** Returns the latest 1,000 completed requests, oldest first. */
@@ -270,6 +272,7 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
       const networks = [...(engine.membership?.cluster.networks.values() ?? [])];
       engine.leakedNetworks.push(...networks.filter((network) => network.name === name));
     },
+    listContainers: () => listContainers(engine, new URLSearchParams()),
     runContainer: (name, mount) =>
       void engine.containers.set(name, {
         id: generateContainerId(),

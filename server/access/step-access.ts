@@ -23,6 +23,7 @@ const commandRequirements: readonly (readonly [RegExp, Requirement])[] = [
     inCluster('service:write'),
   ],
   [/^(?:stack (?:follow|unfollow)|repo (?:add|update|rm))\b/, inCluster('repository:write')],
+  [/^service move /, inCluster('volume:move')],
   [/^stack approve\b/, inCluster('service:privileged')],
   [/^(?:service|stack|repo sync)\b/, inStack('service:write')],
   [/^op cancel\b/, inStack('operation:cancel')],

@@ -27,6 +27,8 @@ import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
 import { trackEngineOutages } from './maintenance/engine-outages.ts';
 import { createMaintenanceHooks } from './maintenance/hooks.ts';
+import { startMoveFinisher } from './move/finish.ts';
+import { openMoveStore } from './move/store.ts';
 import { createSendToChannel } from './notifications/send.ts';
 import { type NotificationSettings, startNotifier } from './notifications/watch.ts';
 import { createParsers } from './parsers.ts';
@@ -196,6 +198,7 @@ export const openFeatures = async ({
   const standby = await createStandbyDetector({ db, settings: config, graceMs: standbyGraceMs, clock, log });
   const silences = await createSilences({ db, clock, hosts });
   const rebuilds = await openRebuildRecords(db);
+  const moves = await openMoveStore(db, wasRestored);
   const problems = await createProblems({
     db,
     events,
@@ -209,6 +212,7 @@ export const openFeatures = async ({
     apiKeys,
     backups,
     rebuilds,
+    moves,
     keyRotatedAt: await readKeyRotatedAt(db),
     standby,
     webhooks: webhooks.webhooks,
@@ -252,6 +256,7 @@ export const openFeatures = async ({
     ...following.services,
     silences,
     rebuilds,
+    moves,
     backups,
     backupHistory,
     consoleUrl,
@@ -290,6 +295,15 @@ export const openFeatures = async ({
         clock,
         log,
       });
+      const stopMoves = startMoveFinisher({
+        ...swarm,
+        moves,
+        hosts,
+        commands,
+        operations: () => operations,
+        clock,
+        log,
+      });
       const stopReleases = watchReleases({ ...swarm, commands, clock, log }, operations.listOpen);
       const stopUsageHistory = usageHistory.start();
       swarm.dataTracker.start();
@@ -323,6 +337,7 @@ export const openFeatures = async ({
           repositories.stop(),
           drift.stop(),
           stopCleanUp(),
+          stopMoves(),
           stopReleases(),
           swarm.dataTracker.stop(),
           notifier.stop(),

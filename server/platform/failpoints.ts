@@ -50,6 +50,21 @@ export const failpointNames = [
   'seal.someDeleted',
 ] as const;
 
+/** The failpoints of a move until its switch, after it, and while it is reverted. */
+export const moveFailpointNames = {
+  copying: [
+    'move.recorded',
+    'move.stopped',
+    'move.paused',
+    'move.unused',
+    'move.volumeCopied',
+    'move.copied',
+    'move.confirmed',
+  ],
+  switched: ['move.switched', 'move.labelled', 'move.pinned', 'move.started'],
+  reverting: ['move.reverting', 'move.restarted', 'move.copyRemoved'],
+} as const;
+
 /** The failpoints of the subcommands, which run in their own process. */
 const commandFailpointNames = [
   'backup.keysCopied',
@@ -67,5 +82,6 @@ const commandFailpointNames = [
 
 export const { armFailpoints, failpoint } = createFailpoints('SKEP_FAILPOINTS', [
   ...failpointNames,
+  ...Object.values(moveFailpointNames).flat(),
   ...commandFailpointNames,
 ]);

@@ -37,6 +37,11 @@ import {
 } from '../features/maintenance/control.ts';
 import type { MaintenanceDeps } from '../features/maintenance/deps.ts';
 import { rollMaintenanceAction } from '../features/maintenance/roll.ts';
+import { withMoveGuard } from '../features/move/activation-guard.ts';
+import type { MoveDeps } from '../features/move/deps.ts';
+import { finishMoveAction } from '../features/move/finish.ts';
+import { moveServiceAction } from '../features/move/move.ts';
+import { createMovePlanner } from '../features/move/planner.ts';
 import {
   type ChannelDeps,
   createChannelAction,
@@ -151,6 +156,7 @@ export type ActionDeps = AccountDeps &
   RepositoryDeps &
   FollowDeps &
   RebuildDeps &
+  MoveDeps &
   ChannelDeps & {
     /** This is a function because the runner is created after its actions. */
     operations: () => Operations;
@@ -211,7 +217,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     rotateCaAction(deps),
     withCopyCheck(deps, promoteNodesAction(deps)),
     withCopyCheck(deps, demoteNodesAction(deps)),
-    withCopyCheck(deps, setNodeAvailabilityAction(deps)),
+    withCopyCheck(deps, withMoveGuard(deps, setNodeAvailabilityAction(deps))),
     withCopyCheck(deps, drainNodesAction(deps)),
     withCopyCheck(deps, updateNodeLabelsAction(deps)),
     withCopyCheck(deps, joinHostsAction({ ...deps, warnAboutJoinData: warnAboutJoinData.bind(null, deps) })),
@@ -232,7 +238,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
       deps,
       decommissionNodesAction(
         deps,
-        createDataMover({ ...deps, planMoves: async () => ({ moves: [], warnings: [], refusals: [] }) }),
+        createDataMover({ ...deps, planMoves: createMovePlanner(deps) }),
       ),
     ),
     removeTemporaryChangesAction(deps),
@@ -250,6 +256,8 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     withPause(deps, rollbackServiceAction(deps), 'a service was rolled back'),
     withDriftWarning(deps, removeServiceAction(deps)),
     acceptDataMoveAction(deps),
+    withCopyCheck(deps, moveServiceAction(deps)),
+    finishMoveAction(deps),
     rotateSecretOrConfigAction(deps, 'SECRET'),
     rotateSecretOrConfigAction(deps, 'CONFIG'),
     withSyncChecks(deps, deployStackAction(deps)),

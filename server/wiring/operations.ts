@@ -84,6 +84,7 @@ export const wireOperations = ({
 
     hosts,
     commands,
+    channels: agents.channels,
     agentConnections: agents.agentConnections,
     enrolments: agents.enrolments,
     probePorts: agents.probePorts,
@@ -135,6 +136,7 @@ export const wireOperations = ({
     problems: features.problems,
     silences: features.silences,
     rebuilds: features.rebuilds,
+    moves: features.moves,
     consoleUrl: features.consoleUrl,
     webhooks: features.webhooks,
     deliveries: features.deliveries,

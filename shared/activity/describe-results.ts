@@ -160,6 +160,18 @@ const listOldAndNew: Describe<string> = ({ changes }, verbosity) =>
     verbosity,
   );
 
+/** Only a move that has reached its switch has changes of data. */
+const listMovedVolumes: Describe<string> = (completed, verbosity) => {
+  const moved = completed.changes.filter(({ path }) => path.endsWith('.data'));
+  return moved.length === 0
+    ? ''
+    : `now with ${listItems(
+        moved.map((change) => String(change.new)),
+        'volume',
+        verbosity,
+      )}`;
+};
+
 const mutationRules: Partial<Record<MutationName, ResultRule>> = {
   acceptDataMove: { values: listOldAndNew },
   applyFleet: { values: listFleetSteps },
@@ -179,6 +191,7 @@ const mutationRules: Partial<Record<MutationName, ResultRule>> = {
     return name === undefined ? '' : `named ${name}`;
   }),
   joinHosts: { success: describeJoin },
+  moveService: { values: listMovedVolumes },
   promoteNodes: byChanges,
   pruneHosts: { success: describePrune },
   rebuildCluster: onSuccess(({ targets }) => {

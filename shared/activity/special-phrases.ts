@@ -4,7 +4,7 @@ import {
   fillTargets,
   fillTemplate,
   formatTargetNames,
-  getInputText,
+  getInputText, 
   inferStackName,
   isId,
   type Phrase,
@@ -129,6 +129,15 @@ export const replaceHost: Phrase = ({ targets: [old, replacement] }) =>
   ]
     .filter(Boolean)
     .join(' with ');
+
+/** The targets are the services, then the source and the target. A refused request has only its input. */
+export const moveService: Phrase = (request) => {
+  const [source, target] = request.targets.filter(({ kind }) => kind === 'NODE');
+  const requested = getInputText(request, 'to');
+  const destination = requested === undefined || isId(requested) ? 'another node' : requested;
+  const way = source && target ? `from ${source.name} to ${target.name}` : `to ${destination}`;
+  return `${fillTargets('move {service}', request)} ${way}`;
+};
 
 export const controlMaintenance =
   (verb: string): Phrase =>

@@ -21,8 +21,14 @@ export const moveServiceMutation = defineMutation(
 /** The source or the target. `availability` is what the node had before the move. */
 export type MoveNode = { nodeId: string; hostId: string; hostname: string; availability: Availability };
 
-/** `replicas` is the count before the move. */
-export type MovedService = { id: string; name: string; stack: string | null; replicas: number };
+/** `replicas` is the count before the move, and `volumes` names the copied volumes that it mounts. */
+export type MovedService = {
+  id: string;
+  name: string;
+  stack: string | null;
+  replicas: number;
+  volumes: string[];
+};
 
 /** It is plain JSON. */
 export type PlannedMove = {

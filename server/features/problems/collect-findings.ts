@@ -16,6 +16,7 @@ import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { GitSources } from '../git/follow/store.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
+import type { MoveStore } from '../move/store.ts';
 import { isReplacedCluster } from '../recovery/lost-hosts.ts';
 import type { RebuildRecords } from '../recovery/rebuild-records.ts';
 import type { Usage } from '../usage/usage.ts';
@@ -39,6 +40,7 @@ import { createFlappingDetector } from './detect-flapping.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
 import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
 import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
+import { addMoveFindings } from './detect-moves.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
 import { detectUnfinishedRebuilds, refineForRebuilds } from './detect-rebuilds.ts';
@@ -65,6 +67,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   apiKeys: Pick<ApiKeys, 'list'>;
   backups: BackupSource;
   rebuilds: RebuildRecords;
+  moves: Pick<MoveStore, 'list' | 'onChange'>;
   standby: StandbyDetector;
   webhooks: { list(): readonly DeliveryTarget[]; onChange(listener: () => void): void };
   rejectedAgents: RejectedAgents;
@@ -120,6 +123,7 @@ export const createFindingCollector = (
   sources.gitSources.onChange(wake);
   sources.webhooks.onChange(wake);
   sources.rebuilds.onChange(wake);
+  sources.moves.onChange(wake);
   sources.approvals.onChange(wake);
   const unsubscribe = state.onChange(wake);
 
@@ -211,7 +215,7 @@ export const createFindingCollector = (
     const withReplacements = addReplacementFindings(sources, refined);
     const withSyncs = addSyncFindings(sources, followed, operations, withReplacements);
     const all = detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
-    return refineForRebuilds(sources, operations, all);
+    return refineForRebuilds(sources, operations, addMoveFindings(sources, operations, all));
   };
 
   /**
@@ -225,6 +229,7 @@ export const createFindingCollector = (
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
     if (kind === 'REBUILD_UNFINISHED') return false;
+    if (kind === 'SERVICE_MOVING' || kind === 'MOVE_UNFINISHED' || kind === 'STRAY_DATA') return false;
     if (subject.kind === 'HOST' && kind === 'HOST_REPLACED')
       return isSettling && isReplacementUnknown(sources, problem, startedAt);
     if (subject.kind !== 'HOST' && isReplacedCluster(sources, clusterId)) return false;

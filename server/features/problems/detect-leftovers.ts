@@ -117,6 +117,15 @@ const describeLeftover = (
       stepView('SERVICE'),
     ),
   };
+  if (change.kind === 'STOP')
+    return {
+      what: `${name} is still marked as stopped for a move`,
+      cause: 'a rollback or a restore brought back its state during a move that has ended',
+      next: nextStep(
+        'Check that its constraints name the node with its data, then start it',
+        sh`skep service scale ${`${name}=${change.replicas}`}`,
+      ),
+    };
   if (change.kind === 'REPLICA') return { what: `${name} still has a temporary replica`, ...unfinished };
   const node = cluster.nodes.get(change.nodeId);
   const hostname = node?.hostname ?? change.nodeId;
@@ -141,7 +150,7 @@ const describeLeftover = (
   );
   const pinned = {
     what: `${name} is still pinned to ${hostname}`,
-    cause: `maintenance pinned it to the node with its data, and ended before its task ran there again`,
+    cause: `a maintenance or move pinned it to the node with its data, and ended before its task ran there again`,
   };
   if (!node) return { ...pinned, next: unpin };
   const next =

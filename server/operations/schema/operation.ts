@@ -143,7 +143,7 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
     dryRun: t.exposeBoolean('dryRun', { description: 'Only checked: nothing was changed or recorded.' }),
     unchanged: t.boolean({
       description:
-        'It succeeded without a change, because all targets were already as requested. A dry run predicts this. Reported by initCluster, adoptCluster, renameCluster, updateCluster, joinHosts, leaveSwarm, promoteNodes, demoteNodes, updateNodeLabels, setNodeAvailability and drainNodes; false for other mutations.',
+        'It succeeded without a change, because all targets were already as requested. A dry run predicts this. Reported by initCluster, adoptCluster, renameCluster, updateCluster, joinHosts, leaveSwarm, promoteNodes, demoteNodes, updateNodeLabels, setNodeAvailability, drainNodes and moveService; false for other mutations.',
       resolve: isUnchangedOperation,
     }),
     stack: t.exposeString('stack', {

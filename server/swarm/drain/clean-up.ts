@@ -43,7 +43,10 @@ const listRemovable = async (
   read: ServiceRead,
 ): Promise<TemporaryChange[]> => {
   const removable: TemporaryChange[] = [];
-  for (const change of listTemporaryChanges(read.service.labels)) {
+  const changes = listTemporaryChanges(read.service.labels);
+  // Only the move that stopped a service knows on which node its data is.
+  if (changes.some((change) => change.kind === 'STOP' && isInEffect(read.stored.spec, change))) return [];
+  for (const change of changes) {
     const owner = await operations().find(change.operationId);
     if (!owner || !isFinal(owner.state) || owner.clusterId !== clusterId || !canRemoveNow(read, change))
       continue;

@@ -6,6 +6,7 @@ import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
 import {
   addTemporaryChange,
   isInEffect,
+  isReplicaChange,
   listTemporaryChanges,
   toTemporaryLabel,
 } from '../../../shared/temporary-changes.ts';
@@ -25,7 +26,7 @@ export const keepTemporaryChanges = (update: Update, current: Json): Update => {
   const hasLabel = (spec: ServiceSpec | null | undefined, label: string): boolean =>
     label in Object(spec?.Labels ?? {});
   const dropped = listTemporaryChanges(current.Labels).filter((temporary) => {
-    if (temporary.kind === 'REPLICA' || !isInEffect(current, temporary)) return false;
+    if (isReplicaChange(temporary) || !isInEffect(current, temporary)) return false;
     const label = toTemporaryLabel(temporary);
     if (hasLabel(result, label)) return !isInEffect(result, temporary);
     return !hasLabel(before, label) || isInEffect(result, temporary);

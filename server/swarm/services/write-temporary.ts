@@ -8,7 +8,9 @@ import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import {
   addTemporaryChange,
+  getTemporaryReplicas,
   isInEffect,
+  isReplicaChange,
   listHoldConstraints,
   listTemporaryChanges,
   removeTemporaryChange,
@@ -153,8 +155,8 @@ const toSpecParts = (change: TemporaryChange, spec: ServiceSpec, hasEffect: bool
   const toPart = (isPresent: boolean): Json => ({
     Labels: isPresent ? { [toTemporaryLabel(change)]: change.operationId } : {},
     ...(hasEffect &&
-      (change.kind === 'REPLICA'
-        ? { Mode: { Replicated: { Replicas: change.replicas + Number(isPresent) } } }
+      (isReplicaChange(change)
+        ? { Mode: { Replicated: { Replicas: isPresent ? getTemporaryReplicas(change) : change.replicas } } }
         : { TaskTemplate: { Placement: { Constraints: isPresent ? [toConstraint(change)] : [] } } })),
   });
   return { without: toPart(false), within: toPart(true) };

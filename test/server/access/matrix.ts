@@ -283,6 +283,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'service:write',
       selection: `rollbackService(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
     },
+    moveService: {
+      permission: 'volume:move',
+      selection: `moveService(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
+    },
     rebalanceCluster: {
       permission: 'service:write',
       selection: `rebalanceCluster(input: { cluster: "nosuch", ${dryRun} }) ${operation}`,

@@ -78,6 +78,7 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   removeService: ({ cluster }) => ({ cluster, service: 'x' }),
   acceptDataMove: ({ cluster }) => ({ cluster, service: 'x' }),
   rollbackService: ({ cluster }) => ({ cluster, service: 'x' }),
+  moveService: ({ cluster }) => ({ cluster, service: 'x' }),
   rebalanceCluster: ({ cluster }) => ({ cluster }),
   scaleService: ({ cluster }) => ({ cluster, services: [{ service: 'x', replicas: 1 }] }),
   updateService: ({ cluster }) => ({ cluster, service: 'x', image: 'x' }),

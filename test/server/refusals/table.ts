@@ -966,6 +966,22 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'MIXED_ENGINES',
     'NO_SUITABLE_MANAGER',
   ],
+  // features/move/*.test.ts
+  moveService: [
+    'NOT_MOVABLE',
+    'NO_TARGET',
+    'NOT_ALLOWED',
+    'HOST_OFFLINE',
+    'IN_USE',
+    'CHANGED_BY_OTHERS',
+    'MOVE_DEADLINE',
+    'NOT_CONVERGED',
+    'MOVE_DOWNTIME',
+    'COPY_LOSES_METADATA',
+    'LOCAL_DATA',
+    'STRAY_TASK',
+    'MOVE_UNFINISHED',
+  ],
   rebalanceCluster: ['EXTRA_REPLICA', 'NOT_REBALANCED', 'REPLACEMENT_FAILED'],
   // The last two are warnings: features/problems/network.test.ts.
   scaleService: [

@@ -35,6 +35,11 @@ const defaultTexts: Required<ConsentTexts> = {
     text: 'Copy what you need before you erase its disks.',
     missing: 'Confirm that the data stays on the machine.',
   },
+  MOVE_DOWNTIME: {
+    label: 'Stop these services while their data is copied',
+    text: 'They start again on the new node.',
+    missing: 'Confirm the downtime.',
+  },
   SERVICE_STOPS: {
     label: 'Let these services stop',
     text: 'They have no task until a node can run them.',

@@ -46,6 +46,7 @@ const activities: Readonly<Record<Permission, string | null>> = {
   'service:write': 'change services and stacks',
   'session:create': null,
   'task:exec': 'open shells',
+  'volume:move': 'move services with their data',
   'webhook:read': 'see notifications and webhooks',
   'webhook:write': 'change notifications and webhooks',
 };

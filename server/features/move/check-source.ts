@@ -1,0 +1,132 @@
+// Decides which data of a group has to be copied, and refuses what Skep cannot copy.
+import type { VolumeDetails } from '../../../protocol/results/volumes.ts';
+import { sh } from '../../../shared/shell-quote.ts';
+import { assertAllowsVolumes } from '../../hosts/agents/volume-access.ts';
+import type { Host } from '../../hosts/host.ts';
+import { Failure } from '../../platform/failure.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import {
+  disposableLabel,
+  findLocalData,
+  formatAnonymousData,
+  formatLocalData,
+  type HostResources,
+} from '../../swarm/nodes/impact/local-data.ts';
+import type { MoveDeps } from './deps.ts';
+import type { ClusterView, Group, Member } from './find-group.ts';
+import { listFolderSteps } from './folder-recipe.ts';
+import type { PlannedMove } from './plan.ts';
+import { createNotMovable } from './refusal.ts';
+import { inspectVolumes } from './transfer/volume-commands.ts';
+
+export type Source = {
+  node: NodeObservation;
+  host: Host;
+  resources: HostResources | undefined;
+  volumes: PlannedMove['volumes'];
+  /** The volumes that the services mount but that do not exist yet. The target must not have them either. */
+  missingVolumes: readonly string[];
+};
+
+const suggestDisposing = ({ name }: Member, mount: string): NextStep =>
+  nextStep(
+    `If ${name} needs none of this data, mark it as disposable`,
+    sh`skep service update --label-add ${`${disposableLabel}=${mount}`} ${name}`,
+  );
+
+const requireHost = ({ hosts }: MoveDeps, { name }: Member, node: NodeObservation): Host => {
+  const host = hosts.findByMember(node.id);
+  if (host?.status === 'CONNECTED' && node.status.state === 'READY') return host;
+  const state = node.status.state === 'READY' ? 'has no connected agent' : 'is down';
+  throw new Failure(
+    'HOST_OFFLINE',
+    `${node.hostname} has the data of ${name}, but ${state}`,
+    host ? 'bring it back; see: skep problems' : 'install the agent there: skep host add --allow volumes',
+  );
+};
+
+/** Scaling to 0 would delete an anonymous volume together with its task. */
+const assertNoAnonymousData = async (
+  { dataTracker }: MoveDeps,
+  { clusterId }: ClusterView,
+  group: Group,
+  node: NodeObservation,
+): Promise<void> => {
+  const anonymous = await dataTracker.readAnonymousData(clusterId, [node]);
+  for (const member of group) {
+    const record = anonymous.get(member.id)?.find(({ isExempt }) => !isExempt);
+    if (record)
+      throw createNotMovable(
+        group[0],
+        member,
+        `has data in an ${formatAnonymousData(record)}, which Docker deletes when it stops`,
+        nextStep('Copy the data to a named volume on that node, and mount it at the same path'),
+        ...(record.path === null ? [] : [suggestDisposing(member, record.path)]),
+      );
+  }
+};
+
+const findVolumeObstacle = (volume: VolumeDetails, group: Group): string | null => {
+  if (volume.isSkepData) return 'holds the data of Skep itself';
+  if (volume.driver !== 'local') return `has the driver ${volume.driver}`;
+  if (volume.hasOptions) return 'has driver options, so its data is not where Docker can measure it';
+  const user = volume.containers.find(
+    ({ isRunning, serviceId }) => isRunning && !group.some(({ id }) => id === serviceId),
+  );
+  if (user) return `is also used by the container ${user.name}, which Skep does not stop`;
+  return volume.bytes === null ? 'cannot be measured by Docker, so a copy could not be checked' : null;
+};
+
+/**
+ * @param target the requested node, for the recipe that copies a folder.
+ * @throws Failure NOT_MOVABLE, HOST_OFFLINE, NOT_ALLOWED, or the engine's failure.
+ */
+export const checkSource = async (
+  deps: MoveDeps,
+  view: ClusterView,
+  group: Group,
+  { node, resources }: Pick<Source, 'node' | 'resources'>,
+  target: NodeObservation | null,
+): Promise<Source> => {
+  const [requested] = group;
+  const data = group.flatMap((member) =>
+    findLocalData({ service: member.spec, node, slot: 1 }, resources).map((item) => ({ ...item, member })),
+  );
+  const distinct = [...new Map(data.map((item) => [item.source, item])).values()];
+  const folder = data.find(({ kind }) => kind === 'BIND');
+  await assertNoAnonymousData(deps, view, group, node);
+  if (folder) {
+    const folders = data.filter(({ kind, member }) => kind === 'BIND' && member === folder.member);
+    throw createNotMovable(
+      requested,
+      folder.member,
+      `has a host folder, which Skep cannot copy: ${formatNames(folders.map(formatLocalData), 3)}`,
+      ...listFolderSteps(group, distinct, node, target),
+    );
+  }
+  const host = requireHost(deps, requested, node);
+  assertAllowsVolumes([host]);
+  const names = distinct.map(({ source }) => source);
+  const found = await inspectVolumes(deps, host.id, { volumes: names, withSizes: names.length > 0 });
+  if (found.hasUsernsRemap && names.length > 0)
+    throw createNotMovable(
+      requested,
+      requested,
+      `is on ${node.hostname}, whose engine uses userns-remap. A copy would have other owners`,
+    );
+  for (const volume of found.volumes) {
+    const obstacle = findVolumeObstacle(volume, group);
+    const { member = requested } = data.find(({ source }) => source === volume.name) ?? {};
+    if (obstacle)
+      throw createNotMovable(requested, member, `has the volume ${volume.name}, which ${obstacle}`);
+  }
+  return {
+    node,
+    host,
+    resources,
+    volumes: found.volumes.map(({ name, bytes }) => ({ name, bytes: bytes ?? 0 })),
+    missingVolumes: names.filter((name) => !found.volumes.some((volume) => volume.name === name)),
+  };
+};

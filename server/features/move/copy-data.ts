@@ -1,0 +1,202 @@
+// The steps before the switch. None of them changes the source, so the caller can put everything back.
+import type { VolumeContainer } from '../../../protocol/results/volumes.ts';
+import { formatBytes } from '../../../shared/format-bytes.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
+import type { Run } from '../../operations/action.ts';
+import { waitFor } from '../../operations/wait.ts';
+import { failpoint } from '../../platform/failpoints.ts';
+import { Failure } from '../../platform/failure.ts';
+import { hasNotEnded } from '../../swarm/nodes/tasks.ts';
+import type { ServiceRead } from '../../swarm/services/read.ts';
+import type { MoveDeps } from './deps.ts';
+import { assertHeld, findBrokenHold, setPaused, stopServices } from './hold.ts';
+import { createCopyReporter } from './progress.ts';
+import type { MoveRecord } from './store.ts';
+import { copyVolume } from './transfer/copy-volume.ts';
+import { digestVolume } from './transfer/digest-volume.ts';
+import { inspectVolumes } from './transfer/volume-commands.ts';
+
+const pollIntervalMs = 250;
+/** In addition to the stop grace period of the services. */
+const stopTimeoutMs = 60_000;
+/** Agents reconnect after a restart of the server. */
+const reconnectTimeoutMs = 60_000;
+
+const inspect = (deps: MoveDeps, { volumes }: MoveRecord, hostId: string) =>
+  inspectVolumes(deps, hostId, { volumes: volumes.map(({ name }) => name) });
+
+const listUsers = async (deps: MoveDeps, move: MoveRecord): Promise<VolumeContainer[]> =>
+  (await inspect(deps, move, move.source.hostId)).volumes.flatMap(({ containers }) => containers);
+
+const getGraceMs = ({ stored }: ServiceRead): number =>
+  Number((stored.spec as ServiceSpec).TaskTemplate?.ContainerSpec?.StopGracePeriod ?? 0) / 1e6;
+
+/**
+ * The managers rule out a task that is about to start. Only the agent knows that no container runs.
+ * @returns the stopped containers that refer to the volumes.
+ */
+const waitUntilUnused = async (
+  deps: MoveDeps,
+  run: Run,
+  move: MoveRecord,
+  signal: AbortSignal,
+): Promise<VolumeContainer[]> => {
+  const timeoutMs = stopTimeoutMs + Math.max(...(await assertHeld(deps, run, move)).map(getGraceMs));
+  let user = '';
+  const poll = async (): Promise<VolumeContainer[] | null> => {
+    const reads = await assertHeld(deps, run, move);
+    const containers = await listUsers(deps, move);
+    const running = containers.find(({ isRunning }) => isRunning);
+    const stopping = reads.find(({ tasks }) =>
+      tasks.some((task) => task.nodeId !== null && hasNotEnded(task)),
+    );
+    if (!running && !stopping) return containers;
+    user = running ? `the container ${running.name}` : `a task of ${stopping?.service.name}`;
+    return null;
+  };
+  const stopped = await waitFor({ clock: run.clock, signal }, poll, {
+    timeoutMs,
+    intervalMs: pollIntervalMs,
+  });
+  if (stopped) return stopped;
+  throw new Failure(
+    'IN_USE',
+    `${user} did not stop on ${move.source.hostname}`,
+    'stop it on that host, then try again',
+  );
+};
+
+/** Returns only by throwing. The cache is cheap to poll, and a fresh read decides. */
+const watchHold = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
+  const { clusterId } = move;
+  for (;;) {
+    await run.clock.delay(pollIntervalMs, run.signal);
+    run.signal.throwIfAborted();
+    const suspicion = findBrokenHold(
+      move,
+      (id) => deps.state.service(clusterId, id),
+      (id) => deps.clusters.find(clusterId)?.nodes.get(id),
+    );
+    if (suspicion !== null) await assertHeld(deps, run, move);
+  }
+};
+
+const copyVolumes = async (
+  deps: MoveDeps,
+  run: Run,
+  move: MoveRecord,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { operationId, source, target, volumes } = move;
+  const createOnProgress = createCopyReporter(run, volumes);
+  const digests = new Map<string, string>();
+  for (const { name: volume } of volumes) {
+    const options = { sourceHostId: source.hostId, targetHostId: target.hostId, volume, operationId, signal };
+    const { digest } = await run.step(
+      'copy',
+      null,
+      (updateStep) => copyVolume(deps, { ...options, onProgress: createOnProgress(volume, updateStep) }),
+      ({ bytes }) => `copied and checked ${volume}: ${formatBytes(bytes, 3)}`,
+    );
+    digests.set(volume, digest);
+    await failpoint('move.volumeCopied');
+  }
+  // A container that was removed again leaves no trace, and the earlier volumes have been unobserved for a while.
+  for (const { name: volume } of volumes.slice(0, -1)) {
+    const { digest } = await digestVolume(deps, { hostId: source.hostId, volume, signal });
+    if (digest !== digests.get(volume))
+      throw new Failure(
+        'VOLUME_CHANGED',
+        `volume ${volume} on ${source.hostname} changed after it was copied`,
+        'stop what writes to it, then try again',
+      );
+  }
+};
+
+/** Aborts the copy as soon as another client undoes the hold. */
+const copyWhileHeld = async (
+  deps: MoveDeps,
+  run: Run,
+  move: MoveRecord,
+  signal: AbortSignal,
+): Promise<void> => {
+  const ended = new AbortController();
+  const combined = AbortSignal.any([signal, ended.signal]);
+  const watching = watchHold(deps, { ...run, signal: combined }, move).catch((error) => ended.abort(error));
+  try {
+    await copyVolumes(deps, run, move, combined);
+  } finally {
+    ended.abort();
+    await watching;
+  }
+};
+
+const assertUntouched = async (
+  deps: MoveDeps,
+  move: MoveRecord,
+  stopped: readonly VolumeContainer[],
+): Promise<void> => {
+  const { source, target, volumes, operationId } = move;
+  const user = (await listUsers(deps, move)).find(
+    ({ id, isRunning, startedAt }) =>
+      isRunning ||
+      (startedAt !== null && !stopped.some((old) => old.id === id && old.startedAt === startedAt)),
+  );
+  if (user)
+    throw new Failure(
+      'IN_USE',
+      `the container ${user.name} used the data on ${source.hostname} during the move`,
+      'keep it from starting, then try again',
+    );
+  const copies = (await inspect(deps, move, target.hostId)).volumes;
+  const damaged = volumes.find(({ name }) => {
+    const copy = copies.find((other) => other.name === name);
+    return copy?.copiedBy !== operationId || copy.containers.length > 0;
+  });
+  if (damaged)
+    throw new Failure(
+      'COPY_DAMAGED',
+      `the copy of volume ${damaged.name} on ${target.hostname} was removed or used during the move`,
+      'try again',
+    );
+};
+
+/**
+ * Returns when the target has a checked copy of data that nobody has used since. After a restart it starts over.
+ * @param signal ends it early, for a cancellation, the deadline, or a server that stops.
+ */
+export const copyData = async (deps: MoveDeps, run: Run, signal: AbortSignal): Promise<void> => {
+  const move = deps.moves.get(run.operation.id);
+  const { clusterId, operationId, source, target } = move;
+  if (run.resumed) {
+    const areConnected = async (): Promise<true | null> =>
+      [source, target].every(({ hostId }) => deps.hosts.find(hostId)?.status === 'CONNECTED') || null;
+    await waitFor({ clock: run.clock, signal }, areConnected, { timeoutMs: reconnectTimeoutMs });
+  }
+  signal.throwIfAborted();
+  if (!move.isStopped) {
+    // The stop comes first: a task that failed on a paused source would be replaced on a third node.
+    await run.step('stop', null, () => stopServices(deps, run, move));
+    await failpoint('move.stopped');
+    signal.throwIfAborted();
+    for (const node of [target, source]) await setPaused(deps, run, clusterId, node, true);
+    await deps.moves.update(operationId, { isStopped: true });
+  }
+  await failpoint('move.paused');
+  const stopped = await run.step('await stop', null, (updateStep) => {
+    const waitReason = `waits until nothing uses the data on ${source.hostname}`;
+    updateStep(waitReason, { waitReason });
+    return waitUntilUnused(deps, run, move, signal);
+  });
+  await failpoint('move.unused');
+  signal.throwIfAborted();
+  await deps.moves.update(operationId, { isCopyStarted: move.volumes.length > 0 });
+  await copyWhileHeld(deps, run, move, signal);
+  await failpoint('move.copied');
+  await run.step('confirm', null, async () => {
+    await assertHeld(deps, run, move);
+    await assertUntouched(deps, move, stopped);
+  });
+  await failpoint('move.confirmed');
+  signal.throwIfAborted();
+};

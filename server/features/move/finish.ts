@@ -1,0 +1,128 @@
+// Finishes the moves that their own operation could not, as soon as that is possible. Each attempt is an audited
+// operation.
+import * as z from 'zod';
+import { listTemporaryChanges } from '../../../shared/temporary-changes.ts';
+import { systemActor } from '../../audit/actor.ts';
+import { defineAction } from '../../operations/action.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { uuidv7 } from '../../platform/ids.ts';
+import { createLoop } from '../../platform/loop.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { MoveDeps } from './deps.ts';
+import { listMoveLocks, listMoveTargets } from './move.ts';
+import { settleMove } from './settle.ts';
+import { hasPartialCopy, type MoveRecord } from './store.ts';
+import { listStrayData } from './stray-data.ts';
+import { inspectVolumes } from './transfer/volume-commands.ts';
+
+const actionName = 'finishMove';
+const intervalMs = 2_000;
+/** The pause after a failed attempt doubles up to the maximum, so that attempts do not fill the audit log. */
+const retryDelayMs = { min: 5_000, max: 600_000 };
+
+type FinisherDeps = Pick<
+  MoveDeps,
+  'moves' | 'clusters' | 'hosts' | 'commands' | 'services' | 'state' | 'dataTracker' | 'operations'
+> &
+  Pick<Platform, 'clock' | 'log'>;
+
+/** Only the server starts this action. It has no mutation. */
+export const finishMoveAction = (deps: MoveDeps) =>
+  defineAction({
+    name: actionName,
+    permission: 'volume:move',
+    affectsTasks: false,
+    writesServerData: true,
+    input: z.object({ moveId: z.string() }),
+    resolve: async ({ moveId }) => {
+      const move = deps.moves.find(moveId);
+      if (!move) throw new Failure('NOT_FOUND', `the move of operation ${moveId} has finished`);
+      const { clusterId } = move;
+      // Once the services are settled, their deployments need not wait for the removal of a copy.
+      const locks = move.pending.includes('SERVICES')
+        ? listMoveLocks(move)
+        : listMoveLocks(move).filter((lock) => lock.startsWith('node:'));
+      return { clusterId, plan: { clusterId, moveId }, targets: listMoveTargets(move), locks };
+    },
+    isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    execute: async (run, { moveId }) => {
+      const obstacle = deps.moves.find(moveId) && (await settleMove(deps, run, moveId));
+      if (obstacle) throw obstacle;
+      await run.forEachTarget(async () => undefined);
+    },
+  });
+
+/** Whether a person has set right what a move from a restored backup had changed. */
+const isResolvedByHand = ({ clusters, state }: FinisherDeps, move: MoveRecord): boolean => {
+  const { clusterId, operationId, source, target, services } = move;
+  const isPaused = [source, target].some(
+    ({ nodeId, availability }) =>
+      availability === 'ACTIVE' && clusters.find(clusterId)?.nodes.get(nodeId)?.availability === 'PAUSE',
+  );
+  const isStopped = services.some(({ id }) =>
+    listTemporaryChanges(state.service(clusterId, id)?.labels).some(
+      (change) => change.kind === 'STOP' && change.operationId === operationId,
+    ),
+  );
+  return state.readAt(clusterId).services !== null && !isPaused && !isStopped;
+};
+
+const isOver = (deps: FinisherDeps, move: MoveRecord): boolean => {
+  const { clusterId, target, pending, isRestored } = move;
+  const cluster = deps.clusters.find(clusterId);
+  if (!cluster || cluster.dissolvedAt) return true;
+  if (listStrayData(deps.dataTracker, move).length > 0) return false;
+  if (pending.length === 0) return true;
+  if (isRestored) return isResolvedByHand(deps, move);
+  const isTargetGone = !deps.hosts.find(target.hostId) && !cluster.nodes.has(target.nodeId);
+  return isTargetGone && pending.every((part) => part === 'TARGET');
+};
+
+/** It only reads, so that an agent or a manager that stays away causes no operations. */
+const canProceed = async (deps: FinisherDeps, move: MoveRecord): Promise<boolean> => {
+  const { clusterId, operationId, target, volumes, pending, isRestored, isCopyUsed } = move;
+  if (isRestored || pending.length === 0 || !(await deps.services.reachable(clusterId))) return false;
+  if (pending.includes('SERVICES') || !hasPartialCopy(move)) return true;
+  const names = volumes.map(({ name }) => name);
+  const found = await inspectVolumes(deps, target.hostId, { volumes: names }).catch(ignoreFailure);
+  return found !== null && !(isCopyUsed && found.volumes.some(({ copiedBy }) => copiedBy === operationId));
+};
+
+/** @returns a function that stops it. */
+export const startMoveFinisher = (deps: FinisherDeps): (() => Promise<void>) => {
+  const { moves, operations, clock, log } = deps;
+  const retries = new Map<string, { atMs: number; delayMs: number }>();
+  const loop = createLoop({
+    intervalMs,
+    onError: (err) => log.warn({ err }, 'a move could not be finished'),
+    clock,
+  });
+
+  const isOpen = (moveId: string): boolean =>
+    operations()
+      .listOpen()
+      .some(
+        ({ id, action, plan }) => id === moveId || (action === actionName && Object(plan).moveId === moveId),
+      );
+
+  const finish = async (move: MoveRecord): Promise<void> => {
+    const moveId = move.operationId;
+    if (isOver(deps, move)) {
+      retries.delete(moveId);
+      return moves.remove(moveId);
+    }
+    const retry = retries.get(moveId);
+    if ((retry && retry.atMs > clock.monotonicMs()) || !(await canProceed(deps, move))) return;
+    if (loop.signal.aborted) return;
+    const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
+    await operations().perform(requester, actionName, { moveId });
+    const delayMs = Math.min(retryDelayMs.max, retry ? 2 * retry.delayMs : retryDelayMs.min);
+    retries.set(moveId, { atMs: clock.monotonicMs() + delayMs, delayMs });
+  };
+
+  loop.start(async () => {
+    for (const { operationId } of moves.list())
+      if (!isOpen(operationId)) await finish(moves.get(operationId));
+  });
+  return loop.stop;
+};

@@ -1,0 +1,130 @@
+// Plans moves: which services go together, what is copied, and where to. It changes nothing.
+import { catchFailure, Failure } from '../../platform/failure.ts';
+import { nextStep } from '../../platform/next-step.ts';
+import { checkManagerAccess } from '../../swarm/clusters/object-rules/access-refusal.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import { requireNodes } from '../../swarm/nodes/plan.ts';
+import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
+import { toPinAccessRequest } from '../../swarm/services/pins/write-spec.ts';
+import { assertIdle, assertMovable } from './check-services.ts';
+import { checkSource } from './check-source.ts';
+import { checkTarget, type Load, listPlacedTasks, proposeTarget } from './choose-target.ts';
+import type { MoveDeps } from './deps.ts';
+import { type ClusterView, findGroup, listVolumeNames, type Member, readMember } from './find-group.ts';
+import type { MoveNode, MovePlanning, MoveRequest, PlanMoves, PlannedMove } from './plan.ts';
+import { createNotMovable } from './refusal.ts';
+import { copyLossWarning, estimateDowntimeSeconds, warnAboutDowntime, warnAboutPause } from './warnings.ts';
+
+const toMoveNode = ({ node, host }: { node: NodeObservation; host: { id: string } }): MoveNode => ({
+  nodeId: node.id,
+  hostId: host.id,
+  hostname: node.hostname,
+  availability: node.availability,
+});
+
+const findSourceNode = (
+  view: ClusterView,
+  member: Member,
+  target: NodeObservation | null,
+): NodeObservation => {
+  const { name, spec, nodeIds, homes } = member;
+  const suggestPinning = suggestPin('To run it on a certain node, pin it', name, [
+    target?.hostname ?? 'NODE',
+  ]);
+  const step = target ? suggestPinning : { ...suggestPinning, mutation: null };
+  if (!spec.mounts.some(({ holdsData }) => holdsData))
+    throw createNotMovable(member, member, 'has no named volume with data to copy', step);
+  if (nodeIds.length === 0)
+    throw createNotMovable(member, member, 'has no task, and Skep knows of no node with its data', step);
+  const node = view.nodes.find(({ id }) => id === nodeIds[0]);
+  if (node) return node;
+  throw createNotMovable(
+    member,
+    member,
+    `has its data on ${homes[0]?.hostname ?? 'a host'}, which is no longer in the swarm`,
+    nextStep('Let that host join again first'),
+  );
+};
+
+/** @returns null if the service is on the requested node already. */
+const planMove = async (
+  deps: MoveDeps,
+  view: ClusterView,
+  load: Load,
+  { targetNodeId, excludedNodeIds = [] }: MoveRequest,
+  serviceId: string,
+): Promise<PlannedMove | null> => {
+  const { clusterId, nodes } = view;
+  const [requestedNode = null] = requireNodes({ nodes }, targetNodeId === undefined ? [] : [targetNodeId]);
+  const requested = await readMember(deps, view, serviceId);
+  assertIdle(deps, requested);
+  if (requested.nodeIds.length === 1 && requested.nodeIds[0] === targetNodeId) return null;
+  assertMovable(deps, view, requested, requested);
+  const node = findSourceNode(view, requested, requestedNode);
+  const readResources = async (members: readonly Member[]) => {
+    const specs = members.map(({ spec }) => spec);
+    return (await deps.workload.readResources({ nodes: [node], tasks: [] }, specs)).get(node.id);
+  };
+  const own = await readResources([requested]);
+  const sharedNames = [...(own?.volumes ?? [])].flatMap(([name, { isShared }]) => (isShared ? name : []));
+  const group = await findGroup(deps, view, requested, node, new Set(sharedNames));
+  for (const member of group.slice(1)) {
+    assertIdle(deps, member);
+    assertMovable(deps, view, requested, member);
+  }
+  const resources = group.length > 1 ? await readResources(group) : own;
+  const source = await checkSource(deps, view, group, { node, resources }, requestedNode);
+  deps.change.assertAllowed(clusterId);
+  for (const { read } of group) checkManagerAccess(deps, clusterId, () => true, toPinAccessRequest(read));
+  const query = { view, group, source, load };
+  const candidates = nodes.filter(({ id }) => id !== node.id && !excludedNodeIds.includes(id));
+  const target = await (requestedNode
+    ? checkTarget(deps, query, requestedNode)
+    : proposeTarget(deps, query, candidates));
+  load.tasks.push(...listPlacedTasks(group, target.node.id));
+  load.volumes.push(...source.volumes.map((volume) => ({ ...volume, nodeId: target.node.id })));
+  return {
+    clusterId,
+    source: toMoveNode(source),
+    target: toMoveNode(target),
+    services: group.map(({ id, name, read, spec, replicas }) => ({
+      id,
+      name,
+      stack: getStackName(read.service),
+      replicas,
+      volumes: listVolumeNames(spec, node).filter((own) =>
+        source.volumes.some((volume) => volume.name === own),
+      ),
+    })),
+    volumes: source.volumes,
+    downtimeSeconds: estimateDowntimeSeconds(source.volumes),
+  };
+};
+
+export const createMovePlanner =
+  (deps: MoveDeps): PlanMoves =>
+  async (request) => {
+    const { clusterId, serviceIds } = request;
+    const [{ nodes }, specs, { tasks }] = await Promise.all([
+      deps.change.readForChange(clusterId),
+      deps.workload.readSpecs(clusterId),
+      deps.workload.ofCluster(clusterId),
+    ]);
+    const view = { clusterId, nodes, specs };
+    const load: Load = { tasks: [...tasks], volumes: [] };
+    const { moves, refusals }: Omit<MovePlanning, 'warnings'> = { moves: [], refusals: [] };
+    for (const serviceId of new Set(serviceIds)) {
+      if (moves.some(({ services }) => services.some(({ id }) => id === serviceId))) continue;
+      const result = await planMove(deps, view, load, request, serviceId).catch(catchFailure);
+      if (result instanceof Failure)
+        refusals.push({ serviceId, name: specs.get(serviceId)?.name ?? serviceId, failure: result });
+      else if (result) moves.push(result);
+    }
+    const warnings = [
+      ...moves.map(warnAboutDowntime),
+      ...(moves.some(({ volumes }) => volumes.length > 0) ? [copyLossWarning] : []),
+      ...warnAboutPause(deps, view, moves),
+    ];
+    return { moves, warnings, refusals };
+  };

@@ -1,0 +1,181 @@
+// Ends a move: before the switch it puts everything back, after it it goes forward. Every step can be repeated.
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
+import {
+  addTemporaryChange,
+  listTemporaryChanges,
+  stripTemporaryChanges,
+} from '../../../shared/temporary-changes.ts';
+import type { Run } from '../../operations/action.ts';
+import { computeDeadline, waitFor } from '../../operations/wait.ts';
+import { failpoint } from '../../platform/failpoints.ts';
+import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
+import { hasNotEnded, isRunning } from '../../swarm/nodes/tasks.ts';
+import { writePinLabels } from '../../swarm/services/pins/labels.ts';
+import { getPinSpecChange, toPinAccessRequest, withPin } from '../../swarm/services/pins/write-spec.ts';
+import type { ServiceRead } from '../../swarm/services/read.ts';
+import { retryRead } from '../../swarm/services/remove-temporary.ts';
+import { hasFailed } from '../../swarm/services/rollout/rollout-status.ts';
+import { writeSpec } from '../../swarm/services/write-housekeeping.ts';
+import { removeTemporary } from '../../swarm/services/write-temporary.ts';
+import type { MoveDeps } from './deps.ts';
+import { readMovedService, setPaused, toSourcePin, writeMoveParts } from './hold.ts';
+import type { MoveNode } from './plan.ts';
+import { hasPartialCopy, type MovePart, type MoveRecord } from './store.ts';
+import { inspectVolumes, removeVolumeCopy } from './transfer/volume-commands.ts';
+
+/** After this time the constraint alone keeps a task with its data, and problems say why it does not run. */
+const startTimeoutMs = 120_000;
+const unpinTimeoutSeconds = 20;
+
+type Placement = {
+  home: MoveNode;
+  /** Returns the spec that keeps a service on `home`, with its replicas. */
+  toDesired(spec: ServiceSpec): ServiceSpec;
+};
+
+const markDone = ({ moves }: MoveDeps, { operationId }: MoveRecord, part: MovePart): Promise<void> =>
+  moves.update(operationId, { pending: moves.get(operationId).pending.filter((other) => other !== part) });
+
+const isPending = ({ moves }: MoveDeps, { operationId }: MoveRecord, part: MovePart): boolean =>
+  moves.get(operationId).pending.includes(part);
+
+const restoreNode = async (deps: MoveDeps, run: Run, move: MoveRecord, part: MovePart): Promise<void> => {
+  if (!isPending(deps, move, part)) return;
+  await setPaused(deps, run, move.clusterId, part === 'SOURCE' ? move.source : move.target, false);
+  await markDone(deps, move, part);
+};
+
+/** @returns the reads of the services, or null if one of them had to be written. */
+const placeServices = async (
+  deps: MoveDeps,
+  run: Run,
+  move: MoveRecord,
+  { toDesired }: Placement,
+): Promise<ServiceRead[] | null> => {
+  const reads: ServiceRead[] = [];
+  let isWritten = false;
+  for (const service of move.services) {
+    const read = await readMovedService(deps, run, move.operationId, service);
+    if (!read) continue;
+    reads.push(read);
+    if (await writeMoveParts(deps, run, move.clusterId, read, toDesired(read.stored.spec))) isWritten = true;
+  }
+  return isWritten ? null : reads;
+};
+
+const hasStarted = ({ service, tasks }: ServiceRead, { nodeId }: MoveNode, move: MoveRecord): boolean => {
+  const atHome = tasks.filter((task) => task.nodeId === nodeId);
+  if (tasks.some((task) => task.nodeId !== null && task.nodeId !== nodeId && hasNotEnded(task))) return false;
+  return (
+    atHome.filter(isRunning).length >= (service.replicas ?? 0) ||
+    atHome.some((task) => hasFailed(task) && !move.knownTaskIds.includes(task.id))
+  );
+};
+
+/**
+ * Writes the placement again whenever a deployment with docker drops it, until the tasks have started.
+ * @throws Failure NOT_OBSERVED unless the services have that placement in the end.
+ */
+const waitForStart = async (
+  deps: MoveDeps,
+  run: Run,
+  move: MoveRecord,
+  placement: Placement,
+): Promise<readonly ServiceRead[]> => {
+  const { home } = placement;
+  let placed: ServiceRead[] | null = null;
+  const poll = async (): Promise<ServiceRead[] | null> => {
+    placed = await placeServices(deps, run, move, placement);
+    const node = deps.clusters.find(move.clusterId)?.nodes.get(home.nodeId);
+    const canStart = node?.availability === 'ACTIVE' && node.status.state === 'READY';
+    return !canStart || placed?.every((read) => hasStarted(read, home, move)) ? placed : null;
+  };
+  const reads = (await waitFor(run, poll, { timeoutMs: startTimeoutMs, intervalMs: 250 })) ?? placed;
+  if (reads) return reads;
+  throw new Failure('NOT_OBSERVED', `the constraint for ${home.hostname} did not stay in the services`);
+};
+
+/** A copy that a container has used may hold writes that exist nowhere else. */
+const removeCopies = async (deps: MoveDeps, { operationId, target, volumes }: MoveRecord): Promise<void> => {
+  const found = await inspectVolumes(deps, target.hostId, { volumes: volumes.map(({ name }) => name) });
+  const copies = found.volumes.filter(({ copiedBy }) => copiedBy === operationId);
+  if (copies.some(({ containers }) => containers.length > 0))
+    await deps.moves.update(operationId, { isCopyUsed: true });
+  if (copies.length > 0 && deps.moves.get(operationId).isCopyUsed)
+    throw new Failure('IN_USE', `a container has used the unfinished copy on ${target.hostname}`);
+  // This also ends an import that is still running, and so is needed for the volumes that were not found.
+  for (const { name: volume } of volumes)
+    await removeVolumeCopy(deps, { hostId: target.hostId, volume, operationId });
+};
+
+const putBack = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
+  const { clusterId, source, target } = move;
+  const pin = toSourcePin(move);
+  if (isPending(deps, move, 'SERVICES')) {
+    const placement: Placement = {
+      home: source,
+      toDesired: (spec) => addTemporaryChange(stripTemporaryChanges(spec), pin),
+    };
+    await placeServices(deps, run, move, placement);
+    await failpoint('move.reverting');
+    await restoreNode(deps, run, move, 'SOURCE');
+    const reads = await run.step('restart', null, () => waitForStart(deps, run, move, placement));
+    await markDone(deps, move, 'SERVICES');
+    // A constraint that has to stay is removed by swarm/drain/clean-up.ts as soon as the service runs.
+    for (const { service, tasks } of reads) {
+      if (tasks.filter(isRunning).length < (service.replicas ?? 0)) continue;
+      const deadline = computeDeadline(run.clock, run.clock.now(), unpinTimeoutSeconds);
+      const write = { clusterId, serviceId: service.id, change: pin, deadline };
+      await removeTemporary(deps, run, write).catch(ignoreFailure);
+    }
+  }
+  await failpoint('move.restarted');
+  if (hasPartialCopy(move)) await run.step('remove copy', target.nodeId, () => removeCopies(deps, move));
+  await failpoint('move.copyRemoved');
+  await restoreNode(deps, run, move, 'TARGET');
+};
+
+const goForward = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
+  const { clusterId, target, services } = move;
+  if (isPending(deps, move, 'SERVICES')) {
+    for (const { name } of services) await retryRead(run, () => writePinLabels(deps, run, clusterId, name));
+    await failpoint('move.labelled');
+    const placement: Placement = {
+      home: target,
+      toDesired: (spec) => withPin(stripTemporaryChanges(spec), 1),
+    };
+    await placeServices(deps, run, move, placement);
+    await failpoint('move.pinned');
+    await restoreNode(deps, run, move, 'TARGET');
+    // The source stays paused meanwhile, so that no deployment with docker can start a task on the stale copy.
+    const reads = await run.step('start', null, () => waitForStart(deps, run, move, placement));
+    await failpoint('move.started');
+    // `docker service rollback` would return to the stopped service on the source.
+    for (const read of reads) {
+      const { previous } = read.stored;
+      if (previous && (listTemporaryChanges(previous.Labels).length > 0 || getPinSpecChange(previous, 1)))
+        await writeSpec(deps, run, clusterId, read, {}, {}, false, toPinAccessRequest(read));
+    }
+    await waitForStart(deps, run, move, placement);
+    await markDone(deps, move, 'SERVICES');
+  }
+  await restoreNode(deps, run, move, 'SOURCE');
+};
+
+/**
+ * The caller holds the locks of the move. A cancellation does not end it.
+ * @returns what keeps it from finishing now, or null. finish.ts then tries again later.
+ */
+export const settleMove = async (deps: MoveDeps, run: Run, moveId: string): Promise<Failure | null> => {
+  const move = deps.moves.get(moveId);
+  const settle = move.phase === 'SWITCHED' ? goForward : putBack;
+  const obstacle = (await settle(deps, run, move).catch(catchFailure)) ?? null;
+  run.setUnknown(false);
+  const { strays, clusterId, volumes } = deps.moves.get(moveId);
+  const strayNodes = strays.flatMap(({ nodeId }) => deps.clusters.find(clusterId)?.nodes.get(nodeId) ?? []);
+  await deps.dataTracker.refresh(clusterId, strayNodes, ({ source }) =>
+    volumes.some(({ name }) => name === source),
+  );
+  if (obstacle) await deps.moves.update(moveId, { obstacle: obstacle.message });
+  return obstacle;
+};

@@ -1,0 +1,82 @@
+// What a person has to know before a move: its downtime, what a copy loses, and what the pause endangers.
+import { formatBytes } from '../../../shared/format-bytes.ts';
+import { followsPin } from '../../../shared/service-pins.ts';
+import { formatTimeSpan } from '../../../shared/time-span.ts';
+import { formatList } from '../../../shared/wording.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { formatSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
+import { isGlobal } from '../../swarm/nodes/impact/state.ts';
+import { isEligibleNode } from '../../swarm/nodes/placement.ts';
+import { holdsLocalData } from '../../swarm/services/inventory/record.ts';
+import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
+import type { MoveDeps } from './deps.ts';
+import type { ClusterView } from './find-group.ts';
+import { type PlannedMove, sumBytes } from './plan.ts';
+
+/** Copying and checking together, on a gigabit network. Many small files take longer. */
+const assumedBytesPerSecond = 30 * 2 ** 20;
+const stopAndStartSeconds = 20;
+
+export const estimateDowntimeSeconds = (volumes: PlannedMove['volumes']): number =>
+  Math.round(stopAndStartSeconds + sumBytes(volumes) / assumedBytesPerSecond);
+
+export const warnAboutDowntime = (move: PlannedMove): Warning => {
+  const { source, target, services, volumes, downtimeSeconds } = move;
+  const name = services[0]?.name;
+  const copied = volumes.map((volume) => `${volume.name} (${formatBytes(volume.bytes, 3)})`);
+  const work = copied.length > 0 ? `copies ${formatNames(copied, 5)}` : 'has nothing to copy';
+  const title = `moving ${name} from ${source.hostname} to ${target.hostname} takes about ${formatTimeSpan(downtimeSeconds * 1_000)} of downtime`;
+  const subjects = services.map(({ id, name: own, replicas }, index) => {
+    const stop = replicas > 0 ? 'is stopped' : 'stays at 0 replicas';
+    const detail =
+      index > 0
+        ? `moves along with ${name}, and ${stop}`
+        : `${stop} while Skep ${work}. Both nodes are paused meanwhile. If the Skep server goes down, the move waits for it, and nothing is started`;
+    return serviceSubject({ serviceId: id, name: own }, detail);
+  });
+  return withMessage(
+    { code: 'MOVE_DOWNTIME', target: services[0]?.id ?? null, title, subjects },
+    `${title}: ${subjects.map(formatSubject).join('; ')}`,
+  );
+};
+
+export const copyLossWarning: Warning = withMessage({
+  code: 'COPY_LOSES_METADATA',
+  target: null,
+  title:
+    'a copy loses ACLs, extended attributes other than file capabilities, and the holes of sparse files. A file with an ACL may give its group more rights',
+});
+
+/** A task that ends on a paused node is replaced on another one, unless its constraints rule that out. */
+export const warnAboutPause = (
+  { dataTracker, state }: MoveDeps,
+  { clusterId, nodes, specs }: ClusterView,
+  moves: readonly PlannedMove[],
+): Warning[] => {
+  const movedIds = new Set(moves.flatMap(({ services }) => services.map(({ id }) => id)));
+  const pausedIds = new Set(moves.flatMap(({ source, target }) => [source.nodeId, target.nodeId]));
+  const others = nodes.filter(
+    ({ id, availability, status }) =>
+      !pausedIds.has(id) && availability === 'ACTIVE' && status.state === 'READY',
+  );
+  return [...dataTracker.listHomes(clusterId)].flatMap(([id, homes]): Warning[] => {
+    const spec = specs.get(id);
+    const exposed = homes.filter((home) => pausedIds.has(home.nodeId) && holdsLocalData(home) && !home.move);
+    if (!spec || movedIds.has(id) || exposed.length === 0 || isGlobal(spec) || followsPin(spec)) return [];
+    if (!state.service(clusterId, id)?.replicas || !others.some((node) => isEligibleNode(spec, node)))
+      return [];
+    const hostnames = formatList([...new Set(exposed.map(({ hostname }) => hostname))]);
+    const detail = `would restart on another node if it fails while ${hostnames} is paused, without its ${formatNames(exposed.map(formatLocalData), 3)}`;
+    const subject = serviceSubject({ serviceId: id, name: spec.name }, detail);
+    const finding = {
+      code: 'LOCAL_DATA',
+      target: id,
+      title: `${spec.name} may restart without its data during the move`,
+      subjects: [subject],
+      nextSteps: [suggestPin(`Keep ${spec.name} with its data`, spec.name)],
+    };
+    return [withMessage(finding, formatSubject(subject))];
+  });
+};
