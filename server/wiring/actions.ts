@@ -236,10 +236,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     unlockHostsAction(deps),
     withCopyCheck(
       deps,
-      decommissionNodesAction(
-        deps,
-        createDataMover({ ...deps, planMoves: createMovePlanner(deps) }),
-      ),
+      decommissionNodesAction(deps, createDataMover({ ...deps, planMoves: createMovePlanner(deps) })),
     ),
     removeTemporaryChangesAction(deps),
     createSecretOrConfigAction(deps, 'SECRET'),

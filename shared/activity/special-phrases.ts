@@ -4,7 +4,7 @@ import {
   fillTargets,
   fillTemplate,
   formatTargetNames,
-  getInputText, 
+  getInputText,
   inferStackName,
   isId,
   type Phrase,

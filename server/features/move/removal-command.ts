@@ -4,5 +4,8 @@ import { sh } from '../../../shared/shell-quote.ts';
 /** Docker keeps a volume while a stopped container refers to it. A running one makes the command fail. */
 export const formatRemovalOnHost = (volumes: readonly string[]): string =>
   volumes
-    .map((name) => sh`docker ps -aq --filter ${`volume=${name}`} | xargs -r docker rm && docker volume rm ${name}`)
+    .map(
+      (name) =>
+        sh`docker ps -aq --filter ${`volume=${name}`} | xargs -r docker rm && docker volume rm ${name}`,
+    )
     .join(' && ');
