@@ -3,6 +3,8 @@
 
 /** How much longer than the fastest round trip a chunk may take before the window shrinks. */
 const maxQueueDelayMs = 100;
+/** On a very slow link, even the fastest round trip is mostly the time to send the chunk. */
+const maxRoundTripMs = 1_000;
 
 export const createAdaptiveWindow = (minSize: number, maxSize: number) => {
   let size = minSize;
@@ -15,7 +17,8 @@ export const createAdaptiveWindow = (minSize: number, maxSize: number) => {
       return () => {
         const roundTripMs = performance.now() - sentAt;
         minRoundTripMs = Math.min(minRoundTripMs, roundTripMs);
-        const change = roundTripMs - minRoundTripMs <= maxQueueDelayMs ? chunkSize : -chunkSize / 2;
+        const isLate = roundTripMs > Math.min(minRoundTripMs + maxQueueDelayMs, maxRoundTripMs);
+        const change = isLate ? -chunkSize / 2 : chunkSize;
         size = Math.max(minSize, Math.min(maxSize, size + change));
       };
     },
