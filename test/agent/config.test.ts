@@ -25,7 +25,7 @@ test('defaults', () => {
     interfaces: null,
     logLevel: 'info',
   });
-  const named = ['services', 'update', 'exec'].flatMap((group) => allowGroups.get(group) ?? []);
+  const named = ['services', 'update', 'exec', 'volumes'].flatMap((group) => allowGroups.get(group) ?? []);
   const off = named.filter((name) => !/^ReadService/.test(name));
   expect([...read({}).allow].sort()).toEqual(allowedNames.filter((name) => !off.includes(name)).sort());
 });
@@ -36,7 +36,9 @@ test('allows service changes only explicitly, and host access separately', () =>
   expect([...services.allow].sort()).toEqual([...(allowGroups.get('services') ?? [])].sort());
   expect(services.allowsPrivileged).toBe(false);
   const privileged = read({ SKEP_AGENT_ALLOW: 'services:privileged' });
-  expect([privileged.allow, privileged.allowsPrivileged]).toEqual([services.allow, true]);
+  const withVolumes = read({ SKEP_AGENT_ALLOW: 'services,volumes' });
+  expect([privileged.allow, privileged.allowsPrivileged]).toEqual([withVolumes.allow, true]);
+  expect(withVolumes.allowsPrivileged).toBe(false);
   expect(read({}).allowsPrivileged).toBe(false);
 });
 

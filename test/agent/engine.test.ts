@@ -236,6 +236,8 @@ describe('request bodies', () => {
     })),
     logIn: [{ url: '/auth', send: () => engine.logIn(login), expected: login }],
     createExec: [{ url: '/containers/c/exec', send: () => engine.createExec('c', body) }],
+    createVolume: [{ url: '/volumes/create', send: () => engine.createVolume(body) }],
+    createContainer: [{ url: '/containers/create?name=c', send: () => engine.createContainer('c', body) }],
     attach: [
       { url: '/exec/e/start', send: () => engine.attach('e', true), expected: { Detach: false, Tty: true } },
     ],
@@ -256,12 +258,19 @@ describe('request bodies', () => {
   );
 
   test('no other engine call has a body', async () => {
-    const others = Object.entries(engine).filter(([name]) => !(name in cases));
+    const sendArchives = ['importEmptyImage', 'writeArchive'];
+    const others = Object.entries(engine).filter(
+      ([name]) => !(name in cases) && !sendArchives.includes(name),
+    );
     for (const [name, method] of others) {
       const { signal } = new AbortController();
-      const args = { swarmEvents: [signal], pastEvents: [new Date(), signal], logs: ['c', {}, signal] }[
-        name
-      ] ?? ['x', 'y'];
+      const args = {
+        swarmEvents: [signal],
+        pastEvents: [new Date(), signal],
+        logs: ['c', {}, signal],
+        volumeUsage: [signal],
+        readArchive: ['c', '/v', signal],
+      }[name] ?? ['x', 'y'];
       const count = double.requests.length;
       await Reflect.apply(method, engine, args).catch(() => undefined);
       expect(double.requests.length, name).toBeGreaterThan(count);

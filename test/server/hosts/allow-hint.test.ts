@@ -8,6 +8,7 @@ import {
   buildAllowValue,
   describeUnmetNeeds,
 } from '../../../server/hosts/agents/allow-hint.ts';
+import { assertAllowsVolumes } from '../../../server/hosts/agents/volume-access.ts';
 import { allowPresets } from '../../../shared/allow-presets.ts';
 
 const allowedBy = (value: string): string[] => {
@@ -70,6 +71,22 @@ test.each([
 ])('an older agent that allows %s is updated with %s', (allow, command) => {
   const hint = buildAllowHint([createHost('a', allow, [])], [capabilities.hostAccessExemptions]);
   expect(hint.split(': ').at(-1)).toBe(command);
+});
+
+test('copying volumes needs the group on each host, and only an update where host access is allowed', () => {
+  const older = {
+    name: 'a',
+    report: { allow: ['UpdateAgent', 'services:privileged'], capabilities: [] },
+  } as never;
+  const allowing = [createHost('c', 'default,volumes'), createHost('d', 'default,services:privileged')];
+  expect(() => assertAllowsVolumes(allowing)).not.toThrow();
+  expect(() => assertAllowsVolumes([older, createHost('b', 'default,services'), ...allowing])).toThrow(
+    expect.objectContaining({
+      code: 'NOT_ALLOWED',
+      message: 'the agent of a is too old for this, and the agent of b does not allow volumes',
+      hint: 'update the agents: skep host update a\nrun this command and paste its line on b: skep host add --hosts 1 --allow volumes',
+    }),
+  );
 });
 
 test('a restricted agent does not gain permissions by an update', () => {
