@@ -181,6 +181,16 @@ const containerEventSchema = z.object({
 });
 export type ContainerEvent = z.infer<typeof containerEventSchema>;
 
+/**
+ * The state of the join that the host's install line makes. `none`: the line changed only the agent. `failed` can
+ * still become `joined`. `message` is the cause, and may be empty.
+ */
+const joinStatusSchema = z.object({
+  state: z.enum(['waiting', 'joined', 'failed', 'none']),
+  message: stringSchema,
+});
+export type JoinStatus = z.infer<typeof joinStatusSchema>;
+
 const emptySchema = z.object({});
 
 /**
@@ -216,8 +226,11 @@ export const agentRequests = {
       recall: z.boolean(),
     }),
   },
-  /** Subscribes to commands and heads. Commands without a result are sent first, with their original ids. */
-  listen: { input: emptySchema, answer: emptySchema },
+  /**
+   * Subscribes to commands and heads. Commands without a result are sent first, with their original ids. `join` is
+   * set if the host's install line joins hosts, and the server then sends each change of it.
+   */
+  listen: { input: emptySchema, answer: z.object({ join: z.optional(joinStatusSchema) }) },
   report: { input: reportSchema, answer: emptySchema },
   /** The response sets when to send the next usage report. */
   usage: { input: usageSchema, answer: z.object({ nextInMs: z.number().check(z.positive()) }) },
@@ -333,6 +346,7 @@ export const serverMessageSchema = z.union([
   z.object({ id: z.number(), answer: z.unknown() }),
   z.object({ command: commandEnvelopeSchema }),
   z.object({ head: headNoticeSchema }),
+  z.object({ join: joinStatusSchema }),
   /**
    * Opens a channel. Its body is validated separately, like that of a command. `window` is the agent's send
    * window.

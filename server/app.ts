@@ -1,4 +1,5 @@
 // The composition root: starts the subsystems in dependency order, and stops them.
+
 import type { Clock } from '../shared/clock.ts';
 import { createClockFromSpec } from '../shared/fast-clock.ts';
 import { openAccess } from './access/open.ts';
@@ -14,6 +15,7 @@ import { startHeartbeat } from './features/notifications/heartbeat.ts';
 import { openFeatures } from './features/open.ts';
 import { bootstrapAdmin, type FirstStart } from './first-start.ts';
 import { createAgentInstall } from './hosts/agents/install.ts';
+import { toLineTrust } from './hosts/agents/line-trust.ts';
 import type { Operations } from './operations/operations.ts';
 import { startOperationRetention } from './operations/retention.ts';
 import { storeActiveServer } from './platform/database/metadata.ts';
@@ -92,7 +94,7 @@ export const createApp = async ({
   const inventory = await wireInventory({ storage, auditLog, clock, log });
   const { hosts, witnesses, dataPathFaults } = inventory;
   const archive = await wireAuditArchive({ config, storage, audit, witnesses, clock, log });
-  const agents = wireAgents({ storage, audit, hosts, telemetry, clock, log });
+  const agents = await wireAgents({ storage, audit, hosts, principals, telemetry, clock, log });
   const { agentConnections, commands, channels, rejectedAgents } = agents;
   const swarm = await openSwarm({
     config,
@@ -112,6 +114,7 @@ export const createApp = async ({
     clock,
     log,
   });
+  const getLineTrust = () => toLineTrust(config.behindProxy ? null : tls.certificate());
   const features = await openFeatures({
     config,
     wasRestored: isRestored,
@@ -130,6 +133,8 @@ export const createApp = async ({
     apiKeys: access.apiKeys,
     identity,
     hashKeys,
+    joinLines: agents.joinLines,
+    getLineTrust,
     rejectedAgents,
     dataPathFaults,
     serverVersion: version,

@@ -38,6 +38,7 @@ const slices = [
   'features/child-operations',
   'features/move',
   'features/retirement',
+  'features/auto-join',
   'features/fleet',
   'features/git',
   'features/rebalance',

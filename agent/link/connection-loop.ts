@@ -4,6 +4,7 @@ import {
   formatAgentProof,
   type HandshakeContext,
   type HeadNotice,
+  type JoinStatus,
   type SignedHead,
   type Welcome,
 } from '../../protocol/messages.ts';
@@ -27,7 +28,7 @@ export type Sender = Pick<Connection, 'send'>;
 export type CommandEnvelope = Extract<ServerPush, { command: unknown }>['command'];
 
 /** A server message that opens a channel or belongs to one. */
-export type ChannelPush = Exclude<ServerPush, { command: unknown } | { head: unknown }>;
+export type ChannelPush = Exclude<ServerPush, { command: unknown } | { head: unknown } | { join: unknown }>;
 
 /** What the agent reports about its host when it enrols or attaches. */
 export interface HostDescription {
@@ -119,13 +120,22 @@ export async function maintainConnection({
       await connection.ask('recall', { commands: listJournaled().slice(-maxRecalledCommands) });
     }
     await onAttached(connection);
+    // A pushed status can be handled before the response that it follows.
+    let pushedJoin: JoinStatus | undefined;
+    let isListening = false;
+    const recordConnected = (join: JoinStatus | undefined): void =>
+      recordStatus(url, { state: engineId === null ? 'no-engine' : 'connected', join });
     const closed = connection.listen((message, size) => {
       if ('command' in message) onCommand(message.command);
       else if ('head' in message) onHead(message.head);
-      else onChannel(message, size);
+      else if ('join' in message) {
+        pushedJoin = message.join;
+        if (isListening) recordConnected(pushedJoin);
+      } else onChannel(message, size);
     });
-    await connection.ask('listen', {});
-    recordStatus(url, { state: engineId === null ? 'no-engine' : 'connected' });
+    const { join } = await connection.ask('listen', {});
+    isListening = true;
+    recordConnected(pushedJoin ?? join);
     return await closed;
   };
 

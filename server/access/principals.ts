@@ -1,4 +1,5 @@
-// A principal is an API key, a signed-in user or a git source. Code that checks permissions need not know which.
+// A principal is an API key, a signed-in user, a git source or an install line. Code that checks permissions need not
+// know which.
 import { coversPlace, type Place, type StackScope } from '../../shared/grants.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import type { Actor } from '../audit/actor.ts';
@@ -16,7 +17,7 @@ import {
 import { formatPermissionHint, type HintRecipient } from './permission-hint.ts';
 
 export type Principal = {
-  kind: 'API_KEY' | 'PERSON' | 'GIT_SOURCE';
+  kind: 'API_KEY' | 'PERSON' | 'GIT_SOURCE' | 'INSTALL_LINE';
   id: string;
   name: string;
   grants: Grants;
@@ -60,12 +61,24 @@ export type Principals = PrincipalStore & {
   getOwnerHint(): string;
   /** Sets the lookup of git sources, whose slice is created after this one. */
   setGitSources(find: (id: string) => Principal | null): void;
+  /** The same for install lines. */
+  setInstallLines(find: (id: string) => Principal | null): void;
 };
 
 /** The prefix of user ids. No key id has this form. */
 export const userIdPrefix = 'person_';
 
 export const gitSourceIdPrefix = 'source_';
+
+export const installLineIdPrefix = 'line_';
+
+/** These principals have no credential, so no request can act as one. */
+const createInternalStore = (find: (id: string) => Principal | null): PrincipalStore => ({
+  find,
+  use: () => null,
+  isValid: (id) => find(id) !== null,
+  onEnd: () => () => undefined,
+});
 
 export const toActor = ({ kind, id, name }: Principal): Actor => ({ kind, id, name });
 
@@ -86,16 +99,11 @@ export const createPrincipals = ({
   hasOwner: () => boolean;
   dataDir: string;
 }): Principals => {
-  let findGitSource = (_id: string): Principal | null => null;
-  // A git source has no credential, so no request can act as one.
-  const gitSources: PrincipalStore = {
-    find: (id) => findGitSource(id),
-    use: () => null,
-    isValid: (id) => findGitSource(id) !== null,
-    onEnd: () => () => undefined,
-  };
+  let gitSources = createInternalStore(() => null);
+  let installLines = createInternalStore(() => null);
   const getStore = (id: string): PrincipalStore => {
     if (id.startsWith(gitSourceIdPrefix)) return gitSources;
+    if (id.startsWith(installLineIdPrefix)) return installLines;
     return id.startsWith(userIdPrefix) ? users : apiKeys;
   };
   const findPrincipal = ({ kind, id }: Actor): Principal | null => {
@@ -144,6 +152,7 @@ export const createPrincipals = ({
     getPermissionHint: (actor, permissions, place) => {
       const principal = findValidPrincipal(actor);
       if (!principal) return 'your access has ended; sign in again, or use another key';
+      if (principal.kind === 'INSTALL_LINE') return 'create a new install line: skep host add --join';
       if (principal.kind === 'GIT_SOURCE')
         return `ask someone who has ${permissions.join(', ')} to follow the stack again`;
       return formatPermissionHint(
@@ -154,7 +163,10 @@ export const createPrincipals = ({
       );
     },
     setGitSources: (find) => {
-      findGitSource = find;
+      gitSources = createInternalStore(find);
+    },
+    setInstallLines: (find) => {
+      installLines = createInternalStore(find);
     },
     getOwnerHint: () =>
       `${hasOwner() ? 'ask an owner' : 'there is no owner yet'}. To sign in as one, run on the server: ${signInCommand}`,

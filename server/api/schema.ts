@@ -20,6 +20,7 @@ import '../features/stacks/schema.ts';
 import '../features/versions/schema.ts';
 import '../features/logs/schema.ts';
 import '../features/child-operations/schema.ts';
+import '../features/auto-join/schema.ts';
 import '../features/fleet/schema.ts';
 import '../features/git/schema.ts';
 import '../features/maintenance/schema.ts';

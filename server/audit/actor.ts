@@ -3,8 +3,17 @@
 /**
  * PERSON: a signed-in user. ANONYMOUS: a caller without a valid key. AGENT: a host's agent. SYSTEM: the
  * server itself. EXTERNAL: a change made outside Skep. GIT_SOURCE: the sync of a stack that follows git.
+ * INSTALL_LINE: an install line that joins or removes one of its hosts.
  */
-type ActorKind = 'API_KEY' | 'PERSON' | 'AGENT' | 'SYSTEM' | 'EXTERNAL' | 'ANONYMOUS' | 'GIT_SOURCE';
+type ActorKind =
+  | 'API_KEY'
+  | 'PERSON'
+  | 'AGENT'
+  | 'SYSTEM'
+  | 'EXTERNAL'
+  | 'ANONYMOUS'
+  | 'GIT_SOURCE'
+  | 'INSTALL_LINE';
 export type Actor = { kind: ActorKind; id: string; name: string };
 
 /** The server acting on its own, for example at its first start. */

@@ -5,8 +5,10 @@ import type { ApiKeys } from '../access/api-keys.ts';
 import type { Principals } from '../access/principals.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import type { Channels } from '../hosts/agents/channels.ts';
+import type { LineTrust } from '../hosts/agents/line-trust.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
+import type { JoinLines } from '../hosts/join-lines.ts';
 import type { DataPathFaults } from '../hosts/preflight/data-path-faults.ts';
 import type { Authorize } from '../operations/action.ts';
 import type { Operations } from '../operations/operations.ts';
@@ -60,6 +62,8 @@ export const openFeatures = async ({
   identity,
   hashKeys,
   wasRestored,
+  joinLines,
+  getLineTrust,
   rejectedAgents,
   dataPathFaults,
   consoleUrl,
@@ -95,6 +99,8 @@ export const openFeatures = async ({
     serverVersion: string;
     /** The script of `skep-server`. */
     program: string;
+    joinLines: JoinLines;
+    getLineTrust: () => LineTrust;
     rejectedAgents: RejectedAgents;
     dataPathFaults: DataPathFaults;
     /** Without a trailing slash. */
@@ -260,6 +266,8 @@ export const openFeatures = async ({
     backups,
     backupHistory,
     consoleUrl,
+    joinLines,
+    getLineTrust,
     whatIf: createWhatIf(swarm),
     hooks: createMaintenanceHooks({
       addresses: config.maintenanceHooks,

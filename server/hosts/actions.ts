@@ -1,24 +1,21 @@
-// The actions on hosts themselves: enrol, rename, revoke, release and forget.
+// The actions on hosts themselves: rename, revoke, release and forget.
 
 import * as z from 'zod';
 import type { Requester } from '../audit/actor.ts';
 import { defineAction, type ValidationResult } from '../operations/action.ts';
-import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
 import { optional } from '../operations/input.ts';
 import { defineMutation, type Mutation } from '../operations/mutation.ts';
 import type { Operation } from '../operations/operation.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import { remedies } from '../platform/remedies.ts';
 import type { AgentConnections } from './agents/agent-connections.ts';
-import { allowSchema } from './agents/allow-input.ts';
 import type { HostDeps } from './deps.ts';
-import { type Enrolments, enrolmentMinutes, newEnrolmentId } from './enrolments.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from './host.ts';
 import { toHostReference } from './host-reference.ts';
 import type { Hosts } from './registry.ts';
 import { listRevokedHostWarnings, type RevocationWarningDeps } from './revocation-warnings.ts';
 
-const hostNameSchema = z.string().trim().min(1).max(100);
+export const hostNameSchema = z.string().trim().min(1).max(100);
 
 /** Returns the clusters that a requester may see. Null means all of them, plus hosts without a cluster. */
 export type GetClusterScope = (requester: Requester) => readonly string[] | null;
@@ -69,50 +66,6 @@ export const findHostsOfOneCluster = (
     );
   return { found, clusterId };
 };
-
-export const createEnrolmentMutation = defineMutation(
-  'createEnrolment',
-  'host:enrol',
-  z.object({
-    name: optional(hostNameSchema),
-    hosts: optional(z.int().min(1).max(1_000), 1),
-    minutes: optional(
-      z
-        .int()
-        .min(1)
-        .max(7 * 24 * 60),
-      enrolmentMinutes,
-    ),
-    allow: optional(allowSchema, []),
-  }),
-);
-
-export const createEnrolmentAction = (enrolments: Enrolments) =>
-  defineAction({
-    ...createEnrolmentMutation,
-    affectsTasks: false,
-    writesServerData: true,
-    resolve: async (input) => {
-      const id = newEnrolmentId();
-      const targets = [{ kind: 'ENROLMENT', id, name: input.name ?? id }];
-      return { clusterId: null, plan: { id, ...input }, targets };
-    },
-    // The plan of an operation that an earlier version accepted has neither `hosts` nor `minutes`.
-    execute: (run, { id, name: hostNameSchema, hosts = 1, minutes = enrolmentMinutes, allow }) =>
-      runSingleTarget(run, async () => {
-        // An enrolment that was already created expires on its own.
-        assertCallerPresent(run, 'enrolment secret');
-        const createdById = run.operation.actor.id;
-        const { secret } = await enrolments.create({
-          id,
-          hostName: hostNameSchema,
-          hosts,
-          minutes,
-          createdById,
-        });
-        return { id, secret, allow };
-      }),
-  });
 
 type HostActionDeps = { hosts: Hosts; scopeOf: GetClusterScope };
 

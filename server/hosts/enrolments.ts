@@ -9,7 +9,9 @@ import { failpoint } from '../platform/failpoints.ts';
 import { Failure, remedy } from '../platform/failure.ts';
 import { nextStep } from '../platform/next-step.ts';
 import type { ServerIdentity } from './agents/server-identity.ts';
+import { createAutoJoin } from './auto-join.ts';
 import type { Host } from './host.ts';
+import { type JoinLineSettings, type JoinLines, parseJoinSettings } from './join-lines.ts';
 import type { Hosts } from './registry.ts';
 
 /**
@@ -60,11 +62,13 @@ export const createEnrolments = ({
   events,
   audit,
   hosts,
+  joinLines,
   identity,
   attempts,
   clock,
 }: AuditDeps & {
   hosts: Hosts;
+  joinLines: JoinLines;
   identity: ServerIdentity;
   /** Counts wrong secrets by source address. */
   attempts: FailedAttemptLimiter;
@@ -130,6 +134,7 @@ export const createEnrolments = ({
       hosts: hostsLeft,
       minutes,
       createdById,
+      join = null,
     }: {
       id: string;
       hostName: string | null;
@@ -137,12 +142,17 @@ export const createEnrolments = ({
       hosts: number;
       minutes: number;
       createdById: string;
+      join?: JoinLineSettings | null;
     }): Promise<{ secret: string; expiresAt: Date }> => {
       const secret = randomBytes(32).toString('base64url');
       const now = clock.now();
       const expiresAt = new Date(now.getTime() + minutes * 60_000);
       const data = { id, hostName, hash: sha256(secret), createdAt: now, createdById, expiresAt, hostsLeft };
-      await events.transact(async (tx) => void (await tx.enrolment.create({ data })));
+      const joinJson = join && JSON.stringify(join);
+      await events.transact(
+        async (tx) => tx.enrolment.create({ data: { ...data, joinJson } }),
+        joinLines.cache,
+      );
       return { secret: `skep_enr_${id}.${secret}.${identity.pin}`, expiresAt };
     },
     /** Lists the newest 1,000 that match. */
@@ -198,14 +208,19 @@ export const createEnrolments = ({
       return open.find(({ id }) => id === enrolmentId || deriveHostId(id, publicKey) === hostId)?.id ?? null;
     },
     /** @returns false if it was already revoked. */
-    revoke: (id: string, revokedAt: Date): Promise<boolean> =>
-      events.transact(async (tx) => {
-        const { count } = await tx.enrolment.updateMany({
-          where: { id, revokedAt: null },
-          data: { revokedAt },
-        });
-        return count === 1;
-      }),
+    revoke: async (id: string, revokedAt: Date): Promise<boolean> => {
+      const revoked = await events.transact(
+        async (tx) => {
+          const { count } = await tx.enrolment.updateMany({
+            where: { id, revokedAt: null },
+            data: { revokedAt },
+          });
+          return count === 1 ? tx.enrolment.findUnique({ where: { id } }) : null;
+        },
+        (row) => row && joinLines.cache(row),
+      );
+      return revoked !== null;
+    },
     /**
      * @throws Failure NOT_FOUND if the secret is unknown, revoked, used or expired; only a correct one learns which;
      * ENGINE_CLAIMED; KEY_KNOWN; RATE_LIMITED.
@@ -247,6 +262,7 @@ export const createEnrolments = ({
           });
           if (spent.count !== 1) return null;
           const enrolment = await tx.enrolment.findUniqueOrThrow({ where: { id } });
+          const join = parseJoinSettings(enrolment);
           const host: Host = {
             id: deriveHostId(id, publicKey),
             name: findFreeName(enrolment.hostName ?? hostname),
@@ -263,7 +279,8 @@ export const createEnrolments = ({
             memberships: [],
             replaces: [],
             retiredAt: null,
-            isEphemeral: false,
+            isEphemeral: join?.ephemeralMinutes != null,
+            ...(join && { autoJoin: createAutoJoin(now) }),
             renames: [],
           };
           const isSpent = enrolment.hostsLeft <= 0;

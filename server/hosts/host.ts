@@ -1,6 +1,8 @@
 // The host model.
+
 import type { HostAddress, HostReport } from '../../protocol/report.ts';
 import { Failure } from '../platform/failure.ts';
+import type { NextStep } from '../platform/next-step.ts';
 
 /** The size limit for a report as JSON. A host with a hundred addresses needs 10,000 characters. */
 const maxReportCharacters = 262_144;
@@ -59,6 +61,27 @@ export type HostRename = { field: 'HOSTNAME' | 'ADDRESS'; old: string; new: stri
 /** A machine's hostname and main address. Null means unknown. */
 export type MachineNames = { hostname: string | null; address: HostAddress | null };
 
+/** The join that an install line makes for one of its hosts. */
+export type AutoJoin = {
+  /**
+   * HELD: the node has joined, but stays drained. SKIPPED: the line changed only the agent. FAILED: Skep has stopped
+   * trying.
+   */
+  state: 'WAITING' | 'HELD' | 'JOINED' | 'SKIPPED' | 'FAILED';
+  /** When the join was requested, in ISO 8601. */
+  since: string;
+  /** How many attempts have failed. */
+  failures: number;
+  /** Why it has this state. `code` is that of a failure, if there was one. */
+  cause?: { code: string; message: string; next?: NextStep | undefined } | undefined;
+  /** The last operation that sent the join token to the host. */
+  operationId?: string | undefined;
+  /** The node that appeared in this join. */
+  nodeId?: string | undefined;
+  isReturning?: boolean | undefined;
+  isDrained?: boolean | undefined;
+};
+
 export type Host = {
   id: string;
   /** A unique name that an operator can change. It defaults to the hostname. */
@@ -84,6 +107,8 @@ export type Host = {
   retiredAt: Date | null;
   /** Whether its install line removes it when it vanishes. */
   isEphemeral: boolean;
+  /** Set if its install line joins hosts. */
+  autoJoin?: AutoJoin | undefined;
   /** Newest first. */
   renames: readonly HostRename[];
   /** What the next report is compared with. It is set only while `report` does not tell (renames.ts). */

@@ -42,11 +42,12 @@ const engineClaimedHint = (owner: Host): string => {
 };
 
 const fromRow = (
-  { reportJson, quarantineJson, membershipId, clusterId, renamesJson, ...row }: Row,
+  { reportJson, quarantineJson, membershipId, clusterId, renamesJson, autoJoinJson, ...row }: Row,
   history: HostHistory,
 ): Host => ({
   ...row,
   ...history,
+  ...(autoJoinJson !== null && { autoJoin: JSON.parse(autoJoinJson) }),
   ...(renamesJson === null
     ? { renames: [] }
     : (JSON.parse(renamesJson) as Pick<Host, 'renames' | 'lastKnownNames'>)),
@@ -71,6 +72,7 @@ const toColumns = ({
   replaces: ____,
   renames,
   lastKnownNames,
+  autoJoin,
   ...rest
 }: Host): Omit<Row, 'id'> => ({
   ...rest,
@@ -78,6 +80,7 @@ const toColumns = ({
   membershipId: membership?.nodeId ?? null,
   clusterId: membership?.clusterId ?? null,
   quarantineJson: quarantine && JSON.stringify(quarantine),
+  autoJoinJson: autoJoin ? JSON.stringify(autoJoin) : null,
   renamesJson: renames.length > 0 || lastKnownNames ? JSON.stringify({ renames, lastKnownNames }) : null,
 });
 

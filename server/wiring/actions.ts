@@ -16,6 +16,7 @@ import {
 import type { ApiKeys } from '../access/api-keys.ts';
 import { revokeSessionAction } from '../access/revoke-session.ts';
 import type { AuditSealer } from '../audit/sealer.ts';
+import { type CreateEnrolmentDeps, createEnrolmentAction } from '../features/auto-join/create-enrolment.ts';
 import { applyFleetAction } from '../features/fleet/apply.ts';
 import type { ApplyFleetDeps } from '../features/fleet/execute-step.ts';
 import { forgetFleetAction } from '../features/fleet/forget.ts';
@@ -78,14 +79,9 @@ import {
   updateWebhookAction,
 } from '../features/webhooks/actions.ts';
 import { redeliverAction, testWebhookAction } from '../features/webhooks/send-actions.ts';
-import {
-  createEnrolmentAction,
-  forgetHostAction,
-  releaseHostAction,
-  renameHostAction,
-  revokeHostAction,
-} from '../hosts/actions.ts';
+import { forgetHostAction, releaseHostAction, renameHostAction, revokeHostAction } from '../hosts/actions.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';
+import type { JoinLines } from '../hosts/join-lines.ts';
 import type { MemberLinkDeps } from '../hosts/preflight/member-links.ts';
 import { preflightAction } from '../hosts/preflight/preflight.ts';
 import type { PublishedPortDeps } from '../hosts/preflight/published-port-findings.ts';
@@ -146,6 +142,7 @@ import type { SwarmState } from '../swarm/services/state.ts';
 import { updateServiceAction } from '../swarm/services/update.ts';
 
 export type ActionDeps = AccountDeps &
+  CreateEnrolmentDeps &
   MemberLinkDeps &
   PublishedPortDeps &
   MembershipDeps &
@@ -164,6 +161,7 @@ export type ActionDeps = AccountDeps &
     sealHistory: AuditSealer;
     apiKeys: ApiKeys;
     enrolments: Enrolments;
+    joinLines: JoinLines;
     agentProgram: UpdateAgentsDeps['agentProgram'];
     discover: ClusterDiscovery;
     find: FindNodes;
@@ -181,7 +179,7 @@ export type ActionDeps = AccountDeps &
   };
 
 export const createActions = (deps: ActionDeps): AnyAction[] => {
-  const { operations, apiKeys, principals, enrolments, clock } = deps;
+  const { operations, apiKeys, principals, clock } = deps;
   return [
     cancelOperationAction(operations, principals),
     sealAuditAction(deps.sealHistory),
@@ -194,7 +192,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     updateAccountAction(deps),
     withOpenEnrolmentsWarning(deps, deleteAccountAction(deps)),
     setPasswordAction(deps),
-    createEnrolmentAction(enrolments),
+    createEnrolmentAction(deps),
     revokeEnrolmentAction(deps),
     renameHostAction(deps),
     revokeHostAction(deps),

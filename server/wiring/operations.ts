@@ -87,6 +87,8 @@ export const wireOperations = ({
     channels: agents.channels,
     agentConnections: agents.agentConnections,
     enrolments: agents.enrolments,
+    joinLines: features.joinLines,
+    getLineTrust: features.getLineTrust,
     probePorts: agents.probePorts,
     dataPathFaults,
     agentProgram: getAgentProgram,

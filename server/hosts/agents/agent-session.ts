@@ -1,7 +1,9 @@
 // The session between the server and one agent, independent of the wire format: proofs, enrolment and request
 // handling.
+
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
 import type { WebSocket } from 'ws';
 import type { ChannelMessage } from '../../../protocol/channel.ts';
 import {
@@ -25,6 +27,7 @@ import { anonymousActor, type Denials } from '../../audit/denials.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
+import { toJoinStatus } from '../auto-join.ts';
 import type { Enrolments } from '../enrolments.ts';
 import { assertReportSize } from '../host.ts';
 import type { Hosts } from '../registry.ts';
@@ -142,6 +145,12 @@ export const createAgentSessionFactory = ({
   const logAttached = createConnectionLog(log, 'agent attached', 'agents attached');
   const logDisconnected = createConnectionLog(log, 'agent gone', 'agents gone');
 
+  hosts.onChange((host, before) => {
+    const join = toJoinStatus(host);
+    if (join && !isDeepStrictEqual(join, before && toJoinStatus(before)))
+      void agentConnections.get(host.id)?.send?.(JSON.stringify({ join }));
+  });
+
   const handleDisconnect = async (connection: AgentConnection, hasTimedOut = false): Promise<void> => {
     if (!agentConnections.remove(connection)) return;
     if (hasTimedOut) onTimeout(connection.hostId);
@@ -226,7 +235,11 @@ export const createAgentSessionFactory = ({
           const hostname = hosts.find(opening?.host ?? '')?.name ?? '';
           return trackRejection('attachAgent', { hostname, engineId: input.engineId }, () => attach(input));
         },
-        listen: async () => ({}),
+        listen: async () => {
+          const host = hosts.find(requireAttached().hostId);
+          const join = host && toJoinStatus(host);
+          return join ? { join } : {};
+        },
         report: async (input) => {
           const { hostId } = requireAttached();
           assertReportSize(input);

@@ -1,5 +1,6 @@
 // Serves the downloads of the install line: the install script, the agent, and Node for hosts that lack
 // it.
+
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
@@ -8,6 +9,7 @@ import { computePin } from '../../../shared/certificate-pin.ts';
 import { createEndpoint, type Endpoint } from '../../platform/endpoint.ts';
 import type { Log } from '../../platform/log.ts';
 import { toAllowVariables } from './allow-input.ts';
+import { toLineTrust } from './line-trust.ts';
 import { computeKeyPin, type ServerIdentity } from './server-identity.ts';
 
 export type AgentInstall = ReturnType<typeof createAgentInstall>;
@@ -142,14 +144,18 @@ export const createAgentInstall = ({
     /**
      * Builds the command to run on a host.
      * @param allow a preset, permissions to add, or both.
+     * @param isLongLived lets the line outlast a certificate from a CA, whose renewal may change the pin.
      */
-    buildCommand: (secret: string, allow: readonly string[]): string => {
+    buildCommand: (secret: string, allow: readonly string[], isLongLived = false): string => {
       const pin = tlsPin();
       const curl = pin === null ? 'curl -fsS' : `curl -fsSk --pinnedpubkey ${pin}`;
+      const url = quoteUrl(installUrl());
+      const isRenewable = isLongLived && pin !== null && toLineTrust(getCertificate()).isFromCa;
+      const download = isRenewable ? `${curl} ${url} || curl -fsS ${url}` : `${curl} ${url}`;
       const variables = [...toAllowVariables(allow), `SKEP_ENROL=${secret}`];
       // sh succeeds on empty input, which it gets from a failed curl, a redirect or an empty response. The script exits
       // before the appended `exit 1`, and `|| true` keeps a shell with `set -e` from skipping the echo.
-      return `(${curl} ${quoteUrl(installUrl())} || true; echo exit 1) | ${variables.join(' ')} sh`;
+      return `(${download} || true; echo exit 1) | ${variables.join(' ')} sh`;
     },
     /** Returns the hex SHA-256 of the agent program that hosts install. */
     getAgentHash: (): string => readAgent().sha256,

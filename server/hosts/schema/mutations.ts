@@ -1,60 +1,13 @@
 // The mutations for hosts and enrolments.
+import { operationMutation } from '../../operations/schema/operation-mutation.ts';
 import {
-  operationMutation,
-  type PayloadFields,
-  payloadMutation,
-} from '../../operations/schema/operation-mutation.ts';
-import {
-  createEnrolmentMutation,
   forgetHostMutation,
   releaseHostMutation,
   renameHostMutation,
   revokeHostMutation,
 } from '../actions.ts';
-import { extraAgentPermissions } from '../agents/allow-input.ts';
 import { revokeEnrolmentMutation } from '../revoke-enrolment.ts';
 import { updateAgentsMutation } from '../update-agents.ts';
-import { EnrolmentRef } from './enrolment.ts';
-
-payloadMutation(createEnrolmentMutation, {
-  description: 'Creates a secret for adding hosts. By default, one host can use it for 15 minutes.',
-  fields: (t) => ({
-    name: t.string({
-      description: 'Name that the host will get. Further hosts get a number after it. Default: the hostname.',
-    }),
-    hosts: t.int({ description: 'How many hosts can use the secret: at most 1000. Default 1.' }),
-    minutes: t.int({ description: 'How long the secret is valid: at most a week. Default 15.' }),
-    allow: t.stringList({
-      description: `What the hosts allow after \`installCommand\`. A preset replaces their setting: full (gives the server root on them), restricted (the default for new hosts) or read-only. These values add to it: ${extraAgentPermissions.join(', ')}.`,
-    }),
-  }),
-  payload: (t: PayloadFields<{ id: string; secret: string; allow: string[] }>) => ({
-    enrolment: t.field({
-      type: EnrolmentRef,
-      nullable: true,
-      resolve: ({ secret }, _, { enrolments }) => secret && enrolments.find(secret.id),
-    }),
-    secret: t.string({
-      nullable: true,
-      description: 'Shown only once. Null if the operation has not succeeded yet, or on a retry.',
-      resolve: ({ secret }) => secret?.secret,
-    }),
-    command: t.string({
-      nullable: true,
-      description:
-        'Run this on the host, in a built checkout. It asks for the secret, which therefore does not appear in process lists or the shell history.',
-      resolve: ({ secret }, _, { agentUrl }) =>
-        secret && `node dist/agent.cjs --server ${agentUrl()} --enrolment-file -`,
-    }),
-    installCommand: t.string({
-      nullable: true,
-      description:
-        'Run this line on each host. It installs or updates the agent and enrols the host. It contains the secret.',
-      resolve: ({ secret }, _, { agentInstall }) =>
-        secret && agentInstall.buildCommand(secret.secret, secret.allow),
-    }),
-  }),
-});
 
 operationMutation(revokeEnrolmentMutation, {
   description:

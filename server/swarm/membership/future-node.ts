@@ -12,7 +12,7 @@ const parseEngineLabel = (text: string): [key: string, value: string] => {
 
 /** The node is Ready and active, and has the host's id. */
 export const predictNode = (
-  { id, name, report }: Host,
+  { id, name, report }: Pick<Host, 'id' | 'name' | 'report'>,
   { role, labels }: { role: NodeRole; labels: readonly Label[] },
 ): NodeObservation => ({
   id,

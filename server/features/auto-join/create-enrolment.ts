@@ -1,0 +1,124 @@
+// The createEnrolment action, which creates an install line. With `join`, the line also joins its hosts.
+import * as z from 'zod';
+import { wholeCluster } from '../../../shared/grants.ts';
+import type { Permission } from '../../../shared/permissions.ts';
+import { isPinLabel } from '../../../shared/service-pins.ts';
+import type { Principals } from '../../access/principals.ts';
+import type { Actor } from '../../audit/actor.ts';
+import { type GetClusterScope, hostNameSchema } from '../../hosts/actions.ts';
+import { allowSchema } from '../../hosts/agents/allow-input.ts';
+import type { LineTrust } from '../../hosts/agents/line-trust.ts';
+import { type Enrolments, enrolmentMinutes, newEnrolmentId } from '../../hosts/enrolments.ts';
+import { defineAction } from '../../operations/action.ts';
+import { assertCallerPresent, runSingleTarget } from '../../operations/action-result.ts';
+import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
+import { checkWritable, findCluster, requireCluster } from '../../swarm/clusters/find.ts';
+import type { Clusters } from '../../swarm/clusters/registry.ts';
+import { labelsInputSchema } from '../../swarm/nodes/labels.ts';
+import { type UnpinnedDataDeps, warnAboutUnpinnedData } from './unpinned-data.ts';
+
+const minutesPerDay = 24 * 60;
+/** A line that joins is made for a group of machines. */
+const defaultJoiningHosts = 100;
+
+const joinSchema = z.object({
+  cluster: z.string().min(1),
+  labels: labelsInputSchema.refine(
+    (labels) => !labels.some(({ key }) => isPinLabel(key)),
+    'must not start with skep.pin., because only a pin sets such labels',
+  ),
+  availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']), 'ACTIVE'),
+  ephemeralMinutes: optional(
+    z
+      .int()
+      .min(1, 'must be at least a minute')
+      .max(30 * minutesPerDay, 'must be at most 30 days'),
+  ),
+});
+type JoinInput = z.infer<typeof joinSchema>;
+
+export const createEnrolmentMutation = defineMutation(
+  'createEnrolment',
+  'host:enrol',
+  z
+    .object({
+      name: optional(hostNameSchema),
+      hosts: optional(z.int().min(1).max(1_000)),
+      minutes: optional(z.int().min(1), enrolmentMinutes),
+      allow: optional(allowSchema, []),
+      join: optional(joinSchema),
+    })
+    .refine(({ minutes, join }) => minutes <= (join ? 366 : 7) * minutesPerDay, {
+      message: 'must be at most a week, or a year for a line that joins its hosts',
+      path: ['minutes'],
+    }),
+);
+
+export type CreateEnrolmentDeps = UnpinnedDataDeps & {
+  enrolments: Enrolments;
+  clusters: Clusters;
+  principals: Principals;
+  scopeOf: GetClusterScope;
+  getLineTrust: () => LineTrust;
+};
+
+/** @throws Failure FORBIDDEN unless the creator could take each of the line's steps by hand. */
+const authorizeSteps = (deps: CreateEnrolmentDeps, actor: Actor, join: JoinInput): void => {
+  const isEphemeral = join.ephemeralMinutes !== null;
+  // A host that is in no cluster is visible only with a grant for all clusters.
+  const steps: [isNeeded: boolean, activity: string, cluster: string | null, ...Permission[]][] = [
+    [true, 'a line that joins hosts', null, 'host:join'],
+    [join.labels.length > 0, 'a line that sets labels', join.cluster, 'node:label'],
+    [join.availability !== 'ACTIVE', 'a line that sets the availability', join.cluster, 'node:availability'],
+    [isEphemeral, 'a line that removes its hosts', join.cluster, 'node:remove', 'host:update'],
+  ];
+  for (const [isNeeded, activity, cluster, ...permissions] of steps) {
+    const place = wholeCluster(cluster);
+    const missing = permissions.filter((name) => !deps.principals.authorize(actor, name, place));
+    if (isNeeded && missing.length > 0) throw needsPermission(deps, actor, place, activity, ...missing);
+  }
+};
+
+export const createEnrolmentAction = (deps: CreateEnrolmentDeps) =>
+  defineAction({
+    ...createEnrolmentMutation,
+    affectsTasks: false,
+    writesServerData: true,
+    resolve: async (input, requester) => {
+      const id = newEnrolmentId();
+      const targets = [{ kind: 'ENROLMENT', id, name: input.name ?? id }];
+      if (input.join) findCluster(deps.clusters, input.join.cluster, deps.scopeOf, requester);
+      return { clusterId: null, plan: { id, ...input }, targets };
+    },
+    validate: async ({ join }, { actor }) => {
+      if (!join) return undefined;
+      authorizeSteps(deps, actor, join);
+      const cluster = requireCluster(deps.clusters, join.cluster);
+      checkWritable(cluster);
+      return { warnings: warnAboutUnpinnedData(deps, cluster, join.labels) };
+    },
+    // The plan of an operation that an earlier version accepted lacks `hosts`, `minutes` and `join`.
+    execute: (run, { id, name, hosts, minutes = enrolmentMinutes, allow, join }) =>
+      runSingleTarget(run, async () => {
+        // An enrolment that was already created expires on its own.
+        assertCallerPresent(run, 'enrolment secret');
+        const { pin, isFromCa } = deps.getLineTrust();
+        const { secret } = await deps.enrolments.create({
+          id,
+          hostName: name,
+          hosts: hosts ?? (join ? defaultJoiningHosts : 1),
+          minutes,
+          createdById: run.operation.actor.id,
+          join: join && {
+            clusterId: join.cluster,
+            labels: join.labels,
+            availability: join.availability,
+            ephemeralMinutes: join.ephemeralMinutes,
+            requiredPin: isFromCa ? null : pin,
+          },
+        });
+        return { id, secret, allow, isLongLived: Boolean(join) };
+      }),
+  });

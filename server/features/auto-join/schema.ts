@@ -1,0 +1,3 @@
+// Install lines that join, in GraphQL.
+import './schema/enrolment-join.ts';
+import './schema/mutations.ts';

@@ -1,0 +1,93 @@
+// The install lines that also join their hosts to a cluster. Each is a principal, and joins in its own name.
+import type { Enrolment as Row } from '../../prisma/generated/client.ts';
+import type { Permission } from '../../shared/permissions.ts';
+import { installLineIdPrefix, type Principal, toActor } from '../access/principals.ts';
+import type { Actor, Requester } from '../audit/actor.ts';
+import type { Database } from '../platform/database/database.ts';
+import { uuidv7 } from '../platform/ids.ts';
+import type { Host, NodeSettings } from './host.ts';
+
+export type JoinLineSettings = {
+  clusterId: string;
+  labels: { key: string; value: string }[];
+  availability: NodeSettings['availability'];
+  /** How long a host may be gone before it is removed. Null if its hosts are not ephemeral. */
+  ephemeralMinutes: number | null;
+  /** The pin of the server's certificate, if the line accepts no other certificate. */
+  requiredPin: string | null;
+};
+
+export type JoinLine = JoinLineSettings &
+  Pick<Row, 'id' | 'hostName' | 'createdAt' | 'expiresAt' | 'revokedAt'>;
+
+type LineRow = Omit<Row, 'hash'>;
+
+export const parseJoinSettings = ({ joinJson }: Pick<Row, 'joinJson'>): JoinLineSettings | null =>
+  joinJson === null ? null : JSON.parse(joinJson);
+
+/** A revoked line joins no more hosts, but still removes its ephemeral ones. */
+const listLinePermissions = ({ revokedAt, ephemeralMinutes }: JoinLine): Permission[] => [
+  ...(revokedAt === null ? (['host:join'] as const) : []),
+  ...(ephemeralMinutes === null
+    ? []
+    : (['node:availability', 'node:remove', 'host:leave', 'host:update'] as const)),
+];
+
+/** Only a grant for all clusters covers a host that is in none. The server, not a host, chooses what a line does. */
+export const toLinePrincipal = (line: JoinLine): Principal => ({
+  kind: 'INSTALL_LINE',
+  id: `${installLineIdPrefix}${line.id}`,
+  name: `line:${line.hostName ?? line.id}`,
+  grants: [{ role: 'viewer', permissions: listLinePermissions(line), clusters: null, stacks: null }],
+  expiresAt: null,
+});
+
+/** Pass it to `operations.perform` to run an action as the line. */
+export const toLineRequester = (line: JoinLine): Requester => ({
+  actor: toActor(toLinePrincipal(line)),
+  requestId: uuidv7(),
+  sourceAddress: null,
+});
+
+export type JoinLines = Awaited<ReturnType<typeof openJoinLines>>;
+
+/** The lines are cached, because permissions are checked synchronously. */
+export const openJoinLines = async (db: Database) => {
+  const lines = new Map<string, JoinLine>();
+  const listeners: (() => void)[] = [];
+
+  const cache = (row: LineRow): void => {
+    const settings = parseJoinSettings(row);
+    if (!settings) return;
+    const { id, hostName, createdAt, expiresAt, revokedAt } = row;
+    lines.set(id, { ...settings, id, hostName, createdAt, expiresAt, revokedAt });
+    for (const listener of listeners) listener();
+  };
+  for (const row of await db.read.enrolment.findMany({ where: { joinJson: { not: null } } })) cache(row);
+
+  return {
+    /** @param id the id of the enrolment. */
+    find: (id: string): JoinLine | null => lines.get(id) ?? null,
+    /** Returns the line that added the host, if that line joins hosts. It may be expired or revoked. */
+    findByHost: ({ enrolmentId }: Pick<Host, 'enrolmentId'>): JoinLine | null =>
+      lines.get(enrolmentId ?? '') ?? null,
+    findByActor: ({ id }: Pick<Actor, 'id'>): JoinLine | null =>
+      (id.startsWith(installLineIdPrefix) && lines.get(id.slice(installLineIdPrefix.length))) || null,
+    list: (): JoinLine[] => [...lines.values()],
+    /** Call it with each enrolment that was created or revoked, once that is committed. */
+    cache,
+    /** Makes the lines of a lost cluster join the one that it was rebuilt into. */
+    moveToCluster: async (from: string, into: string): Promise<void> => {
+      for (const { id, clusterId } of [...lines.values()]) {
+        if (clusterId !== from) continue;
+        const moved = await db.write(async (tx) => {
+          const settings = parseJoinSettings(await tx.enrolment.findUniqueOrThrow({ where: { id } }));
+          const joinJson = JSON.stringify({ ...settings, clusterId: into });
+          return tx.enrolment.update({ where: { id }, data: { joinJson } });
+        });
+        cache({ ...moved, revokedAt: moved.revokedAt ?? lines.get(id)?.revokedAt ?? null });
+      }
+    },
+    onChange: (listener: () => void): void => void listeners.push(listener),
+  };
+};
