@@ -106,7 +106,8 @@ export const createDenials = ({
     events.transact(async (tx, emit) => {
       await audit.append(tx, emit, {
         ...denial,
-        failure: toFailureInfo(denial.failure),
+        // A cluster's auditors can read its records, and the hint can list the caller's grants for other clusters.
+        failure: { ...toFailureInfo(denial.failure), ...(denial.clusterId && { hint: null }) },
         phase: 'DENIED',
         input,
       });

@@ -127,6 +127,17 @@ it('finds a denied or refused drain by its node, also of a caller that cannot se
   );
 });
 
+it('does not show the grants of a denied caller to the auditors of a cluster', async () => {
+  const grants = [{ role: 'VIEWER' }, { role: 'OPERATOR', stacks: ['payroll'] }];
+  const denied = createPerform(system.server.url, await createKey({ name: 'accountant', grants }));
+  expect((await denied.error('promoteNodes', { cluster, nodes: [worker] })).code).toBe('FORBIDDEN');
+  const auditor = system.as(await createKey({ name: 'auditor', role: 'VIEWER', clusters: [cluster] }));
+  const { auditLog } = await auditor(
+    '{ auditLog(filter: { action: "promoteNodes" }) { edges { node { failure { code hint } } } } }',
+  );
+  expect(auditLog.edges).toEqual([{ node: { failure: { code: 'FORBIDDEN', hint: null } } }]);
+});
+
 it('filters by an outcome in any letter case, and refuses an unknown one', async () => {
   expect(await readSummaries(system.graphql, { outcome: 'succeeded', action: 'joinHosts' })).toMatchObject([
     { summary: `joined ${worker} to the swarm as a worker` },
