@@ -40,6 +40,7 @@ import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceChanges, addWaitingFlags } from './service-changes.ts';
 import { addServiceMove } from './service-move.ts';
+import { addServicePins } from './service-pins.ts';
 import { addServiceRollback } from './service-rollback.ts';
 import { addServiceTop } from './top.ts';
 
@@ -272,5 +273,6 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
     },
   );
   addServiceMove(runtime, service);
+  addServicePins(runtime, service);
   addServiceTop(runtime, service);
 };

@@ -96,6 +96,8 @@ const legacyTypes: ReadonlySet<string> = new Set([
   'ServiceData',
   'ServiceEdge',
   'ServiceFileReference',
+  'ServicePin',
+  'PinnedHost',
   'ServiceResourceAmounts',
   'ServiceRunStatus',
   'ServiceUpdateStatus',

@@ -44,6 +44,10 @@ export type ServiceImpact = {
   hasTwoWriters?: boolean;
   /** Whether its constraints allow no node other than the affected ones. */
   isTied: boolean;
+  /** The hostnames of the nodes of its pin. It is absent if the service is not pinned. */
+  pinnedTo?: string[];
+  /** Whether it has local data, and a pin could keep each replica with it. */
+  canPin?: boolean;
   /** Whether the change can leave it without any task, although that was not requested. Earlier versions omit it. */
   staysDown?: boolean;
   /** Why replacements cannot run. */

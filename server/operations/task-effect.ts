@@ -1,5 +1,6 @@
 // Turns the predicted effect of an action on tasks into the impact and the warnings of its operation.
 import { maxSubjects } from '../../shared/max-subjects.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { type FindingDetails, formatSubject, type Subject, serviceSubject } from '../platform/finding.ts';
 import { formatNames } from '../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../platform/next-step.ts';
@@ -77,8 +78,20 @@ export const warnAboutEach = <Service extends { name: string }>(
   return [...warnings, { code: warnings[0].code, message, target: null, subjects }];
 };
 
-export const suggestPlacement = ({ name }: Pick<ServiceImpact, 'name'>): NextStep =>
-  nextStep(`Let ${name} run on another node`, null, stepView('SERVICE_EDITOR', name));
+/** Only a running service can be moved for certain, because its host may be gone otherwise. */
+export const suggestPlacement = ({
+  name,
+  pinnedTo,
+  runningBefore,
+}: Pick<ServiceImpact, 'name' | 'pinnedTo'> & { runningBefore?: number }): NextStep => {
+  if (!pinnedTo) return nextStep(`Let ${name} run on another node`, null, stepView('SERVICE_EDITOR', name));
+  return runningBefore && pinnedTo.length === 1
+    ? nextStep(`Move ${name} to another node, together with its data`, sh`skep service move ${name}`)
+    : nextStep(
+        `Copy or restore the data of ${name} on another host, then pin it there`,
+        sh`skep service pin ${name} --host HOST`,
+      );
+};
 
 /** Several guards and warnings report a service that stays down. They describe it alike, so that clients show it once. */
 export const describeStop = (service: ServiceImpact): { title: string; subjects: [Subject] } => {

@@ -129,6 +129,9 @@ import { createServiceAction } from '../swarm/services/create.ts';
 import type { ServicesDeps } from '../swarm/services/deps.ts';
 import { warnAboutJoinData } from '../swarm/services/inventory/join-data-warnings.ts';
 import type { DataTracker } from '../swarm/services/inventory/tracker.ts';
+import { listPinLabelsOfHost } from '../swarm/services/pins/labels.ts';
+import { pinServiceAction } from '../swarm/services/pins/pin.ts';
+import { unpinServiceAction } from '../swarm/services/pins/unpin.ts';
 import {
   removeRegistryCredentialsAction,
   saveRegistryCredentialsAction,
@@ -218,7 +221,14 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     withCopyCheck(deps, withMoveGuard(deps, setNodeAvailabilityAction(deps))),
     withCopyCheck(deps, drainNodesAction(deps)),
     withCopyCheck(deps, updateNodeLabelsAction(deps)),
-    withCopyCheck(deps, joinHostsAction({ ...deps, warnAboutJoinData: warnAboutJoinData.bind(null, deps) })),
+    withCopyCheck(
+      deps,
+      joinHostsAction({
+        ...deps,
+        warnAboutJoinData: warnAboutJoinData.bind(null, deps),
+        listPinLabels: listPinLabelsOfHost.bind(null, deps.pins),
+      }),
+    ),
     leaveSwarmAction(
       {
         ...deps,
@@ -253,6 +263,8 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     acceptDataMoveAction(deps),
     withCopyCheck(deps, moveServiceAction(deps)),
     finishMoveAction(deps),
+    pinServiceAction(deps),
+    unpinServiceAction(deps),
     rotateSecretOrConfigAction(deps, 'SECRET'),
     rotateSecretOrConfigAction(deps, 'CONFIG'),
     withSyncChecks(deps, deployStackAction(deps)),

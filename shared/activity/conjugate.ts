@@ -10,6 +10,7 @@ const irregularVerbs: ReadonlyMap<string, readonly [doing: string, done: string]
   ['find', ['finding', 'found']],
   ['forget', ['forgetting', 'forgot']],
   ['make', ['making', 'made']],
+  ['pin', ['pinning', 'pinned']],
   ['read', ['reading', 'read']],
   ['rebuild', ['rebuilding', 'rebuilt']],
   ['resend', ['resending', 'resent']],
@@ -17,6 +18,7 @@ const irregularVerbs: ReadonlyMap<string, readonly [doing: string, done: string]
   ['shut', ['shutting', 'shut']],
   ['stop', ['stopping', 'stopped']],
   ['undo', ['undoing', 'undid']],
+  ['unpin', ['unpinning', 'unpinned']],
 ]);
 
 export const conjugate = (phrase: string, tense: VerbTense): string =>

@@ -172,6 +172,17 @@ const listMovedVolumes: Describe<string> = (completed, verbosity) => {
       )}`;
 };
 
+/** The labels and the constraint follow from the hosts, so they are left out. */
+const describePin: Describe<Description> = (completed, verbosity) => {
+  const change = completed.changes.find(({ path }) => path.endsWith('.pin'));
+  const [before, after] = [change?.old, change?.new].map((names) =>
+    Array.isArray(names) && names.length > 0 ? listItems(names.map(String), 'name', verbosity) : '',
+  );
+  const text = describeRequest(completed, 'done');
+  if (!after) return { text: before ? `${text} from ${before}` : text, values: '' };
+  return { text: `${text} to ${after}`, values: before && before !== after ? `before: ${before}` : '' };
+};
+
 const mutationRules: Partial<Record<MutationName, ResultRule>> = {
   acceptDataMove: { values: listOldAndNew },
   applyFleet: { values: listFleetSteps },
@@ -192,6 +203,7 @@ const mutationRules: Partial<Record<MutationName, ResultRule>> = {
   }),
   joinHosts: { success: describeJoin },
   moveService: { values: listMovedVolumes },
+  pinService: { success: describePin },
   promoteNodes: byChanges,
   pruneHosts: { success: describePrune },
   rebuildCluster: onSuccess(({ targets }) => {
@@ -214,6 +226,7 @@ const mutationRules: Partial<Record<MutationName, ResultRule>> = {
         ? ''
         : summarizeValues(completed, verbosity),
   },
+  unpinService: { success: describePin },
   updateCluster: withValues,
   updateNodeLabels: byChanges,
   updateNotificationChannel: withValues,

@@ -2,10 +2,11 @@
 // diverge.
 
 import * as z from 'zod';
+import { isPinLabel } from '../../../shared/service-pins.ts';
 import { optional } from '../../operations/input.ts';
 import { clusterNameSchema, joinAddressFields, swarmInitFields } from '../../swarm/clusters/actions/init.ts';
 import { networkOptionsSchema } from '../../swarm/networks/create.ts';
-import { labelKeySchema } from '../../swarm/nodes/labels.ts';
+import { labelKeySchema, pinLabelIssue } from '../../swarm/nodes/labels.ts';
 import { createServiceFields, replicasFitMode, replicasModeIssue } from '../../swarm/services/create.ts';
 import { stackNameSchema, stackSourceFields } from '../stacks/source.ts';
 
@@ -31,9 +32,11 @@ const nodeSchema = z
     match: optional(matchSchema).describe('All enrolled hosts that match these conditions.'),
     role: z.enum(['MANAGER', 'WORKER']),
     availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']), 'ACTIVE'),
-    labels: optional(z.record(labelKeySchema, z.string().max(4_096).nullable())).describe(
-      'Node labels. Null removes a label. Labels you leave out stay.',
-    ),
+    labels: optional(
+      z
+        .record(labelKeySchema, z.string().max(4_096).nullable())
+        .refine((labels) => !Object.keys(labels).some(isPinLabel), pinLabelIssue),
+    ).describe('Node labels. Null removes a label. Labels you leave out stay.'),
     ...joinAddressFields,
   })
   .refine(({ host, match: conditions }) => (host === null) !== (conditions === null), {

@@ -7,6 +7,7 @@ import {
   defaultUpdateConfig,
 } from '../../../shared/service-defaults.ts';
 import type { FileReferenceInput, ServiceOptionsInput } from '../../swarm/services/options.ts';
+import { withoutPinFields } from '../../swarm/services/pins/keep-pin.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
 type Label = { key: string; value: string };
@@ -126,9 +127,10 @@ const resolveNetworkNames = (refs: readonly string[], networks: readonly Network
 /** Pairs each declared field with its actual value, both in the same normalized form. */
 export const compareServiceFields = (
   desired: ServiceOptionsInput,
-  service: Service,
+  deployed: Service,
   networks: readonly Network[],
 ): ComparedField[] => {
+  const service = withoutPinFields(deployed);
   const compareField = <Field extends keyof ServiceOptionsInput>(
     path: Field,
     toPair: (declared: NonNullable<ServiceOptionsInput[Field]>) => [declared: unknown, actual: unknown],

@@ -1,5 +1,6 @@
 // Handles servers whose restart policy keeps Swarm from replacing a task that ends with a drain or a restart.
 
+import { kindLabel } from '../../../shared/kind-settings.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
@@ -14,7 +15,6 @@ import { getServiceLock } from '../../swarm/services/deps.ts';
 import {
   getServiceKind,
   isKnownServer,
-  kindLabel,
   restartsAfterSuccess,
 } from '../../swarm/services/kinds/service-kind.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';

@@ -10,6 +10,7 @@ import type { ApprovalStore } from '../../swarm/approvals/store.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
+import type { PinStore } from '../../swarm/services/pins/store.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
@@ -43,6 +44,7 @@ import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
 import { addMoveFindings } from './detect-moves.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
+import { detectPinProblems, linkToPinProblems } from './detect-pins.ts';
 import { detectUnfinishedRebuilds, refineForRebuilds } from './detect-rebuilds.ts';
 import { addReplacementFindings, isReplacementUnknown } from './detect-replacements.ts';
 import { detectOverdueFetches } from './detect-repositories.ts';
@@ -74,6 +76,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
   approvals: ApprovalStore;
+  pins: PinStore;
   nodeChanges: NodeChangeHistory;
   diagnoseDisk: DiagnoseDisk;
   getServerCertificate: GetServerCertificate;
@@ -125,6 +128,7 @@ export const createFindingCollector = (
   sources.rebuilds.onChange(wake);
   sources.moves.onChange(wake);
   sources.approvals.onChange(wake);
+  sources.pins.onChange(wake);
   const unsubscribe = state.onChange(wake);
 
   const collect = async (now: Date, operations: readonly Operation[]): Promise<Finding[]> => {
@@ -173,6 +177,7 @@ export const createFindingCollector = (
       findings.push(
         ...(await detectDrainedNodes(cluster, operations)),
         ...detectTemporaryChanges(cluster, state.services(cluster.id), operations),
+        ...detectPinProblems(sources, cluster, operations),
         ...risks.detect(cluster),
         ...detectNodeCertificates(cluster, now),
       );
@@ -209,7 +214,7 @@ export const createFindingCollector = (
     const followed = sources.gitSources
       .list()
       .filter(({ clusterId }) => !clusters.find(clusterId)?.dissolvedAt);
-    const refined = (await refineRollbacks(sources, findings)).map((finding) =>
+    const refined = (await refineRollbacks(sources, linkToPinProblems(findings))).map((finding) =>
       refineOutage(sources, finding),
     );
     const withReplacements = addReplacementFindings(sources, refined);

@@ -5,13 +5,13 @@ import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import { matchesAllConstraints, matchesConstraint } from '../../swarm/nodes/constraints.ts';
+import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { formatLocalData, formatMount } from '../../swarm/nodes/impact/local-data.ts';
-import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import { type DataHome, findHomeNode } from '../../swarm/services/inventory/homes.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
+import { formatNodeReferences, planReturn } from './plan-return.ts';
 import type { Finding } from './problem.ts';
 
 /** Replicas that swap nodes during an update leave their data only for a moment. */
@@ -75,7 +75,7 @@ const suggestReplicaReturn = (
   );
 };
 
-/** Ties the service to the nodes with its data: by name if there is one, by a new label if there are several. */
+/** Brings the service back to the nodes with its data, if they are still there. */
 const suggestWayBack = (
   cluster: Cluster,
   service: CachedService,
@@ -96,46 +96,22 @@ const suggestWayBack = (
   if (gone.length > 0)
     return nextStep(`Join ${listNames(gone)} to the swarm again, or restore the data from a backup`);
   const targets = [...new Set(homes.flatMap((home) => findHomeNode(cluster, home) ?? []))];
-  const [only] = targets.length === 1 ? targets : [];
   const perSlot = leftBehind.find(({ mount }) => mount.includes('.Slot'));
-  if (!only && perSlot) return suggestReplicaReturn(cluster, service, perSlot, tasks);
-  const toRefs = (nodes: readonly NodeObservation[]): string =>
-    nodes.map((node) => sh`${toNodeReference(node, cluster.nodes)}`).join(' ');
-  const label = `data.${service.name}`;
-  const constraint = !only
-    ? `node.labels.${label}==true`
-    : toNodeReference(only, cluster.nodes) === only.hostname
-      ? `node.hostname==${only.hostname}`
-      : `node.id==${only.id}`;
-  const conflicting = service.constraints.filter(
-    (other) => other !== constraint && targets.some((node) => !matchesConstraint(other, node)),
-  );
+  if (targets.length !== 1 && perSlot) return suggestReplicaReturn(cluster, service, perSlot, tasks);
   const inactive = targets.filter(({ availability }) => availability !== 'ACTIVE');
-  const isNew = !service.constraints.includes(constraint);
-  const flags = [
-    ...conflicting.map((other) => sh`--constraint-rm ${other}`),
-    ...(isNew ? [sh`--constraint-add ${constraint}`] : []),
-    ...(only ? [] : ['--force']),
-  ];
-  const commands = [
-    ...(inactive.length > 0 ? [`skep node update --availability active ${toRefs(inactive)}`] : []),
-    ...(only ? [] : [`${sh`skep node update --label-add ${`${label}=true`}`} ${toRefs(targets)}`]),
-    `skep service update ${flags.join(' ') || '--force'} ${sh`${service.name}`}`,
-  ];
+  const { commands, mutation } = planReturn(cluster, service, tasks, targets);
+  const activation =
+    inactive.length > 0
+      ? [`skep node update --availability active ${formatNodeReferences(cluster, inactive)}`]
+      : [];
   const down = targets.filter(({ status }) => status.state !== 'READY').map(({ hostname }) => hostname);
-  const constraints = [
-    ...service.constraints.filter((other) => !conflicting.includes(other)),
-    ...(isNew ? [constraint] : []),
-  ];
-  const prerequisite = inactive[0] && down.length === 0 ? stepView('NODE_ACTIVATION', inactive[0].id) : null;
+  const action = inactive[0] ? stepView('NODE_ACTIVATION', inactive[0].id) : mutation;
   return nextStep(
     down.length > 0
       ? `When ${leftBehind.every(isOnNamesake) ? 'the earlier ' : ''}${listNames(down)} is up again, move it back (if you do it now, ${service.name} stops until then)`
       : 'Move it back',
-    commands.join(' && '),
-    commands.length === 1 && down.length === 0
-      ? { name: 'updateService', input: { cluster: cluster.id, service: service.name, constraints } }
-      : prerequisite,
+    [...activation, ...commands].join(' && '),
+    down.length === 0 ? action : null,
   );
 };
 

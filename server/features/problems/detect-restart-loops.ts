@@ -1,5 +1,7 @@
 // Recognizes a slot whose tasks end again and again, however they end, and also while its current task runs.
 // All functions are pure.
+
+import { kindLabel } from '../../../shared/kind-settings.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cause } from '../../swarm/nodes/task-cause.ts';
@@ -7,7 +9,6 @@ import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../swarm
 import {
   getDeclaredKind,
   getRestartDelayMs,
-  kindLabel,
   restartsAfterSuccess,
 } from '../../swarm/services/kinds/service-kind.ts';
 import { hasFailed, isJob } from '../../swarm/services/rollout/rollout-status.ts';

@@ -5,6 +5,7 @@ import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { formatLocalData, formatMount } from '../../swarm/nodes/impact/local-data.ts';
+import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import type { EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
 import { listCurrentPlaces } from '../../swarm/services/inventory/homes.ts';
@@ -55,7 +56,16 @@ const detectForService = (
       since: null,
       cause: `it started on the ${listPlaces(copies)}, which has been outdated since the data was moved${current[0] ? ` to ${current[0].hostname}` : ''}. What it writes now stays on ${first.hostname}`,
       next: canReturn
-        ? suggestPin('Return it to the current data', name, [], cluster.id)
+        ? suggestPin(
+            'Return it to the current data',
+            name,
+            [
+              ...new Set(
+                current.map(({ nodeId: id, hostname }) => toNodeReference({ id, hostname }, cluster.nodes)),
+              ),
+            ],
+            cluster.id,
+          )
         : nextStep(
             `Keep ${name} off ${first.hostname}, also in its stack file`,
             sh`skep service update --constraint-add ${`node.id!=${first.nodeId}`} ${name}`,

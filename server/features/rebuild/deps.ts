@@ -8,6 +8,7 @@ import type { ApprovalStore } from '../../swarm/approvals/store.ts';
 import type { MembershipDeps } from '../../swarm/membership/deps.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
+import type { PinStore } from '../../swarm/services/pins/store.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { GitSources } from '../git/follow/store.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
@@ -26,6 +27,7 @@ export type RebuildDeps = MembershipDeps &
     users: Users;
     registries: Registries;
     approvals: ApprovalStore;
+    pins: PinStore;
     dataTracker: DataTracker;
     declarations: Declarations;
     repositories: RepositoryService;

@@ -14,6 +14,7 @@ import { readContext } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
 import { parseFileValues, type RebuildOptions } from './input.ts';
 import { checkOldTasksEnded, waitForOldNetworksRemoved } from './leftovers.ts';
+import { applyPin } from './pins.ts';
 import { joinRefusals, planRebuild, type RebuildPlan } from './plan.ts';
 import { listServicesToCreate } from './service-steps.ts';
 import { type RebuildStep, type Stage, stages } from './step.ts';
@@ -56,6 +57,7 @@ const executeStep = async (
     const existing = await findExistingChild(operations, run.operation, childKey, { mutation });
     const start = async (): Promise<Operation | undefined> => {
       const step = (await getPlan()).steps.find((candidate) => candidate.key === key);
+      if (step?.pin) await applyPin(deps, run, step.pin);
       return step && startChild(operations, run, { ...step, key: childKey });
     };
     const child = existing ?? (await limit(start));

@@ -1,4 +1,6 @@
 // Finds out what has become of each node of the lost cluster, and which nodes the new cluster will have.
+
+import { withoutPinLabels } from '../../../shared/service-pins.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
@@ -61,7 +63,13 @@ export const listFutureNodes = (
       machines.find((machine) => host !== null && machine.host?.id === host.id)?.node ??
       machines.find((machine) => isLost(machine) && machine.node.hostname === current.hostname)?.node ??
       null;
-    return { ...current, labels: { ...predecessor?.labels, ...current.labels }, host, current, predecessor };
+    return {
+      ...current,
+      labels: withoutPinLabels({ ...predecessor?.labels, ...current.labels }),
+      host,
+      current,
+      predecessor,
+    };
   });
   const joining = machines
     .filter(({ state }) => state === 'MEMBER' || state === 'FREE')
@@ -69,6 +77,7 @@ export const listFutureNodes = (
     .map(
       ({ node, host }): FutureNode => ({
         ...node,
+        labels: withoutPinLabels(node.labels),
         availability: 'ACTIVE',
         status: { ...node.status, state: 'READY' },
         host,

@@ -1,4 +1,6 @@
 // Plans how the remaining hosts move to the new cluster, and get their labels and availability back.
+
+import { withoutPinLabels } from '../../../shared/service-pins.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
@@ -113,7 +115,7 @@ export const planNodes = (context: RebuildContext): PlanPart => {
       );
   }
   for (const { node, name } of machines) {
-    const labels = toLabelList(node.labels).map(({ key, value }) => `${key}=${value}`);
+    const labels = toLabelList(withoutPinLabels(node.labels)).map(({ key, value }) => `${key}=${value}`);
     if (labels.length > 0 && !nodes.some(({ predecessor }) => predecessor?.hostname === node.hostname))
       part.warnings.push(
         notRestored(`no node replaces ${name}, which had the labels ${formatNames(labels)}`),

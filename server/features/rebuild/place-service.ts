@@ -1,24 +1,34 @@
-// Decides on the constraints with which a service starts on the hosts that have its data. All functions are pure.
+// Decides on the pin or the constraints with which a service starts on the hosts that have its data. All functions are pure.
 
 import { sh } from '../../../shared/shell-quote.ts';
+import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { matchesAllConstraints, matchesConstraint, parseConstraint } from '../../swarm/nodes/constraints.ts';
 import { classifyMounts, formatMount, hasLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { isPerSlot } from '../../swarm/services/inventory/find-missed-data.ts';
+import { findMultiHostConflict } from '../../swarm/services/pins/rules.ts';
 import type { LostService } from '../recovery/lost-state.ts';
 import type { RebuildContext } from './context.ts';
 import { type DataPlace, type GetSourceState, getSource } from './data-places.ts';
 import type { FutureNode } from './machines.ts';
 
 /** `abandoned` is the data without which the service starts, at the user's request. */
-export type Placement = { constraints: string[]; added: string[]; removed: string[]; abandoned: string[] };
+export type Placement = {
+  constraints: string[];
+  added: string[];
+  removed: string[];
+  abandoned: string[];
+  pinned: Host[];
+};
 
 type Request = {
   context: RebuildContext;
   service: LostService;
   places: readonly DataPlace[];
   getState: GetSourceState;
+  /** The hosts of its pin in the lost cluster. */
+  pinnedHostIds: readonly string[];
 };
 
 const unique = <Item>(items: readonly Item[]): Item[] => [...new Set(items)];
@@ -41,6 +51,13 @@ const withNewNodeId = ({ newIds }: RebuildContext, text: string): string => {
 
 const isActive = ({ availability, status }: FutureNode): boolean =>
   availability === 'ACTIVE' && status.state === 'READY';
+
+/** Returns null if the service cannot be pinned to these nodes, so that it needs constraints. */
+const toPinnedHosts = ({ spec }: LostService, nodes: readonly FutureNode[]): Host[] | null => {
+  const hosts = nodes.flatMap(({ host }) => host ?? []);
+  const canPin = spec.Mode?.Replicated && hosts.length === nodes.length;
+  return canPin && !findMultiHostConflict(hosts.length, spec) ? hosts : null;
+};
 
 const refuse = ({ name }: LostService, message: string, canStartEmpty = true): Failure =>
   new Failure(
@@ -70,10 +87,17 @@ const placeOnChosenNode = (request: Request, constraints: string[], name: string
   if (missing.length > 0 && !context.options.startEmpty.includes(service.name))
     return refuse(service, `needs the ${formatNames(sources)}, which ${name} lacks`);
   const retained = constraints.filter((text) => matchesConstraint(text, node));
-  const isPinned = context.nodes.every((other) => other === node || !matchesAllConstraints(retained, other));
-  const added = isPinned ? [] : [toConstraint(context, '==', node)];
+  const isTied = context.nodes.every((other) => other === node || !matchesAllConstraints(retained, other));
+  const pinned = isTied && request.pinnedHostIds.length === 0 ? [] : toPinnedHosts(service, [node]);
+  const added = pinned || isTied ? [] : [toConstraint(context, '==', node)];
   const removed = constraints.filter((text) => !retained.includes(text));
-  return { constraints: [...retained, ...added], added, removed, abandoned: describePlaces(missing) };
+  return {
+    constraints: [...retained, ...added],
+    added,
+    removed,
+    abandoned: describePlaces(missing),
+    pinned: pinned ?? [],
+  };
 };
 
 /** Swarm assigns slots to nodes as it likes, so a constraint cannot bring each slot to its own data. */
@@ -117,6 +141,13 @@ export const placeService = (request: Request): Placement | Failure => {
 
   const matching = nodes.filter((node) => matchesAllConstraints(constraints, node));
   const eligible = matching.filter(isActive);
+  const stillPinned = matching.filter(({ host }) => request.pinnedHostIds.includes(host?.id ?? ''));
+  const unchanged = {
+    constraints,
+    added: [],
+    removed: [],
+    pinned: toPinnedHosts(service, stillPinned) ?? [],
+  };
   const isShared = (place: DataPlace): boolean => {
     const witnesses = place.node ? [place.node] : eligible;
     return witnesses.length > 0 && witnesses.every((node) => getState(service, place, node) === 'NOT_LOCAL');
@@ -135,8 +166,7 @@ export const placeService = (request: Request): Placement | Failure => {
       )
     : null;
   // Docker places each run of a scheduled service anew, so it has no node to return to.
-  if (service.isScheduled)
-    return misfit ?? { constraints, added: [], removed: [], abandoned: describePlaces(gone) };
+  if (service.isScheduled) return misfit ?? { ...unchanged, abandoned: describePlaces(gone) };
   if (hasUnlocatedData(request) && !mayStartEmpty)
     return refuse(service, 'has local data, and Skep does not know on which node');
   if (ambiguity && !mayStartEmpty) return refuse(service, ambiguity);
@@ -153,15 +183,19 @@ export const placeService = (request: Request): Placement | Failure => {
   if (misfit) return misfit;
 
   const abandoned = describePlaces(ambiguity ? places : gone);
-  if (homes.length === 0 || isGlobal) return { constraints, added: [], removed: [], abandoned };
+  if (homes.length === 0 || isGlobal) return { ...unchanged, abandoned };
   // Swarm spreads the replicas, so each home gets one if there are no more nodes than replicas.
   const spareCount =
     gone.length > 0 ? Math.max(0, (service.spec.Mode?.Replicated?.Replicas ?? 0) - homes.length) : 0;
   const allowed = [...homes, ...eligible.filter((node) => !homes.includes(node)).slice(0, spareCount)];
   const others = matching.filter((node) => !allowed.includes(node));
+  if (unchanged.pinned.length > 0 && allowed.every((node) => stillPinned.includes(node)))
+    return { ...unchanged, abandoned };
+  const pinned = others.length + request.pinnedHostIds.length > 0 ? toPinnedHosts(service, allowed) : [];
+  if (pinned) return { ...unchanged, pinned, abandoned };
   const added =
     allowed.length === 1 && others.length > 0
       ? allowed.map((node) => toConstraint(context, '==', node))
       : others.map((node) => toConstraint(context, '!=', node));
-  return { constraints: [...constraints, ...added], added, removed: [], abandoned };
+  return { constraints: [...constraints, ...added], added, removed: [], abandoned, pinned: [] };
 };

@@ -55,7 +55,12 @@ export const planRebuild = async (
     planSettings(context),
     planFiles(context, services),
     planNetworks(context),
-    await planServices(context, placesByService, await readSourceStates(deps, context, placesByService)),
+    await planServices(
+      deps,
+      context,
+      placesByService,
+      await readSourceStates(deps, context, placesByService),
+    ),
   ];
   return {
     context,

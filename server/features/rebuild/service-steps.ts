@@ -10,6 +10,8 @@ import { createNetworkNameResolver } from '../stacks/stack-state.ts';
 import { withNetworkNames } from '../stacks/version-content.ts';
 import { type RebuildContext, replaceIds } from './context.ts';
 import type { DataPlace, GetSourceState } from './data-places.ts';
+import type { RebuildDeps } from './deps.ts';
+import { listPinnedHostIds } from './pins.ts';
 import { type Placement, placeService } from './place-service.ts';
 import { createPlanPart, notRestored, type PlanPart, type RebuildStep } from './step.ts';
 
@@ -29,7 +31,7 @@ const toServiceStep = (
   { into, newIds }: RebuildContext,
   name: string,
   oldSpec: ServiceSpec,
-  { constraints }: Placement,
+  { constraints, pinned }: Placement,
 ): RebuildStep => {
   const spec = replaceIds<ServiceSpec>(JSON.stringify(oldSpec), newIds);
   const { Env, ...ContainerSpec } = spec.TaskTemplate?.ContainerSpec ?? {};
@@ -43,6 +45,7 @@ const toServiceStep = (
     kind: 'SERVICE',
     name: `create service ${name}`,
     mutation: 'createService',
+    pin: { clusterId: into.id, serviceName: name, hostIds: pinned.map(({ id }) => id) },
     input: {
       cluster: into.id,
       name,
@@ -72,6 +75,14 @@ const warnAboutPlacement = (name: string, { added, removed, abandoned }: Placeme
   );
 };
 
+/** The warning has no target, because a pin needs no change of the stack file and pauses no sync. */
+const warnAboutPin = (name: string, before: readonly string[], { pinned }: Placement): Warning[] => {
+  if (pinned.length === before.length && pinned.every(({ id }) => before.includes(id))) return [];
+  const change =
+    pinned.length > 0 ? `is pinned to ${formatNames(pinned.map((host) => host.name))}` : 'loses its pin';
+  return [{ code: 'PIN_CHANGED', message: `${name} ${change}`, target: null }];
+};
+
 const listLeftOut = ({ lost, newIds, options, current }: RebuildContext): Warning[] =>
   lost.services.flatMap(({ id, name, obstacle, runningTasks }) => {
     const existing = current.services.find((service) => service.id === newIds.get(id));
@@ -82,6 +93,7 @@ const listLeftOut = ({ lost, newIds, options, current }: RebuildContext): Warnin
   });
 
 export const planServices = async (
+  deps: RebuildDeps,
   context: RebuildContext,
   placesByService: ReadonlyMap<LostService, readonly DataPlace[]>,
   getState: GetSourceState,
@@ -102,12 +114,16 @@ export const planServices = async (
   // Services with data start first, because the others tend to depend on them.
   const ordered = [...placesByService].sort(([, a], [, b]) => Math.sign(b.length) - Math.sign(a.length));
   await mapInSlices(ordered, ([service, places]) => {
-    const placement = placeService({ context, service, places, getState });
+    const pinnedHostIds = listPinnedHostIds(deps, context, service.name);
+    const placement = placeService({ context, service, places, getState, pinnedHostIds });
     if (placement instanceof Failure) return void part.refusals.push(placement);
     part.steps.push(
       toServiceStep(context, service.name, withNetworkNames(service.spec, toNewTarget), placement),
     );
-    part.warnings.push(...warnAboutPlacement(service.name, placement));
+    part.warnings.push(
+      ...warnAboutPlacement(service.name, placement),
+      ...warnAboutPin(service.name, pinnedHostIds, placement),
+    );
   });
   return part;
 };

@@ -1,6 +1,7 @@
 // The types of a rebuild's plan.
 import type { Warning } from '../../operations/operation.ts';
 import type { Failure } from '../../platform/failure.ts';
+import type { ServicePin } from '../../swarm/services/pins/store.ts';
 import type { ChildStep } from '../child-operations/child-operation.ts';
 
 /**
@@ -10,8 +11,11 @@ import type { ChildStep } from '../child-operations/child-operation.ts';
 export const stages = ['prepare', 'leave', 'join', 'nodes', 'services'] as const;
 export type Stage = (typeof stages)[number];
 
-/** `key` is built from names, so that it is the same in every plan. `kind` and `name` are those of its target. */
-export type RebuildStep = ChildStep & { stage: Stage; kind: string; name: string };
+/**
+ * `key` is built from names, so that it is the same in every plan. `kind` and `name` are those of its target.
+ * `pin` is written before the step creates its service.
+ */
+export type RebuildStep = ChildStep & { stage: Stage; kind: string; name: string; pin?: ServicePin };
 
 /** Nothing is changed while a plan has `refusals`. */
 export type PlanPart = { steps: RebuildStep[]; warnings: Warning[]; refusals: Failure[] };

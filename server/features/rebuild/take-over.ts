@@ -10,6 +10,7 @@ import { listLostHosts } from '../recovery/lost-hosts.ts';
 import { type RebuildContext, replaceIds } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
 import { getConstraints, listFollowUps, pauseReason } from './follow-ups.ts';
+import { movePins } from './pins.ts';
 
 /**
  * Returns the followed stacks that will differ from their files.
@@ -131,6 +132,7 @@ export const takeOver = async (deps: RebuildDeps, run: Run, context: RebuildCont
   await retireLostHosts(deps, run, context);
   await deps.versions.move(from.id, into.id, (json) => JSON.stringify(replaceIds(json, newIds)));
   await moveApprovals(deps, context);
+  await movePins(deps, run, context);
   await extendWebhooks(deps, run, context);
   await moveGrants(deps, run, context);
   await moveRepositories(deps, run, context);

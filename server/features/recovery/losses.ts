@@ -1,4 +1,6 @@
 // Lists what a new swarm does not get back: from a rebuild, or from the exported stacks alone.
+
+import { withoutPinLabels } from '../../../shared/service-pins.ts';
 import { formatRecord, holdsLocalData } from '../../swarm/services/inventory/record.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { LastKnownDeps } from '../stacks/export/last-known.ts';
@@ -75,7 +77,7 @@ export const listExportLosses = async (
     SERVICE: toNames(services.filter(({ stack }) => !isExported(stack))),
     NETWORK: toNames(networks.filter((network) => !network.ingress && !isExported(getStackLabel(network)))),
     NODE_LABEL: nodes.flatMap(({ hostname, labels }) =>
-      Object.entries(labels).map(([key, value]) => `${key}=${value} on ${hostname}`),
+      Object.entries(withoutPinLabels(labels)).map(([key, value]) => `${key}=${value} on ${hostname}`),
     ),
     LOCAL_DATA: hasManager ? [] : listLocalData(dataTracker, managerIds),
   });

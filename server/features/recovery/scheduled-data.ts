@@ -1,4 +1,6 @@
 // Finds the node on which a scheduled service of a lost cluster has its data.
+
+import { carryOverPin } from '../../../shared/service-pins.ts';
 import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import type { LostService } from './lost-state.ts';
@@ -8,7 +10,7 @@ import type { LostService } from './lost-state.ts';
  * @returns null if the service could run on several nodes, and no run is known.
  */
 export const findScheduledDataNode = (
-  { spec, tasks }: LostService,
+  { spec, engineSpec, tasks }: LostService,
   nodes: readonly ObservedNode[],
 ): { nodeId: string; hasRun: boolean } | null => {
   const lastRun = tasks
@@ -16,7 +18,7 @@ export const findScheduledDataNode = (
     .sort((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt))
     .at(-1);
   if (lastRun?.nodeId) return { nodeId: lastRun.nodeId, hasRun: true };
-  const constraints = spec.TaskTemplate?.Placement?.Constraints ?? [];
+  const constraints = carryOverPin(engineSpec, spec).TaskTemplate?.Placement?.Constraints ?? [];
   const [only, ...others] = nodes.filter((node) => matchesAllConstraints(constraints, node));
   return only && others.length === 0 ? { nodeId: only.id, hasRun: false } : null;
 };

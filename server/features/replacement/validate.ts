@@ -1,4 +1,6 @@
 // Validates a replacement, and completes its plan with the settings of the old node.
+
+import { withoutPinLabels } from '../../../shared/service-pins.ts';
 import { getReachableHost } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { ValidationWithEffect } from '../../operations/action.ts';
@@ -100,7 +102,10 @@ const inheritSettings = (
     .map(({ nodeId }) => nodeId)
     .filter(isOwnNode)
     .filter((id) => id !== replacement.report?.swarm?.nodeId);
-  plan.labels = Object.entries(settings?.labels ?? {}).map(([key, value]) => ({ key, value }));
+  plan.labels = Object.entries(withoutPinLabels(settings?.labels ?? {})).map(([key, value]) => ({
+    key,
+    value,
+  }));
   plan.availability = settings?.availability ?? 'ACTIVE';
   return settings?.role === 'MANAGER';
 };

@@ -1,5 +1,6 @@
 // The warnings of a replacement: what does not pass to the new machine.
 
+import { followsPin } from '../../../shared/service-pins.ts';
 import type { Host } from '../../hosts/host.ts';
 import { formatReplaceCommand } from '../../hosts/host-reference.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -10,6 +11,7 @@ import { nextStep } from '../../platform/next-step.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
 import { warnAboutHold } from '../../swarm/services/inventory/hold.ts';
+import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
 import type { ReplacementDeps } from './deps.ts';
 import { getInterimAvailability, type ReplacementPlan, type ReplacementState } from './plan.ts';
 
@@ -79,8 +81,19 @@ export const warnAboutStrandedServices = (
     subjects: listSubjects(stranded, (service) =>
       serviceSubject(
         { serviceId: service.id, name: service.name },
-        'stays down until a node matches its constraints',
-        suggestPlacement(service),
+        followsPin(service)
+          ? 'stays down, because its pin does not pass to the new machine'
+          : 'stays down until a node matches its constraints',
+        followsPin(service)
+          ? {
+              ...suggestPin(
+                `Afterwards, restore the data of ${service.name} on ${name}, and pin it there`,
+                service.name,
+                [name],
+              ),
+              mutation: null,
+            }
+          : suggestPlacement(service),
       ),
     ),
   });

@@ -13,6 +13,7 @@ import type { Target } from '../../operations/operation.ts';
 import type { CheckLimits } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
+import { findStackOfRemovedService } from '../../swarm/services/pins/resolve.ts';
 import { toServiceSubject } from '../../swarm/versions/service-state.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import { canBeForeignName } from './plan/network-names.ts';
@@ -52,8 +53,9 @@ const objectActions: ReadonlySet<string> = new Set([
   'removeConfig',
   'removeNetwork',
 ]);
+const pinActions: ReadonlySet<string> = new Set(['pinService', 'unpinService']);
 /** An upgrade must not open these to the keys for stacks of 0.2.0 and earlier. */
-const teamObjectActions: ReadonlySet<string> = new Set(['acceptDataMove']);
+const teamObjectActions: ReadonlySet<string> = new Set(['acceptDataMove', ...pinActions]);
 const teamStackActions: ReadonlySet<string> = new Set([
   'pauseStack',
   'resumeStack',
@@ -163,7 +165,12 @@ const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
       // A rollback can restore a removed service, which belongs to the stack of its last version.
       const [removed] =
         !found && isRollback ? await deps.versions.list(toServiceSubject(clusterId, name)) : [];
-      assertInScope(found ?? removed);
+      // A pin outlasts its service.
+      const pinned =
+        !found && pinActions.has(action.name)
+          ? { stack: await findStackOfRemovedService(deps.versions, clusterId, name) }
+          : undefined;
+      assertInScope(found ?? removed ?? (pinned?.stack ? pinned : undefined));
       if (
         isRollback &&
         fields.to === null &&

@@ -7,7 +7,7 @@ import { serviceAnnotations } from '../../../protocol/results/services.ts';
 import type { Json } from '../../../shared/json.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts';
-import { stripTemporaryChanges } from '../../../shared/temporary-changes.ts';
+import { toUserSpec } from '../../../shared/user-spec.ts';
 import { isPredefinedNetwork, namespaceLabel } from '../../../stack-file/conversion.ts';
 import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
@@ -28,10 +28,10 @@ const serviceSchema = z
     version: Version.Index,
     name: Spec.Name,
     stack: Spec.Labels?.[namespaceLabel] ?? null,
-    /** Without the temporary constraints and replicas that Skep adds while it moves tasks. */
-    spec: stripTemporaryChanges(Spec) as typeof Spec,
+    /** Without its pin, and the temporary constraints and replicas that Skep adds while it moves tasks. */
+    spec: toUserSpec(Spec) as typeof Spec,
     engineSpec: Spec,
-    previous: PreviousSpec ? stripTemporaryChanges(PreviousSpec) : null,
+    previous: PreviousSpec ? toUserSpec(PreviousSpec) : null,
     updateState: UpdateStatus?.State ?? null,
     runningTasks: ServiceStatus?.RunningTasks ?? 0,
     isInHostNetwork: Privileged?.includes(hostNetworkDescription) ?? false,

@@ -1,4 +1,6 @@
 // Plans the undo of changes to a node's labels, availability and role.
+
+import { isPinLabel } from '../../../shared/service-pins.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { ChangedObject } from './changed-objects.ts';
 import {
@@ -25,7 +27,10 @@ export const planNodeUndo = async (
   describe: DescribeLaterChange,
 ): Promise<UndoSteps> => {
   const node = nodes.find((candidate) => candidate.id === id);
-  const relevantChanges = changes.filter(({ path }) => /^(?:role|availability|labels\..*)$/s.test(path));
+  const relevantChanges = changes.filter(
+    ({ path }) =>
+      /^(?:role|availability|labels\..*)$/s.test(path) && !isPinLabel(path.slice('labels.'.length)),
+  );
   if (relevantChanges.length === 0) return { restores: [], left: [`it did not change ${name}`], since: [] };
   if (!node) return { restores: [], left: [`${name} is no longer a node of the cluster`], since: [] };
   const after = operations.at(-1)?.endedAt ?? new Date(0);

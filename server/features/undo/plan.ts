@@ -10,19 +10,21 @@ import { isUserChange } from '../../swarm/objects/compare.ts';
 import { type ChangedObject, collectChangedObjects, findLeafOperations } from './changed-objects.ts';
 import { planNetworkUndo } from './networks.ts';
 import { planNodeUndo } from './nodes.ts';
+import { isPinOperation, type PinUndoDeps, planPinUndo } from './pins.ts';
 import type { ServiceUndoDeps } from './service-versions.ts';
 import { planServiceUndo } from './services.ts';
 import { isStackOperation, planStackUndo } from './stacks.ts';
 import { type DescribeLaterChange, groupNodeSteps, mergeUndoSteps, type UndoSteps } from './undo-steps.ts';
 
-export type UndoDeps = ServiceUndoDeps & {
-  db: Database;
-  change: Pick<NodeUpdater, 'readForChange' | 'isReachable'>;
-};
+export type UndoDeps = ServiceUndoDeps &
+  PinUndoDeps & {
+    db: Database;
+    change: Pick<NodeUpdater, 'readForChange' | 'isReachable'>;
+  };
 
 const maxEvents = 200;
 
-export const createUndoPlanner = ({ db, change, services, versions }: UndoDeps) => {
+export const createUndoPlanner = ({ db, change, services, versions, pins, hosts }: UndoDeps) => {
   const findAuthor = async (id: string): Promise<{ actor: Actor; reason: string | null } | null> => {
     const row = await db.read.operation.findUnique({
       where: { id },
@@ -51,6 +53,7 @@ export const createUndoPlanner = ({ db, change, services, versions }: UndoDeps) 
       case 'NODE':
         return planNodeUndo(object, (await change.readForChange(object.clusterId)).nodes, describe);
       case 'SERVICE':
+        if (isPinOperation(object)) return planPinUndo({ pins, hosts }, object);
         return planServiceUndo(object, { services, versions }, describe, async (id, after) =>
           (await readEventsAfter('SERVICE', id, after)).some(
             ({ operationId, changes }) =>

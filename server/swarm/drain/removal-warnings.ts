@@ -113,13 +113,19 @@ export const warnAboutNodeRemoval = async (
     nodes.map(({ id }) => id),
   ).filter(({ serviceId }) => !explainedIds.includes(serviceId));
   const names = getNames(stranded);
-  const message = `${formatNames(names)} can run on no other node, and will stay down until you change the constraints or add a node that matches them`;
+  const message = `${formatNames(names)} can run on no other node, and will stay down until you ${stranded.every(({ pinnedTo }) => pinnedTo) ? 'change the pin' : 'change the constraints or add a node that matches them'}`;
   return [
     ...warnings,
     ...warnIfAny('UNPLACEABLE', names, message, {
       title: `${formatNames(names, 3)} can run on no other node`,
       subjects: listSubjects(stranded, (service) =>
-        serviceSubject(service, 'stays down until a node matches its constraints', suggestPlacement(service)),
+        serviceSubject(
+          service,
+          service.pinnedTo
+            ? `stays down, because ${service.reason}`
+            : 'stays down until a node matches its constraints',
+          suggestPlacement(service),
+        ),
       ),
     }),
   ];

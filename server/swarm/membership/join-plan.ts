@@ -8,12 +8,12 @@ import type { ObservedNode } from '../clusters/cluster.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
 import type { Availability, NodeRole } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import { labelsInputSchema } from '../nodes/labels.ts';
+import { nodeLabelsInputSchema } from '../nodes/labels.ts';
 
 const hostInputSchema = z.object({
   host: z.string().min(1),
   ...joinAddressFields,
-  labels: labelsInputSchema,
+  labels: nodeLabelsInputSchema,
 });
 
 export const joinInputSchema = z

@@ -190,11 +190,15 @@ export const joinHostsAction = (deps: JoinDeps) => {
       await run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, nodeId));
       await hosts.change(hostId, { membership: { nodeId, clusterId: plan.cluster } }, run.operation.id);
       if (plan.role === 'MANAGER') await awaitWrites(deps, run, plan.cluster, nodeId, hostId);
-      if (labels.length > 0) {
-        await updateLabels(deps, run, plan.cluster, nodeId, { set: labels, remove: [] });
-        await setAvailability(deps, run, plan.cluster, nodeId, availability);
-      }
-      recordJoined(run, nodeId, { labels: toLabelMap(labels), role: plan.role, availability });
+      const pinLabels = deps.listPinLabels(plan.cluster, hostId);
+      if (labels.length + pinLabels.length > 0)
+        await updateLabels(deps, run, plan.cluster, nodeId, { set: [...labels, ...pinLabels], remove: [] });
+      if (labels.length > 0) await setAvailability(deps, run, plan.cluster, nodeId, availability);
+      recordJoined(run, nodeId, {
+        labels: toLabelMap([...labels, ...pinLabels]),
+        role: plan.role,
+        availability,
+      });
     } catch (error) {
       if (labels.length > 0 && error instanceof Failure) await recordUnfinishedJoin(plan.cluster, nodeId);
       throw error;

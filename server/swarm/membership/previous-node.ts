@@ -1,6 +1,7 @@
 // Finds the labels and availability of a host's previous node in the same cluster. A host that joins again is
 // a new node without them.
 
+import { withoutPinLabels } from '../../../shared/service-pins.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host, HostMembership } from '../../hosts/host.ts';
 import { hasSettingsToRestore } from '../../hosts/rejoin-command.ts';
@@ -31,7 +32,10 @@ const findPreviousMembership = (cluster: Cluster, host: Host): HostMembership | 
 export const findPreviousNode = (cluster: Cluster, host: Host): PreviousNode | null => {
   const previous = findPreviousMembership(cluster, host);
   if (!previous?.settings || !hasSettingsToRestore(previous.settings)) return null;
-  const labels = Object.entries(previous.settings.labels).map(([key, value]) => ({ key, value }));
+  const labels = Object.entries(withoutPinLabels(previous.settings.labels)).map(([key, value]) => ({
+    key,
+    value,
+  }));
   return { nodeId: previous.nodeId, labels, availability: previous.settings.availability };
 };
 

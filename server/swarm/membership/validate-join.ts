@@ -43,6 +43,8 @@ import {
 
 export type JoinDeps = MembershipDeps &
   NodeEffectDeps & {
+    /** Returns the labels of the pins that name the host. */
+    listPinLabels(clusterId: string, hostId: string): { key: string; value: string }[];
     /** Warns about the services that would start without their data on the hosts that are not members yet. */
     warnAboutJoinData(plan: JoinPlan, joining: readonly JoiningHost[]): Promise<Warning[]>;
   };

@@ -2,6 +2,7 @@
 // pure.
 
 import { BlockList, isIP, isIPv4 } from 'node:net';
+import { followsPin, getPinnedName, toPinConstraint } from '../../../shared/service-pins.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { type Predicate, predicate } from './predicate.ts';
 
@@ -78,10 +79,10 @@ export const matchesConstraint = (text: string, node: NodeObservation): boolean 
 export const matchesAllConstraints = (constraints: readonly string[], node: NodeObservation): boolean =>
   constraints.every((constraint) => matchesConstraint(constraint, node));
 
-/** Returns the label that a node must have, or null for any other kind of constraint. */
+/** Returns the label that a node must have, or null for a pin and any other kind of constraint. */
 export const getRequiredLabel = (text: string): { key: string; value: string } | null => {
   const { key, isEqual, value } = parseConstraint(text) ?? {};
-  return isEqual && key?.toLowerCase().startsWith(nodeLabelPrefix)
+  return isEqual && key?.toLowerCase().startsWith(nodeLabelPrefix) && getPinnedName(text) === null
     ? { key: key.slice(nodeLabelPrefix.length), value: value ?? '' }
     : null;
 };
@@ -96,6 +97,8 @@ export const describeMismatch = (text: string, hostnames?: ReadonlyMap<string, s
   const constraint = parseConstraint(text);
   if (!constraint) return predicate('does', `not match ${text}`);
   const { key, isEqual, value } = constraint;
+  const pinnedName = getPinnedName(text);
+  if (pinnedName !== null) return predicate('is', `outside the pin of ${pinnedName}`);
   const lower = key.toLowerCase();
   const label = [nodeLabelPrefix, engineLabelPrefix].find((prefix) => lower.startsWith(prefix));
   if (label) {
@@ -114,3 +117,10 @@ export const describeMismatch = (text: string, hostnames?: ReadonlyMap<string, s
     );
   return predicate('does', `not match ${key}${isEqual ? '==' : '!='}${value}`);
 };
+
+/** Returns the nodes to which a service is pinned, or null if it has no pin. */
+export const listPinnedNodes = (
+  { name, constraints }: { name: string; constraints: readonly string[] },
+  nodes: readonly NodeObservation[],
+): NodeObservation[] | null =>
+  followsPin({ name, constraints }) ? nodes.filter(createConstraintMatcher(toPinConstraint(name))) : null;

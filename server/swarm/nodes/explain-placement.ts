@@ -1,6 +1,9 @@
 // Explains why no node, or only some nodes, can run a task: as one sentence with counts, and per node. All
 // functions are pure.
 
+import { getPinnedName } from '../../../shared/service-pins.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { matchesConstraint } from './constraints.ts';
 import { countFreeSlots, findRefusals, type NodeCapacity, type Refusal } from './placement.ts';
 import type { RenamedNode } from './renamed-node.ts';
 import type { Cause } from './task-cause.ts';
@@ -17,6 +20,8 @@ export type Placement = {
   placed: number;
   /** Set if a constraint names a node by a hostname that it no longer has. */
   renamed?: RenamedNode;
+  /** Set if the service is pinned: the nodes of its hosts. */
+  pinned?: { id: string; hostname: string }[];
 };
 
 /** @param rooms the capacity of all nodes or, for a task of a global service, of its node only. */
@@ -26,7 +31,10 @@ export const computePlacement = (
   rooms: readonly NodeCapacity[],
 ): Placement => {
   const hostnames = new Map(rooms.map(({ node }) => [node.id, node.hostname]));
+  const pin = needs.constraints.find((constraint) => getPinnedName(constraint) !== null);
+  const pinned = pin ? rooms.filter(({ node }) => matchesConstraint(pin, node)) : null;
   return {
+    ...(pinned && { pinned: pinned.map(({ node: { id, hostname } }) => ({ id, hostname })) }),
     nodes: rooms.length,
     excluded: rooms.flatMap((room) => {
       const refusals = findRefusals(needs, serviceId, room, hostnames);
@@ -53,6 +61,20 @@ const formatRename = (placement: Placement, renamed: RenamedNode): string =>
 
 const maxNamedNodes = 3;
 
+/** The pin excludes all other nodes, so only its own need a reason. */
+const formatPin = ({ excluded, pinned = [] }: Placement): string => {
+  if (pinned.length === 0) return 'it is pinned, and no node has its pin';
+  const names = [...new Set(pinned.map(({ hostname }) => hostname))].sort();
+  const obstacles = excluded
+    .filter((node) => pinned.some(({ id }) => id === node.id))
+    .slice(0, maxNamedNodes)
+    .map(
+      ({ hostname, refusals }) =>
+        `${names.length === 1 ? 'which' : `and ${hostname}`} ${refusals.map(({ detail }) => detail).join(' and ')}`,
+    );
+  return [`it is pinned to ${formatNames(names, maxNamedNodes)}`, ...new Set(obstacles)].join(', ');
+};
+
 /** The excluded nodes by their first refusal, the largest group first. */
 const groupByRefusal = ({ excluded }: Placement): { refusal: Refusal; names: string[] }[] => {
   const groups = new Map<string, { refusal: Refusal; names: string[] }>();
@@ -67,16 +89,17 @@ const groupByRefusal = ({ excluded }: Placement): { refusal: Refusal; names: str
 };
 
 /** @param withNames whether to include some of the nodes' names. */
-export const formatExclusionReasons = (placement: Placement, withNames = false): string =>
-  placement.renamed
-    ? formatRename(placement, placement.renamed)
-    : groupByRefusal(placement)
-        .map(({ refusal, names }) => {
-          const listed = names.slice(0, maxNamedNodes).join(', ');
-          const more = names.length > maxNamedNodes ? ` and ${names.length - maxNamedNodes} more` : '';
-          return `${names.length} ${names.length === 1 ? refusal.text : refusal.pluralText}${withNames ? ` (${listed}${more})` : ''}`;
-        })
-        .join(', ');
+export const formatExclusionReasons = (placement: Placement, withNames = false): string => {
+  if (placement.renamed) return formatRename(placement, placement.renamed);
+  if (placement.pinned) return formatPin(placement);
+  return groupByRefusal(placement)
+    .map(({ refusal, names }) => {
+      const listed = names.slice(0, maxNamedNodes).join(', ');
+      const more = names.length > maxNamedNodes ? ` and ${names.length - maxNamedNodes} more` : '';
+      return `${names.length} ${names.length === 1 ? refusal.text : refusal.pluralText}${withNames ? ` (${listed}${more})` : ''}`;
+    })
+    .join(', ');
+};
 
 /**
  * Returns a text such as `none of the 12 nodes can run it: 9 lack disk=ssd, 3 are drained`, or null if a node
@@ -87,7 +110,8 @@ export const explainUnschedulable = (placement: Placement): Pick<Cause, 'summary
   const [first] = excluded;
   if (!first || excluded.length < nodes) return null;
   const explain = (summary: string, reasons: string) => ({ summary, text: `${summary}: ${reasons}` });
-  if (placement.renamed) return explain('no node can run it', formatRename(placement, placement.renamed));
+  if (placement.renamed || placement.pinned)
+    return explain('no node can run it', formatExclusionReasons(placement));
   const details = first.refusals.map(({ detail }) => detail).join(' and ');
   if (nodes === 1) return explain('no node can run it', `${first.hostname} ${details}`);
   const [largest] = groupByRefusal(placement);

@@ -2,6 +2,7 @@
 // https://docs.docker.com/engine/swarm/manage-nodes/#add-or-remove-label-metadata
 
 import * as z from 'zod';
+import { isPinLabel } from '../../../shared/service-pins.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
@@ -22,6 +23,9 @@ export const labelKeySchema = z
   .max(255)
   .refine((key) => !/[=\s\p{Cc}]/u.test(key), 'must have no =, white space or control characters');
 
+export const pinLabelIssue =
+  'must have no label that starts with skep.pin., which only skep service pin and unpin change';
+
 export const labelInputSchema = z.object({
   key: labelKeySchema,
   value: optional(z.string().max(4_096), ''),
@@ -39,16 +43,22 @@ export const labelsInputSchema = z
   .nullish()
   .transform((list) => dedupeLabels(list ?? []));
 
+export const nodeLabelsInputSchema = labelsInputSchema.refine(
+  (labels) => !labels.some(({ key }) => isPinLabel(key)),
+  pinLabelIssue,
+);
+
 const inputSchema = nodesInputSchema
   .extend({
-    set: labelsInputSchema,
+    set: nodeLabelsInputSchema,
     remove: z
       .array(
         z.string().max(255), // Allows an empty key, because Docker's own commands can set such a label.
       )
       .max(1_000)
       .nullish()
-      .transform((list) => [...new Set(list ?? [])]),
+      .transform((list) => [...new Set(list ?? [])])
+      .refine((keys) => !keys.some(isPinLabel), pinLabelIssue),
   })
   .refine(({ set, remove }) => set.length + remove.length > 0, {
     message: 'must have labels to set or remove',

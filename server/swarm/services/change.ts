@@ -22,6 +22,7 @@ import { keepTemporaryChanges } from './keep-temporary.ts';
 import { forceIfPortsWouldStay, hasMovedTaskWithData, predictSpec } from './moved-tasks.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
 import { getPullContext } from './pin-image.ts';
+import { keepPin } from './pins/keep-pin.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
 import { authorizeRollback } from './rollback/authorize-rollback.ts';
@@ -114,7 +115,9 @@ export const changeService = async (
   const before = await requireService(deps, clusterId, serviceId, [target]);
   const requested = withRegistryAuth(deps, request, before);
   const write =
-    requested.kind === 'UpdateService' ? keepTemporaryChanges(requested, before.stored.spec) : requested;
+    requested.kind === 'UpdateService'
+      ? keepTemporaryChanges(keepPin(requested, before.stored.spec), before.stored.spec)
+      : requested;
   const body = write.kind === 'RollBackService' ? write : forceIfPortsWouldStay(before, write);
   // Rollbacks are authorized here because a restore after a failed deployment has no earlier check. After a
   // restart, the rollback may already have been executed.

@@ -27,6 +27,8 @@ import {
   toSpecChange,
 } from './options.ts';
 import { getPullContext, type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
+import { withPinOptions, withStoredPin } from './pins/keep-pin.ts';
+import { assertFitsPin } from './pins/rules.ts';
 import { findIpvsWarnings } from './plan/kernels.ts';
 import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
@@ -153,7 +155,7 @@ export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
     const registryAuth = resolveRegistryAuth(deps.registries, clusterId, authContext);
     const body = {
       kind: 'CreateService' as const,
-      spec: buildSpec(plan, options),
+      spec: withStoredPin(deps, clusterId, buildSpec(plan, options)),
       env,
       ...(registryAuth !== null && { registryAuth }),
       ...pickHostAccessGrants(plan),
@@ -230,9 +232,11 @@ export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
     isReachable: ({ clusterId }) => services.reachable(clusterId),
     validate: async (plan, { dryRun, actor }) => {
       const { clusterId, name } = plan;
-      const desired = getPlannedOptions(plan, false);
+      const requested = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
-      const spec = buildSpec(plan, desired);
+      const spec = withStoredPin(deps, clusterId, buildSpec(plan, requested));
+      assertFitsPin(deps.pins, clusterId, spec, null);
+      const desired = withPinOptions(requested, spec);
       plan.allowances = authorizeChange(deps, actor, wholeCluster(clusterId), {
         subject: name,
         needs: ['CreateService'],

@@ -4,13 +4,7 @@ import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
-import {
-  type EngineSpecs,
-  isSameUserSpec,
-  saveServiceState,
-  toServiceContent,
-  toServiceSubject,
-} from '../versions/service-state.ts';
+import { isSameUserSpec, toServiceContent, toServiceSubject } from '../versions/service-state.ts';
 import {
   isGoodVersion,
   type RecordedKinds,
@@ -24,7 +18,7 @@ import { getServiceKind } from './kinds/service-kind.ts';
 import type { ServiceRead } from './read.ts';
 import { confirmServices } from './rollout/confirm-services.ts';
 import type { RolloutGroup } from './rollout/converge.ts';
-import { getRolloutStatus } from './rollout/rollout-status.ts';
+import { saveBeforeWrite, toEngineSpecs } from './save-before-write.ts';
 
 type VersionOptions = {
   clusterId: string;
@@ -33,21 +27,6 @@ type VersionOptions = {
   restoredFrom?: number | null;
   kinds?: RecordedKinds;
 };
-
-export const toEngineSpecs = ({ service: { id, name }, stored }: ServiceRead): EngineSpecs => ({
-  id,
-  name,
-  ...stored,
-});
-
-/** Saves the state that a write is about to replace. */
-export const saveBeforeWrite = (
-  { versions }: Pick<ServicesDeps, 'versions'>,
-  run: Run,
-  clusterId: string,
-  read: ServiceRead,
-): Promise<Version | null> =>
-  saveServiceState(versions, clusterId, run.operation, toEngineSpecs(read), getRolloutStatus(read).isReached);
 
 /** Only the engine knows the spec that resulted from a change, so the version is read back from it. */
 const addWrittenVersion = async (

@@ -21,8 +21,8 @@ import { getServiceKind } from './kinds/service-kind.ts';
 import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { predictServiceEffect } from './plan/service-effect.ts';
 import { warnOfMixedEngines } from './plan/warnings.ts';
-import { saveBeforeWrite } from './record-version.ts';
 import { isStuck } from './rollout/stuck.ts';
+import { saveBeforeWrite } from './save-before-write.ts';
 import { getUserSetFields } from './swarm-service.ts';
 
 const inputSchema = z.object({

@@ -10,7 +10,7 @@ import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { listMovedTasks } from './moved-tasks.ts';
 import { type LocalDataDeps, warnAboutServiceData } from './plan/local-data-warnings.ts';
 import type { ServiceRead } from './read.ts';
-import { saveBeforeWrite } from './record-version.ts';
+import { saveBeforeWrite } from './save-before-write.ts';
 
 export type RenewalDeps = ServicesDeps & LocalDataDeps;
 

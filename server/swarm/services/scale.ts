@@ -12,6 +12,7 @@ import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
+import { assertFitsPin } from './pins/rules.ts';
 import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
 import { predictServiceEffect, type ServiceWrite } from './plan/service-effect.ts';
@@ -78,10 +79,9 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
             `${service.name} is not a replicated service`,
             'leave it out',
           );
-        writes.push({
-          read,
-          spec: { ...read.stored.spec, Mode: { Replicated: { Replicas: desiredReplicas } } },
-        });
+        const spec = { ...read.stored.spec, Mode: { Replicated: { Replicas: desiredReplicas } } };
+        assertFitsPin(deps.pins, clusterId, spec, read.stored.spec);
+        writes.push({ read, spec });
         scaled.push({ service, tasks: read.tasks, replicas: desiredReplicas });
         warnings.push(
           ...warnOfManyTasks(cluster, service.name, desiredReplicas),

@@ -8,4 +8,5 @@ import './schema/task-ports.ts';
 import './schema/inputs.ts';
 import './schema/queries.ts';
 import './schema/mutations.ts';
+import './schema/pins.ts';
 import './schema/registry-mutations.ts';

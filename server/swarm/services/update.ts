@@ -32,6 +32,8 @@ import {
   toSpecChange,
 } from './options.ts';
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
+import { applyKeepingPin, assertEditKeepsPin, withPinOptions } from './pins/keep-pin.ts';
+import { assertFitsPin } from './pins/rules.ts';
 import { warnOfRemovedEntries } from './plan/differences.ts';
 import { findIpvsWarnings } from './plan/kernels.ts';
 import type { LocalDataDeps } from './plan/local-data-warnings.ts';
@@ -93,7 +95,9 @@ const buildChange = (
  * references.
  */
 const computeResultingSpec = ({ stored }: ServiceRead, edit: SpecEdit | null, change: Json): Json =>
-  edit ? applySpecDifference(stored.spec, edit.from, change) : applySpecChange(stored.spec, change);
+  applyKeepingPin(stored.spec, (spec) =>
+    edit ? applySpecDifference(spec, edit.from, change) : applySpecChange(spec, change),
+  );
 
 export type UpdateRequest = { given: ServiceOptionsInput; edit: SpecEdit | null; envGiven: boolean };
 
@@ -163,11 +167,11 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, { dryRun, actor, targets }) => {
       const { clusterId, serviceId, envGiven, forceUpdate, edit } = plan;
-      const desired = getPlannedOptions(plan, false);
+      const requested = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
       const read = await requireService(deps, clusterId, serviceId, targets);
       const { service } = read;
-      if (desired.replicas !== null && service.mode !== 'REPLICATED')
+      if (requested.replicas !== null && service.mode !== 'REPLICATED')
         throw new Failure(
           'INVALID_ARGUMENT',
           `${service.name} is not a replicated service`,
@@ -177,8 +181,11 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       // files.
       const editsTasks =
         edit && (edit.setsEnv || edit.removeEnv !== null || changesTaskTemplate(edit.from, edit.spec));
-      const replacesTasks = editsTasks || changesWorkload(desired, envGiven, forceUpdate);
-      const spec = computeResultingSpec(read, edit, buildChange(plan, desired));
+      const replacesTasks = editsTasks || changesWorkload(requested, envGiven, forceUpdate);
+      if (edit) assertEditKeepsPin(service.name, read.stored.spec, edit.from, edit.spec);
+      const spec = computeResultingSpec(read, edit, buildChange(plan, requested));
+      assertFitsPin(deps.pins, clusterId, spec, read.stored.spec);
+      const desired = withPinOptions(requested, spec);
       const changesEnv = envGiven || edit?.setsEnv || edit?.removeEnv != null;
       const restarts = changesEnv || forceUpdate || needsForcedUpdate(read, spec);
       const renewsCredentials =

@@ -11,7 +11,7 @@ import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
 import { classifyStoredSpec } from './approved-access.ts';
 import type { ServicesDeps } from './deps.ts';
 import type { ServiceRead } from './read.ts';
-import { saveBeforeWrite } from './record-version.ts';
+import { saveBeforeWrite } from './save-before-write.ts';
 
 export const housekeepingNeeds = ['UpdateService', capabilities.specEdits];
 

@@ -1,6 +1,6 @@
 // Saves the state of a single service, together with the previous spec that Docker is about to overwrite.
 import type { Json } from '../../../shared/json.ts';
-import { stripTemporaryChanges } from '../../../shared/temporary-changes.ts';
+import { toUserSpec } from '../../../shared/user-spec.ts';
 import { isSameSpec, toServicesContent } from './content.ts';
 import type { VersionStore } from './store.ts';
 import type { Version, VersionContent, VersionSubject } from './version.ts';
@@ -21,19 +21,17 @@ export const toServiceSubject = (clusterId: string, name: string): VersionSubjec
   name,
 });
 
-/** Compares specs as their users wrote them, without temporary constraints and replicas. */
-export const isSameUserSpec = (a: Json, b: Json): boolean =>
-  isSameSpec(stripTemporaryChanges(a), stripTemporaryChanges(b));
+/** Compares specs as their users wrote them, without pins and temporary changes. */
+export const isSameUserSpec = (a: Json, b: Json): boolean => isSameSpec(toUserSpec(a), toUserSpec(b));
 
-/** Whether the last write changed only credentials or temporary settings, so that PreviousSpec is no version. */
+/** Whether the last write changed only credentials, the pin or temporary settings, so that PreviousSpec is no version. */
 export const followsHousekeeping = ({ spec, previous }: Pick<EngineSpecs, 'spec' | 'previous'>): boolean =>
   previous !== null && isSameUserSpec(spec, previous);
 
 export const toServiceContent = (service: EngineSpecs): VersionContent => {
   const { id, name, previous } = service;
-  const spec = stripTemporaryChanges(service.spec);
-  const userPrevious =
-    previous === null || followsHousekeeping(service) ? null : stripTemporaryChanges(previous);
+  const spec = toUserSpec(service.spec);
+  const userPrevious = previous === null || followsHousekeeping(service) ? null : toUserSpec(previous);
   const networks = (service.hostNetworks ?? []).map((networkId) => ({
     name: 'host',
     id: networkId,

@@ -279,6 +279,14 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'service:write',
       selection: `acceptDataMove(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
     },
+    pinService: {
+      permission: 'service:write',
+      selection: `pinService(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
+    },
+    unpinService: {
+      permission: 'service:write',
+      selection: `unpinService(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
+    },
     rollbackService: {
       permission: 'service:write',
       selection: `rollbackService(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,

@@ -110,6 +110,8 @@ const serviceMutations: Record<string, Record<string, unknown>> = {
   updateService: { service: unknownId, image: 'x' },
   scaleService: { services: [{ service: unknownId, replicas: 1 }] },
   acceptDataMove: { service: unknownId },
+  pinService: { service: unknownId },
+  unpinService: { service: unknownId },
   rollbackService: { service: unknownId },
   removeService: { service: unknownId },
 };
@@ -993,6 +995,9 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   ],
   // features/problems/local-data.test.ts and volumes/stale-copies.long.real.test.ts; the last two are warnings.
   acceptDataMove: ['NOT_FOUND', 'IN_USE', 'LOCAL_DATA', 'COPY_NOT_COMPARED', 'NOT_PINNED'],
+  // swarm/services/pins/
+  pinService: ['REPLICAS_MAY_SWAP', 'LOCAL_DATA', 'INVALID_ARGUMENT', 'BUSY'],
+  unpinService: ['LOCAL_DATA'],
   rollbackService: [
     'NO_PREVIOUS_SPEC',
     'ROLLBACK_CHANGES',

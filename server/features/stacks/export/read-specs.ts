@@ -1,5 +1,6 @@
 // Reads the running services of a stack, and its networks and configs, in the form that the export converts.
 import type { Network } from '../../../../protocol/results/networks.ts';
+import { carryOverPin } from '../../../../shared/service-pins.ts';
 import { subnetContains } from '../../../platform/subnet.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
@@ -139,7 +140,11 @@ export const toRunningStack = (
     name,
     services: services.map((service) => ({
       name: service.name,
-      spec: isScheduled(service) ? withoutReplicas(service.spec) : service.spec,
+      // The constraint of a pin is exported, because `docker stack deploy` would drop it otherwise.
+      spec: carryOverPin(
+        service.engineSpec,
+        isScheduled(service) ? withoutReplicas(service.spec) : service.spec,
+      ),
     })),
     networks: exportedNetworks,
     configs,

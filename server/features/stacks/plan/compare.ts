@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json } from '../../../../shared/json.ts';
 import { redactFields } from '../../../../shared/redact.ts';
+import { removePin } from '../../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { toFamiliarImage } from '../../../../stack-file/container-spec.ts';
 import { imageLabel } from '../../../../stack-file/conversion.ts';
@@ -56,8 +57,8 @@ export const isSameServiceSpec = (
 ): boolean =>
   a && b
     ? isDeepStrictEqual(
-        flattenSpec(withEngineDefaults(a, networkName)),
-        flattenSpec(withEngineDefaults(b, networkName)),
+        flattenSpec(withEngineDefaults(removePin(a), networkName)),
+        flattenSpec(withEngineDefaults(removePin(b), networkName)),
       )
     : a === b;
 
@@ -70,8 +71,8 @@ export const diffServiceSpec = (
   networkName: (target: string) => string,
 ): SpecDiff => {
   const [before, after] = [
-    withEngineDefaults(current.spec, networkName),
-    withEngineDefaults(desired, networkName),
+    withEngineDefaults(removePin(current.spec), networkName),
+    withEngineDefaults(removePin(desired), networkName),
   ];
   // The paths are flattened, so redaction needs a prefix that names the part of the spec.
   const changes = diffValues(flattenSpec(before), flattenSpec(after)).map((change) => ({

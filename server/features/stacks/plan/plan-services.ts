@@ -1,8 +1,9 @@
 // Decides for each service of a stack whether it is written, with which spec and credentials, and how many of
 // its tasks that ends.
 import type { Json } from '../../../../shared/json.ts';
+import { hasPin, removePin } from '../../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
-import { carryOverTemporaryChanges } from '../../../../shared/temporary-changes.ts';
+import { carryOverAdditions } from '../../../../shared/user-spec.ts';
 import { getImageRegistry } from '../../../../stack-file/registry.ts';
 import type { DesiredObject, Stack } from '../../../../stack-file/stack.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
@@ -11,6 +12,8 @@ import {
   getServiceImage,
   resolveRegistryAuth,
 } from '../../../swarm/registries/credentials.ts';
+import { withStoredPin } from '../../../swarm/services/pins/keep-pin.ts';
+import { listHostNames } from '../../../swarm/services/pins/labels.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
 import {
   getRolloutStatus,
@@ -110,7 +113,7 @@ export const planServices = async (
     const previousAuthImage =
       isRollback && found && lacksAuth ? findPreviousAuthImage(getSpecImage(desired), found) : undefined;
     return {
-      spec: found ? carryOverTemporaryChanges(found.engineSpec, desired) : desired,
+      spec: found ? carryOverAdditions(found.engineSpec, desired) : withStoredPin(deps, clusterId, desired),
       ...(registryAuth !== null && { registryAuth }),
       ...(previousAuthImage !== undefined && { previousAuthImage }),
     };
@@ -149,9 +152,17 @@ export const planServices = async (
 
   const planService = ({ name, place, spec }: DesiredObject): StackStep => {
     const found = currentByName.get(name) ?? null;
-    const desired = isRollback ? spec : withDeployedImage(spec, found);
-    const write = toWrite(desired, found);
-    const step = { ...createStep('SERVICE', name, place), image: getSpecImage(desired), desired };
+    const declared = isRollback ? spec : withDeployedImage(spec, found);
+    // An exported file has the constraint of the pin, which belongs in no version.
+    const desired: Json = removePin(declared);
+    const write = toWrite(declared, found);
+    const pin = hasPin(write.spec) ? deps.pins.find(clusterId, name) : null;
+    const step = {
+      ...createStep('SERVICE', name, place),
+      image: getSpecImage(desired),
+      desired,
+      ...(pin && { pinnedHosts: listHostNames(deps, pin.hostIds) }),
+    };
     if (!found) return { ...step, write, reason: isJobSpec(desired) ? 'JOB_NEW' : null };
     const { changes, restartsTasks } = diffServiceSpec(found, desired, networkName);
     const reason = chooseReason(found, changes.length > 0, write);

@@ -1,4 +1,6 @@
 // Plans a deployment and collects every known problem with it. Deployments and rollbacks both use it.
+
+import { carryOverPin } from '../../../../shared/service-pins.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -13,6 +15,7 @@ import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { findInvalidSetting } from '../../../swarm/clusters/object-rules/host-access.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { readServiceOptions } from '../../../swarm/services/options.ts';
+import { findPinConflict } from '../../../swarm/services/pins/rules.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
@@ -146,6 +149,7 @@ export const planStack = async (
   const projectedDeps = { ...deps, services: { ...deps.services, all: async () => projected } };
   const serviceSteps = indexByName(steps.filter(({ kind }) => kind === 'SERVICE'));
   const knownById = new Map(allServices.map((service) => [service.id, service]));
+  const deployed = indexByName(current.services);
   const orphans = findOrphanedServices(stack, current);
   let refusal: StackPlan['refusal'] = null;
   const warnings: Warning[] = [];
@@ -165,8 +169,10 @@ export const planStack = async (
       warnings.push({ code: 'SERVICES_KEEP_CREDENTIALS', message, target: planned.id });
     }
     if (planned.does === 'KEEP') return;
+    const pinned = { ...service, spec: carryOverPin(planned.write.spec, service.spec) };
     const failure =
       findInvalidSetting(planned.findings) ??
+      findPinConflict(deps.pins, clusterId, pinned.spec, deployed.get(service.name)?.spec ?? null) ??
       (await checkServiceAcceptable(projectedDeps, clusterId, service, before, stackScope)) ??
       (planned.id && planned.restarts > planned.stops
         ? await checkUpdateCanProgress(deps, clusterId, service, planned.id)
@@ -188,11 +194,8 @@ export const planStack = async (
         ...findSwarmPortProblems(requireCluster(deps.clusters, clusterId), service.spec, before),
       );
     if (planned.id)
-      planned.restarts = Math.max(
-        planned.restarts,
-        countDisplacedTasks(deps, clusterId, service, planned.id),
-      );
-    const pendingReason = explainPendingTasks(deps, clusterId, service, planned.id, stackScope);
+      planned.restarts = Math.max(planned.restarts, countDisplacedTasks(deps, clusterId, pinned, planned.id));
+    const pendingReason = explainPendingTasks(deps, clusterId, pinned, planned.id, stackScope);
     if (pendingReason) planned.waits = pendingReason;
   });
   // After the update, a service's current spec becomes its previous spec.

@@ -1,3 +1,4 @@
+import { carryOverPin } from '../../../../shared/service-pins.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { TaskEffect } from '../../../operations/task-effect.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
@@ -23,7 +24,11 @@ export const predictStackEffect = async (
     ({ name, does, reason, write }): SpecChange[] => {
       const found = live.get(name);
       const existing = found
-        ? { id: found.id, spec: found.spec, tasks: deps.state.tasks(cluster.id, found.id) }
+        ? {
+            id: found.id,
+            spec: carryOverPin(found.engineSpec, found.spec),
+            tasks: deps.state.tasks(cluster.id, found.id),
+          }
         : null;
       if (does === 'REMOVE') return [{ current: existing, spec: null, replacesAll: true }];
       if (!write) return [];

@@ -50,6 +50,8 @@ export type StepSummary = {
   problems: string[];
   /** Why some of the service's tasks would stay pending, or null. */
   waits: string | null;
+  /** The names of the hosts to which the service is pinned afterwards. */
+  pinnedHosts?: string[];
 };
 
 /** The arguments of a command that creates or replaces an object. They exist only in memory. */

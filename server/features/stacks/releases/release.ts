@@ -1,5 +1,5 @@
-// The definition of a release: a change to a stack's services other than replica counts, forced restarts and Skep's
-// temporary changes. The specs of versions never contain the latter.
+// The definition of a release: a change to a stack's services other than replica counts, forced restarts, pins and
+// Skep's temporary changes. The specs of versions never contain the last two.
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import { getSpecKind, hasSchedulerLabel } from '../../../swarm/services/kinds/service-kind.ts';

@@ -1,8 +1,9 @@
 // Selects the services that a rollback writes. A write would start a `once` service, so that is left alone, unless
 // it can be restored at 0 replicas.
+
+import { kindLabel } from '../../../../shared/kind-settings.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { hasNotEnded, type Task } from '../../../swarm/nodes/tasks.ts';
-import { kindLabel } from '../../../swarm/services/kinds/service-kind.ts';
 import type { VersionContent, VersionService } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
 import type { StepReason } from '../plan/step.ts';

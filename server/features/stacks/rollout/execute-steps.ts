@@ -9,7 +9,6 @@ import { startInSlices } from '../../../platform/time-slices.ts';
 import { assertHostPortsPublished, forceIfPortsWouldStay } from '../../../swarm/services/moved-tasks.ts';
 import { pickHostAccessGrants } from '../../../swarm/services/privileged.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
-import { saveBeforeWrite } from '../../../swarm/services/record-version.ts';
 import { confirmServices } from '../../../swarm/services/rollout/confirm-services.ts';
 import {
   type ConvergeOptions,
@@ -17,6 +16,7 @@ import {
   type RolloutGroup,
 } from '../../../swarm/services/rollout/converge.ts';
 import { createProgressAggregator } from '../../../swarm/services/rollout/progress-aggregator.ts';
+import { saveBeforeWrite } from '../../../swarm/services/save-before-write.ts';
 import { splitEnv } from '../../../swarm/services/split-env.ts';
 import type { VersionOutcome } from '../../../swarm/versions/version.ts';
 import type { ExecutionContext, ExecutionOptions } from '../deployment.ts';

@@ -4,6 +4,7 @@ import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../audit/schema/record.ts';
 import { builder, deprecateId } from '../../../graphql/builder.ts';
 import { OperationRef, WarningRef } from '../../../operations/schema/operation.ts';
+import { formatNames } from '../../../platform/format-names.ts';
 import type { DeploymentPlan } from '../plan/plan-deployment.ts';
 import { createStep, isWriting, type StepReason, type StepSummary, stepReasons } from '../plan/step.ts';
 import { getStackReport, type StackReport } from '../report.ts';
@@ -53,11 +54,15 @@ export const StackStepRef = builder.objectRef<StepSummary>('StackStep').implemen
     reason: t.expose('reason', { type: StackStepReasonEnum, nullable: true }),
     note: t.string({
       nullable: true,
-      description: '`reason` as a text.',
-      resolve: ({ reason, id }) =>
-        reason === 'JOB_LEFT_ALONE' && id === null
-          ? 'stays removed, because creating it would run it'
-          : reason && stepReasons[reason],
+      description: '`reason` as a text, and the hosts of the service’s pin.',
+      resolve: ({ reason, id, pinnedHosts }) => {
+        const reasonText =
+          reason === 'JOB_LEFT_ALONE' && id === null
+            ? 'stays removed, because creating it would run it'
+            : reason && stepReasons[reason];
+        const pinText = pinnedHosts && `pinned to ${formatNames(pinnedHosts, 3)}`;
+        return [reasonText, pinText].filter(Boolean).join('; ') || null;
+      },
     }),
     image: t.exposeString('image', { nullable: true, description: 'The image of a service afterwards.' }),
     file: t.string({

@@ -4,19 +4,22 @@ import { isDeepStrictEqual } from 'node:util';
 import { isTemporaryConstraint } from '../../../../shared/temporary-changes.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { hasNotEnded, type Task } from '../../../swarm/nodes/tasks.ts';
+import { withoutPinFields } from '../../../swarm/services/pins/keep-pin.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
 import type { SettableFields } from '../../../swarm/services/swarm-service.ts';
 import type { ObservedMark } from './mark-store.ts';
 
 const withoutDigest = (image: string | null): string | null => image?.split('@')[0] ?? null;
 
-/** A restart and Skep's temporary changes also replace tasks, but with the same program. */
+/** A restart, a pin and Skep's temporary changes also replace tasks, but with the same program. */
 const changesWorkload = (previous: SettableFields, current: SettableFields): boolean => {
   const normalize = (fields: SettableFields): Record<string, unknown> => ({
-    ...fields,
+    ...withoutPinFields(fields),
     labels: null,
     replicas: null,
-    constraints: fields.constraints.filter((constraint) => !isTemporaryConstraint(constraint)),
+    constraints: withoutPinFields(fields).constraints.filter(
+      (constraint) => !isTemporaryConstraint(constraint),
+    ),
   });
   const after = normalize(current);
   return Object.entries(normalize(previous)).some(([name, value]) => !isDeepStrictEqual(value, after[name]));

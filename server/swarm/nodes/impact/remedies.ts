@@ -51,6 +51,13 @@ export const suggestStartFirst = (name: string): NextStep =>
 
 export const moveDataStep = repeatStep('Move the volumes to other nodes first', '--move-data');
 
+export const suggestKeepingWithData = (name: string): NextStep =>
+  nextStep(
+    `Keep ${name} with its data`,
+    sh`skep service pin ${name}`,
+    inOwnCluster('pinService', { service: name }),
+  );
+
 export const copyDataStep = nextStep('Copy the data to the other nodes or to shared storage first');
 
 const listNames = (services: readonly NamedService[]): string =>

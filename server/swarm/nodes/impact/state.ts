@@ -1,6 +1,7 @@
 // The state that an impact is computed from, and its conversion from Docker's specs. All functions are pure.
 
 import type { WorkloadService } from '../../../../protocol/results/workload.ts';
+import { mayEndByItself } from '../../../../shared/kind-settings.ts';
 import type { RestartPolicy, ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { AnonymousData, ServiceImpact } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
@@ -23,6 +24,8 @@ export type ImpactService = TaskRequirements & {
   /** LIMITED: Docker stops replacing a task after a number of attempts, which it does not reveal. */
   restarts: 'ALWAYS' | 'LIMITED' | 'NEVER';
   isStartFirst: boolean;
+  /** Whether its spec suggests a periodic or one-time service, which cannot be pinned while it has replicas. */
+  mayEndByItself?: boolean;
   /** How many tasks an update replaces at a time. 0 means all. */
   parallelism: number;
 };
@@ -74,6 +77,7 @@ export const toImpactService = (id: string, spec: ServiceSpec): ImpactService =>
     disposable: spec.Labels?.[disposableLabel],
     hasPreferences: (template.Placement?.Preferences ?? []).length > 0,
     restarts: getRestarts(template.RestartPolicy ?? {}),
+    mayEndByItself: mayEndByItself(spec),
     isStartFirst: spec.UpdateConfig?.Order === 'start-first',
     parallelism: spec.UpdateConfig == null ? 1 : Number(spec.UpdateConfig?.Parallelism ?? 0),
   };

@@ -1,4 +1,6 @@
 // Finds the services whose tasks already wait for nodes that are down or drained. All functions are pure.
+
+import { followsPin } from '../../../../shared/service-pins.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import type { ClusterModel } from './cluster-model.ts';
@@ -10,10 +12,8 @@ export const findStrandedServices = (model: ClusterModel, nodeIds: readonly stri
     const eligible = model.getEligible(spec);
     const isTied = eligible.length > 0 && eligible.every((at) => lost.has(at) && !model.schedulable[at]);
     if (tasks.length > 0 || !isTied) return [];
-    const reason = `it can run only on ${formatNames(
-      eligible.map((at) => model.getNode(at).hostname),
-      3,
-    )}`;
+    const hostnames = eligible.map((at) => model.getNode(at).hostname);
+    const reason = `it ${followsPin(spec) ? 'is pinned to' : 'can run only on'} ${formatNames(hostnames, 3)}`;
     return [
       {
         serviceId: spec.id,
@@ -30,6 +30,7 @@ export const findStrandedServices = (model: ClusterModel, nodeIds: readonly stri
         likelyNodes: [],
         localData: [],
         isTied,
+        ...(followsPin(spec) && { pinnedTo: hostnames }),
         reason,
         unchecked: [],
       },

@@ -30,6 +30,7 @@ import {
   type NamedNode,
   suggestCopyingData,
   suggestDisposable,
+  suggestKeepingWithData,
   suggestMaintenance,
   suggestStartFirst,
 } from './remedies.ts';
@@ -41,6 +42,15 @@ export type DataAdvice = { text: string; steps: readonly NextStep[]; giveUp?: Ne
 type MissedData = Pick<ServiceImpact, 'name' | 'isCertain' | 'localData'> & { serviceId: string | null };
 
 const moveDataFirst: DataAdvice = { text: 'Move the data first', steps: [copyDataStep] };
+
+export const toPinAdvice = (step: NextStep): DataAdvice => ({
+  text: `To keep it there, run: ${step.command}`,
+  steps: [step],
+});
+
+/** Puts the pin before the other steps if the service can have one. */
+const withPinFirst = ({ name, canPin }: ServiceImpact, advice: DataAdvice): DataAdvice =>
+  canPin ? { ...advice, steps: [suggestKeepingWithData(name), ...advice.steps] } : advice;
 
 /** The guard and the warning LOCAL_DATA describe a service alike, so that clients show it once. */
 export const describeMissedData = (
@@ -70,7 +80,7 @@ export const warnAboutMissedData = (service: MissedData, advice: DataAdvice): Wa
 /** Returns all warnings about data. `getAdvice` applies to data that is left behind. */
 export const warnAboutLocalData = (
   { services }: Pick<ImpactAnalysis, 'services'>,
-  getAdvice: (service: ServiceImpact) => DataAdvice = () => moveDataFirst,
+  getAdvice: (service: ServiceImpact) => DataAdvice = (service) => withPinFirst(service, moveDataFirst),
 ): Warning[] => [
   ...warnAboutEach(
     services.filter(({ fate }) => fate === 'LEAVES_DATA'),
@@ -138,10 +148,14 @@ export const toDrainEffect = (
   return {
     analysis,
     warnings: [
-      ...warnAboutLocalData(analysis, (service) => ({
-        text: graceful ? moveDataFirst.text : gracefulAdvice,
-        steps: [suggestKeepingData(service, nodes, options, analysis.services)],
-      })),
+      ...warnAboutLocalData(analysis, (service) => {
+        const advice = {
+          text: graceful ? moveDataFirst.text : gracefulAdvice,
+          steps: [suggestKeepingData(service, nodes, options, analysis.services)],
+        };
+        // A graceful drain and a removal refuse to stop a pinned service, so a pin would only lead to the next refusal.
+        return graceful || options.isRemoval ? advice : withPinFirst(service, advice);
+      }),
       ...warnIfAny(
         'SERVICE_GAP',
         moving,

@@ -15,7 +15,7 @@ import type { Clusters } from '../../clusters/registry.ts';
 import { type ClusterModel, isSchedulable } from '../../nodes/impact/cluster-model.ts';
 import { type DataAdvice, warnAboutMissedData } from '../../nodes/impact/warnings.ts';
 import { createEmptyStartFinder, type EmptyStart, type EmptyStartDeps } from './empty-starts.ts';
-import { checkWaitingTasks, waitingTaskAdvice } from './waiting-tasks.ts';
+import { checkWaitingTasks } from './waiting-tasks.ts';
 
 export type EmptyStartWarningDeps = EmptyStartDeps & { hosts: Hosts; clusters: Clusters };
 
@@ -32,7 +32,7 @@ const toAdvice = (first: NextStep, ...others: NextStep[]): DataAdvice => ({
 
 const adviseOnStart = (
   hosts: Hosts,
-  { name, isAcceptable }: EmptyStart,
+  { name, isAcceptable, waitingAdvice }: EmptyStart,
   host: Host,
   old: Host | undefined,
 ): DataAdvice => {
@@ -43,7 +43,7 @@ const adviseOnStart = (
         formatReplaceCommand(old, host, hosts.list()),
       ),
     );
-  if (host.replaces.length === 0) return waitingTaskAdvice;
+  if (host.replaces.length === 0) return waitingAdvice;
   const accept = nextStep(
     `Accept that ${name} uses what is on ${host.name}, even if that is nothing`,
     sh`skep service accept-move ${name}`,

@@ -6,13 +6,14 @@ import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { matchesAllConstraints } from '../../nodes/constraints.ts';
 import type { StorageMount } from '../../nodes/impact/local-data.ts';
 import { type ImpactService, toImpactService } from '../../nodes/impact/state.ts';
+import type { DataAdvice } from '../../nodes/impact/warnings.ts';
 import { hasNotEnded, isEnding, type Task } from '../../nodes/tasks.ts';
 import { toCachedImpactService } from '../impact-state.ts';
 import { toSpecChange } from '../options.ts';
 import type { CachedService, SwarmState } from '../state.ts';
 import { type DataRecord, holdsLocalData } from './record.ts';
 import type { DataTracker } from './tracker.ts';
-import { listMissedData } from './waiting-tasks.ts';
+import { adviseWaitingService, listMissedData } from './waiting-tasks.ts';
 
 export type EmptyStartDeps = { state: SwarmState; dataTracker: DataTracker };
 
@@ -34,6 +35,8 @@ export type EmptyStart = {
   isAcceptable: boolean;
   /** Whether it also misses data that `acceptDataMove` cannot give up. */
   needsOverride: boolean;
+  /** How to keep it from starting there, if the machine replaces none. */
+  waitingAdvice: DataAdvice;
 };
 
 type ServiceWithData = { spec: ImpactService; mounts: StorageMount[]; tasks: readonly Task[] };
@@ -107,6 +110,11 @@ const findEmptyStart = (
       ),
       ...unknown.map(({ kind, source }) => ({ kind, source, nodeId: '', hostname: oldMachine })),
     ],
+    waitingAdvice: adviseWaitingService(
+      spec,
+      desired.length,
+      missed.map(({ record }) => record),
+    ),
     isAcceptable: missed.some(isAcceptable),
     needsOverride: unknown.length > 0 || hasOtherData || !missed.every(isAcceptable),
   };

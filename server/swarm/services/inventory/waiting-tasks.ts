@@ -3,6 +3,7 @@ import type { Warning } from '../../../operations/operation.ts';
 import { warnAboutEach } from '../../../operations/task-effect.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import { canPin } from '../../nodes/impact/can-pin.ts';
 import {
   type ClusterModel,
   createEligibilityTest,
@@ -10,8 +11,9 @@ import {
   type ServiceModel,
 } from '../../nodes/impact/cluster-model.ts';
 import type { StorageMount } from '../../nodes/impact/local-data.ts';
+import { suggestKeepingWithData } from '../../nodes/impact/remedies.ts';
 import { type ImpactService, isGlobal } from '../../nodes/impact/state.ts';
-import { type DataAdvice, warnAboutMissedData } from '../../nodes/impact/warnings.ts';
+import { type DataAdvice, toPinAdvice, warnAboutMissedData } from '../../nodes/impact/warnings.ts';
 import { findMissedData, isPerSlot, type MissedData, type MountStart } from './find-missed-data.ts';
 import type { DataRecord } from './record.ts';
 import type { DataTracker } from './tracker.ts';
@@ -30,9 +32,27 @@ type WaitingStart = {
 };
 
 const limitStep = nextStep('Limit it to the nodes with its data, or move the data first');
-export const waitingTaskAdvice: DataAdvice = {
+const waitingTaskAdvice: DataAdvice = {
   text: `It waits for a node now. ${limitStep.text}`,
   steps: [limitStep],
+};
+
+/** A pin works for a single replica whose own data is on one host. */
+export const adviseWaitingService = (
+  spec: ImpactService,
+  replicas: number,
+  data: readonly DataRecord[],
+): DataAdvice => {
+  const isOwnHome = ({ serviceId, role, move, hostId }: DataRecord): boolean =>
+    serviceId === spec.id &&
+    role === 'HOME' &&
+    move === null &&
+    hostId !== null &&
+    hostId === data[0]?.hostId;
+  if (replicas !== 1 || data.length === 0 || !data.every(isOwnHome) || !canPin(spec, []))
+    return waitingTaskAdvice;
+  const advice = toPinAdvice(suggestKeepingWithData(spec.name));
+  return { ...advice, text: `It waits for a node now. ${advice.text}` };
 };
 
 const listWaitingStarts = (
@@ -88,13 +108,13 @@ export const warnAboutWaitingTasks = (
     const { spec, demands } = start;
     // A task with reservations or host ports may not fit on the node.
     const isCertain = demands.length === 0 && missed.some((item) => item.isCertain);
-    return [
-      { serviceId: spec.id, name: spec.name, isCertain, localData: missed.map(({ record }) => record) },
-    ];
+    const localData = missed.map(({ record }) => record);
+    const advice = adviseWaitingService(spec, start.placed.length + start.waitingCount, localData);
+    return [{ serviceId: spec.id, name: spec.name, isCertain, localData, advice }];
   });
   return warnAboutEach(
     affected,
-    (service) => warnAboutMissedData(service, waitingTaskAdvice),
+    (service) => warnAboutMissedData(service, service.advice),
     'may also start without their data',
   );
 };

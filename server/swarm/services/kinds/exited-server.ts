@@ -1,11 +1,13 @@
 // Explains a server that exited with code 0 and is not restarted, as after a reboot. All functions are pure.
+
+import { kindLabel } from '../../../../shared/kind-settings.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { Cause } from '../../nodes/task-cause.ts';
 import type { Task } from '../../nodes/tasks.ts';
 import { hasExitedForGood } from '../rollout/rollout-status.ts';
 import type { Service } from '../swarm-service.ts';
-import { getServiceKind, kindLabel } from './service-kind.ts';
+import { getServiceKind } from './service-kind.ts';
 
 export const suggestForcedUpdate = (text: string, cluster: string, service: string): NextStep =>
   nextStep(text, sh`skep service update --force ${service}`, {

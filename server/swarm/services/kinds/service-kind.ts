@@ -1,12 +1,12 @@
 // Classifies a service by its spec and task history. docs/service-kinds.md lists the rules, and ../README.md their
 // exceptions. All functions are pure.
 import type { Json } from '../../../../shared/json.ts';
+import { kindLabel, minPeriodMs } from '../../../../shared/kind-settings.ts';
 import { defaultRestartPolicy } from '../../../../shared/service-defaults.ts';
 import { hasCompleted, type Task } from '../../nodes/tasks.ts';
 import { parseSettableFields, type SettableFields } from '../swarm-service.ts';
 import { type EndedRun, listEndedRuns, listStoppedRuns } from './run-times.ts';
 
-export const kindLabel = 'skep.kind';
 const serviceKinds = ['server', 'periodic', 'once'] as const;
 export type ServiceKind = (typeof serviceKinds)[number];
 
@@ -20,8 +20,6 @@ type KindFields = Pick<
 
 /** The label with which swarm-cronjob finds the services that it starts. */
 const schedulerLabel = 'swarm.cronjob.enable';
-/** Servers often have a shorter restart delay, as a backoff. */
-export const minPeriodMs = 30_000;
 /** A restart delay this long is hardly ever a backoff. */
 const longDelayMs = 300_000;
 /** A task that ran longer may be a server that exited with code 0 on SIGTERM. */

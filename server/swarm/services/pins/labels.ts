@@ -17,6 +17,9 @@ export const listNodeIdsOfHosts = (hosts: Pick<Hosts, 'find'>, hostIds: readonly
     return (host && getHostNodeId(host)) ?? [];
   });
 
+export const listHostNames = ({ hosts }: Pick<PinLabelDeps, 'hosts'>, hostIds: readonly string[]): string[] =>
+  hostIds.map((id) => hosts.find(id)?.name ?? id).sort();
+
 /** Swarm ignores the case of the value. */
 export const hasPinLabel = ({ labels }: Pick<NodeObservation, 'labels'>, serviceName: string): boolean =>
   labels[toPinLabel(serviceName)]?.toLowerCase() === pinLabelValue;

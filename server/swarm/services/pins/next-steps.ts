@@ -20,3 +20,7 @@ export const suggestPin = (
 
 export const suggestUnpin = (text: string, service: string, cluster: string | null = null): NextStep =>
   nextStep(text, sh`skep service unpin ${service}`, inOwnCluster('unpinService', { cluster, service }));
+
+/** The user has to choose, so the step has no mutation. */
+export const suggestPinToAnyHost = (text: string, service: string): NextStep =>
+  nextStep(text, sh`skep service pin ${service} --host HOST`);

@@ -67,7 +67,6 @@ export const writePinSpec = async (
 
 /**
  * Writes the spec once more if Docker's PreviousSpec has another pin, which `docker service rollback` would restore.
- * Call it when the update has ended.
  */
 export const overwritePreviousPin = async (
   deps: ServicesDeps,

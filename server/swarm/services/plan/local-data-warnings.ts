@@ -25,6 +25,8 @@ import type { WorkloadReader } from '../../nodes/workload.ts';
 import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import { type DataHome, findHomeNode } from '../inventory/homes.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
+import { advisePin } from '../pins/advice.ts';
+import { listOccupiedNodeIds } from '../pins/data-places.ts';
 import type { SwarmState } from '../state.ts';
 import { warnAboutScaleUp } from './scale-warnings.ts';
 import { warnAboutStaleCopies } from './stale-warnings.ts';
@@ -107,7 +109,7 @@ const warnAboutReplacements = async (
     const service =
       toServiceWithData(id, read.stored.spec, spec) ??
       (anonymousData.has(id) ? { ...toImpactService(id, spec), mounts: [], image: null } : null);
-    return service ? [{ read, service, replacesAll }] : [];
+    return service ? [{ read, spec, service, replacesAll }] : [];
   });
   if (updates.length === 0) return [];
   const ids = new Set<string | null>(updates.map(({ service }) => service.id));
@@ -136,10 +138,16 @@ const warnAboutReplacements = async (
   }
   const departures = warnAboutLocalData(
     { services: impacts },
-    ({ name, tasksStopping, isCertain, localData: [data] }) =>
-      tasksStopping === 1 && !isCertain && data
-        ? formatAdvice(`node.hostname==${data.hostname}`, name)
-        : moveDataAdvice,
+    ({ serviceId, name, tasksStopping, isCertain, localData: [data] }) => {
+      const update = updates.find(({ service }) => service.id === serviceId);
+      if (isCertain || !data || !update) return moveDataAdvice;
+      const nodeIds = listOccupiedNodeIds(update.read);
+      const fitsPin = nodeIds.length === 1 || nodeIds.length === getReplicas(update.spec);
+      return (
+        (fitsPin ? advisePin(dataTracker, cluster, update, nodeIds) : null) ??
+        (tasksStopping === 1 ? formatAdvice(`node.hostname==${data.hostname}`, name) : moveDataAdvice)
+      );
+    },
   );
   return [...departures, ...returns];
 };

@@ -17,6 +17,7 @@ import { findMissedData, type MountStart } from '../inventory/find-missed-data.t
 import { findFilledVolumes, suggestAcceptingCopy } from '../inventory/manual-copy.ts';
 import type { DataRecord } from '../inventory/record.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
+import { advisePin } from '../pins/advice.ts';
 import type { ServiceRead } from '../read.ts';
 
 /**
@@ -25,7 +26,7 @@ import type { ServiceRead } from '../read.ts';
  */
 export type ServiceChange = { read: ServiceRead | null; spec: Json | null; replacesAll: boolean };
 
-/** Says how to keep a service on its node. `name` is null if the service does not exist yet. */
+/** Says how to keep a service on its node if it cannot be pinned. `name` is null if the service does not exist yet. */
 export type FormatAdvice = (constraint: string, name: string | null) => DataAdvice;
 
 /** Advice to change the request, which brings its own constraints and labels. */
@@ -95,8 +96,9 @@ export const warnAboutStarts = async (
   const active = nodes.filter(
     ({ availability, status }) => availability === 'ACTIVE' && status.state === 'READY',
   );
-  const warnings = await mapInSlices(startsByService, (starts): Warning[] => {
-    if (!starts[0]) return [];
+  const warnings = await mapInSlices([...startsByService.entries()], ([index, starts]): Warning[] => {
+    const { read = null, spec = null } = changes[index] ?? {};
+    if (!starts[0] || !spec) return [];
     const { service, replicas } = starts[0];
     const candidates = active.filter(createEligibilityTest(service));
     const missed = starts.flatMap((start) => findMissedData(start, candidates, records));
@@ -104,10 +106,14 @@ export const warnAboutStarts = async (
     const localData = missed.map(({ record }) => record);
     const home = candidates.find(({ id }) => localData.every(({ nodeId }) => nodeId === id));
     const serviceId = service.id || null;
+    const eligibleIds = new Set(nodes.filter(createEligibilityTest(service)).map(({ id }) => id));
+    const nodeIds = [...new Set([...localData, ...starts[0].tasks].flatMap(({ nodeId }) => nodeId ?? []))];
+    const fitsPin = nodeIds.length === replicas && nodeIds.every((id) => eligibleIds.has(id));
     const advice =
-      home && replicas === 1
+      (fitsPin ? advisePin(dataTracker, cluster, { read, spec }, nodeIds) : null) ??
+      (home && replicas === 1
         ? formatAdvice(`node.hostname==${home.hostname}`, serviceId && service.name)
-        : moveDataAdvice;
+        : moveDataAdvice);
     const isCertain = missed.some((item) => item.isCertain);
     const [copy] =
       serviceId === null ? [] : candidates.flatMap(({ id }) => findFilledVolumes(records, localData, id));

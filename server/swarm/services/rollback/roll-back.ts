@@ -19,6 +19,7 @@ import { toServiceSubject } from '../../versions/service-state.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from '../deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from '../input.ts';
 import { getSpecKind } from '../kinds/service-kind.ts';
+import { assertFitsPin } from '../pins/rules.ts';
 import { warnOfRollbackChanges } from '../plan/differences.ts';
 import type { LocalDataDeps } from '../plan/local-data-warnings.ts';
 import { warnIfAllAtOnce } from '../plan/replacement.ts';
@@ -158,6 +159,7 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         const message = `${subject.name} already has the spec of version ${to}, so nothing changes`;
         return { warnings: [{ code: 'NOTHING_CHANGED', message, target: serviceId }], effect: noEffect };
       }
+      assertFitsPin(deps.pins, clusterId, target.spec, current?.stored.spec ?? null);
       if (current && plan.method === 'NATIVE') {
         const { name, missingToRollBack: missing } = current.service;
         if (missing.length > 0)

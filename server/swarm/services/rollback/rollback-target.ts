@@ -2,7 +2,7 @@
 import { isInStackScope } from '../../../../shared/grants.ts';
 import type { Json } from '../../../../shared/json.ts';
 import { hasPlacement } from '../../../../shared/spec-policy/placement.ts';
-import { carryOverTemporaryChanges } from '../../../../shared/temporary-changes.ts';
+import { carryOverAdditions } from '../../../../shared/user-spec.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { isSameSpec } from '../../versions/content.ts';
@@ -15,9 +15,10 @@ import {
 import type { VersionContent } from '../../versions/version.ts';
 import type { ServicesDeps } from '../deps.ts';
 import { needsForcedUpdate } from '../moved-tasks.ts';
+import { withStoredPin } from '../pins/keep-pin.ts';
 import type { StoredSpec } from '../privileged.ts';
 import type { ServiceRead } from '../read.ts';
-import { toEngineSpecs } from '../record-version.ts';
+import { toEngineSpecs } from '../save-before-write.ts';
 
 /** A stored version. With `isPrevious`, the target is the previous spec that was saved with it. */
 export type RollbackSource = { number: number; isPrevious: boolean };
@@ -89,21 +90,22 @@ const listHostNetworkIds = ({ networks }: VersionContent): string[] =>
   networks.flatMap(({ name, id }) => (name === 'host' && id !== null ? [id] : []));
 
 /**
- * Returns the spec to write, with the temporary changes that the service has now.
+ * Returns the spec to write, with the pin and the temporary changes that the service has now.
  * @throws Failure NOT_FOUND if the version is no longer stored.
  */
 export const readRollbackTarget = async (
-  { versions }: ServicesDeps,
+  deps: ServicesDeps,
   { clusterId, name }: Subject,
   source: RollbackSource | null,
   current: ServiceRead | null,
 ): Promise<StoredSpec> => {
   const content =
-    source && (await versions.readContent({ ...toServiceSubject(clusterId, name), number: source.number }));
+    source &&
+    (await deps.versions.readContent({ ...toServiceSubject(clusterId, name), number: source.number }));
   const stored = source?.isPrevious ? content?.previousSpec : content?.services[0]?.spec;
   const spec = stored ?? current?.stored.previous ?? current?.stored.spec ?? {};
   return {
-    spec: current ? carryOverTemporaryChanges(current.stored.spec, spec) : spec,
+    spec: current ? carryOverAdditions(current.stored.spec, spec) : withStoredPin(deps, clusterId, spec),
     hostNetworks: [...(content ? listHostNetworkIds(content) : []), ...(current?.stored.hostNetworks ?? [])],
   };
 };

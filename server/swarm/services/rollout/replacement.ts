@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../../shared/json.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
-import { stripTemporaryChanges } from '../../../../shared/temporary-changes.ts';
+import { toUserSpec } from '../../../../shared/user-spec.ts';
 import { toFamiliarImage } from '../../../../stack-file/container-spec.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { hasCompleted } from '../../nodes/tasks.ts';
@@ -38,10 +38,7 @@ export const listReplacedFields = (
   const ignoresDigest =
     hasSchedulerLabel(service) || (service.replicas === 0 && getSpecKind(expected).kind === 'once');
   const flatten = (spec: ServiceSpec): Json => {
-    const { TaskTemplate, EndpointSpec }: ServiceSpec = withEngineDefaults(
-      stripTemporaryChanges(spec),
-      networkName,
-    );
+    const { TaskTemplate, EndpointSpec }: ServiceSpec = withEngineDefaults(toUserSpec(spec), networkName);
     const { ContainerSpec, Placement, ...task } = TaskTemplate ?? {};
     const { Platforms: _, ...placement } = Placement ?? {};
     const [name = '', digest] = (ContainerSpec?.Image ?? '').split('@');

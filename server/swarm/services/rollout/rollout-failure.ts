@@ -1,9 +1,10 @@
 // The failures of an operation that waits for a service's tasks.
 
+import { kindLabel } from '../../../../shared/kind-settings.ts';
 import { Failure, type FailureCode } from '../../../platform/failure.ts';
 import { type FindingDetails, serviceSubject } from '../../../platform/finding.ts';
 import type { Task } from '../../nodes/tasks.ts';
-import { getServiceKind, kindLabel } from '../kinds/service-kind.ts';
+import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import {
   getRolloutStatus,

@@ -1,8 +1,10 @@
 // Judges the runs of periodic and one-time services during a change. Jobs have their own status. All functions are pure.
+
+import { kindLabel } from '../../../../shared/kind-settings.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { hasCompleted, isDelayed, type Task } from '../../nodes/tasks.ts';
 import { listStoppedRuns } from '../kinds/run-times.ts';
-import { getDeclaredKind, getServiceKind, hasSchedulerLabel, kindLabel } from '../kinds/service-kind.ts';
+import { getDeclaredKind, getServiceKind, hasSchedulerLabel } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import { getRolloutStatus, groupTasksBySlot, hasCrashed, isJob, isUpdating } from './rollout-status.ts';
 

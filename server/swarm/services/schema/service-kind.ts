@@ -1,8 +1,10 @@
 // Adds `Service.classification` and `Service.runStatus`.
+
+import { kindLabel } from '../../../../shared/kind-settings.ts';
 import { builder } from '../../../graphql/builder.ts';
 import { dependsOn, projectionFields } from '../../../graphql/projection.ts';
 import { getRunStatus, type RunStatus } from '../kinds/run-status.ts';
-import { type Classification, getServiceKind, kindLabel } from '../kinds/service-kind.ts';
+import { type Classification, getServiceKind } from '../kinds/service-kind.ts';
 import { ServiceRef } from './swarm-service.ts';
 
 const ServiceKindEnum = builder.enumType('ServiceKind', {

@@ -187,6 +187,8 @@ export const stackMutationRules: Rules = {
   rollbackService: inStack(byService),
   removeService: inStack(byService),
   acceptDataMove: inStack(byService),
+  pinService: inStack(byService),
+  unpinService: inStack(byService),
   rotateSecret: inStack(({ cluster, secret }) => ({ cluster, secret, value: 'new', services: [] })),
   rotateConfig: inStack(({ cluster, config }) => ({ cluster, config, value: 'new', services: [] })),
   removeSecret: inStack(({ cluster, secret }) => ({ cluster, secret })),

@@ -52,8 +52,9 @@ describe(`a service with local data (${enginesLabel})`, () => {
   };
   const setAvailability = ({ host }: Member, availability: string) =>
     perform('setNodeAvailability', { cluster, nodes: [host.hostname], availability });
-  const untie = () =>
-    perform('updateService', { cluster, service: 'db', constraints: ['node.role==worker'], waitSeconds: 60 });
+  const untie = async (): Promise<void> => {
+    expect((await perform('unpinService', { cluster, service: 'db', waitSeconds: 60 })).failure).toBeNull();
+  };
 
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 3 });
@@ -212,7 +213,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
     await until(
       async () =>
         (await skep(`cluster what-if --lose ${hostname}`)).out.includes(
-          `Stays down: it can run only on ${hostname}`,
+          `Stays down: it is pinned to ${hostname}`,
         ),
       'what-if names it',
       120_000,
@@ -223,7 +224,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
     for (const command of ['node rm', 'decommission']) {
       const { code, err } = await skep(`${command} ${hostname} --dry-run`);
       expect(err).toContain(`${hostname} keeps its data: volume dbdata`);
-      expect(err).toMatch(/db can run on no other node.*\n {2}db stays down until/);
+      expect(err).toMatch(/db can run on no other node.*\n {2}db stays down, because it is pinned/);
       expect(code).toBe(0);
     }
     await home.host.start();

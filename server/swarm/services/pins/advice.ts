@@ -1,0 +1,43 @@
+// Offers a pin in a warning that a service may start without its data.
+
+import type { Json } from '../../../../shared/json.ts';
+import { hasPin } from '../../../../shared/service-pins.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import { suggestKeepingWithData } from '../../nodes/impact/remedies.ts';
+import { toImpactService } from '../../nodes/impact/state.ts';
+import { type DataAdvice, toPinAdvice } from '../../nodes/impact/warnings.ts';
+import { toNodeReference } from '../../nodes/node-reference.ts';
+import { isPerSlot } from '../inventory/find-missed-data.ts';
+import type { DataTracker } from '../inventory/tracker.ts';
+import type { ServiceRead } from '../read.ts';
+import { isRecordOf, listDataPlaces } from './data-places.ts';
+import { suggestPin } from './next-steps.ts';
+import { findMultiHostConflict, findRunRisk } from './rules.ts';
+
+/**
+ * @param change `read` is null for a new service, and `spec` is the spec after the change.
+ * @param nodeIds one node with data for each replica.
+ * @returns null if a pin would be refused, or would not bring each replica to its data.
+ */
+export const advisePin = (
+  dataTracker: DataTracker,
+  cluster: Cluster,
+  { read, spec }: { read: ServiceRead | null; spec: Json },
+  nodeIds: readonly string[],
+): DataAdvice | null => {
+  const { name, mounts } = toImpactService('', spec);
+  const nodes = [...new Set(nodeIds)].flatMap((id) => cluster.nodes.get(id) ?? []);
+  const canPin = read
+    ? !findRunRisk(read) && !findMultiHostConflict(nodes.length, read.stored.spec)
+    : dataTracker.listInCluster(cluster.id).some((record) => isRecordOf(name, record));
+  if (!canPin || hasPin(spec) || nodes.length === 0 || nodes.some(({ hostId }) => hostId === null))
+    return null;
+  if (findMultiHostConflict(nodes.length, spec) || (nodes.length > 1 && mounts.some(isPerSlot))) return null;
+  const places = listDataPlaces(dataTracker, cluster, name, read);
+  const isDefault =
+    places.every(({ nodeId, move }) => move === null && nodeIds.includes(nodeId)) &&
+    nodes.every(({ id }) => places.some(({ nodeId }) => nodeId === id));
+  const step = suggestKeepingWithData(name);
+  const references = nodes.map((node) => toNodeReference(node, cluster.nodes));
+  return toPinAdvice(isDefault ? step : suggestPin(step.text, name, references));
+};

@@ -1,0 +1,95 @@
+// What a pin allows: which services can get one, and which specs fit a pin on several hosts. All functions are pure.
+
+import { kindLabel } from '../../../../shared/kind-settings.ts';
+import { hasPin } from '../../../../shared/service-pins.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
+import { Failure, remedy } from '../../../platform/failure.ts';
+import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
+import { getServiceKind } from '../kinds/service-kind.ts';
+import type { ServiceRead } from '../read.ts';
+import { suggestPin } from './next-steps.ts';
+import type { PinStore } from './store.ts';
+
+export const refusePin = (message: string, ...steps: NextStep[]): Failure =>
+  new Failure('INVALID_ARGUMENT', message, remedy(steps.map(formatNextStep).join('\n'), ...steps));
+
+/** Any update runs a job, and may run a service that ends by itself. Without replicas, nothing can run. */
+export const findRunRisk = (read: Pick<ServiceRead, 'service' | 'tasks'>): Failure | null => {
+  const { name, mode, replicas } = read.service;
+  const { kind, isCertain, reason } = getServiceKind(read);
+  if (kind === 'server' || (mode === 'REPLICATED' && replicas === 0)) return null;
+  const isJob = mode.endsWith('_JOB');
+  const description = isJob
+    ? 'is a job'
+    : `${kind === 'once' ? 'is a one-time service' : 'is periodic'} (${reason})`;
+  return refusePin(
+    `${name} ${description}, and changing its pin could run it`,
+    mode === 'REPLICATED'
+      ? nextStep('Scale it to 0 first', sh`skep service scale ${`${name}=0`}`)
+      : nextStep('Change the constraints in its stack file instead'),
+    ...(isCertain ? [] : [nextStep(`If it is a server, add the service label ${kindLabel}=server`)]),
+  );
+};
+
+/** Any write of the spec would continue the update, and would replace the spec to which Docker rolls it back. */
+export const findOpenUpdate = ({ service: { name }, tasks, upToDate }: ServiceRead): Failure | null =>
+  tasks.some(
+    ({ id, state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING' && !upToDate.has(id),
+  )
+    ? new Failure(
+        'BUSY',
+        `the last update of ${name} has not replaced all tasks`,
+        sh`wait for it, or roll it back: skep service rollback ${name}`,
+      )
+    : null;
+
+const getReplicas = (spec: ServiceSpec | null): number => spec?.Mode?.Replicated?.Replicas ?? 0;
+
+const findStartFirstPolicy = (spec: ServiceSpec | null): 'update' | 'rollback' | null => {
+  if (spec?.UpdateConfig?.Order === 'start-first') return 'update';
+  return spec?.RollbackConfig?.Order === 'start-first' ? 'rollback' : null;
+};
+
+/**
+ * A pin on several hosts allows one task on each, so another replica or a task that starts first would wait forever.
+ * @param before the current spec. A conflict that it has already does not block other changes.
+ */
+export const findMultiHostConflict = (
+  hostCount: number,
+  spec: ServiceSpec,
+  before: ServiceSpec | null = null,
+): Failure | null => {
+  if (hostCount < 2) return null;
+  const [name, replicas, policy] = [spec.Name ?? '', getReplicas(spec), findStartFirstPolicy(spec)];
+  const limit = `a pin on ${hostCount} hosts allows one task on each`;
+  if (replicas > hostCount && replicas > getReplicas(before))
+    return refusePin(
+      `${name} cannot have ${replicas} replicas, because ${limit}`,
+      nextStep(`Use at most ${hostCount} replicas`),
+      { ...suggestPin('To pin it to more hosts, name each of them', name, ['HOST', 'HOST']), mutation: null },
+    );
+  return policy && !findStartFirstPolicy(before)
+    ? refusePin(
+        `${name} cannot have the ${policy} order start-first, because ${limit}`,
+        nextStep(`Use the ${policy} order stop-first`),
+      )
+    : null;
+};
+
+/** Like `findMultiHostConflict`, for the stored pin of a service whose spec changes. */
+export const findPinConflict = (
+  pins: Pick<PinStore, 'find'>,
+  clusterId: string,
+  spec: ServiceSpec,
+  before: ServiceSpec | null,
+): Failure | null =>
+  hasPin(spec)
+    ? findMultiHostConflict(pins.find(clusterId, spec.Name ?? '')?.hostIds.length ?? 0, spec, before)
+    : null;
+
+/** @throws Failure INVALID_ARGUMENT */
+export const assertFitsPin = (...args: Parameters<typeof findPinConflict>): void => {
+  const conflict = findPinConflict(...args);
+  if (conflict) throw conflict;
+};

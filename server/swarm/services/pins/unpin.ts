@@ -1,0 +1,111 @@
+// The unpinService action: removes the constraint, the record and the labels of a pin.
+import * as z from 'zod';
+import { hasPin, removePin } from '../../../../shared/service-pins.ts';
+import { defineAction, type ValidationWithEffect } from '../../../operations/action.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
+import { noEffect } from '../../../operations/task-effect.ts';
+import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
+import { formatSubject, serviceSubject } from '../../../platform/finding.ts';
+import { nextStep } from '../../../platform/next-step.ts';
+import { findWritableCluster, getWritableCluster } from '../../clusters/find.ts';
+import { serviceRefSchema } from '../input.ts';
+import { predictSpecChanges } from '../plan/service-effect.ts';
+import { applyPinToSpec, checkPinWrites, readTarget, recordPinChange } from './apply-pin.ts';
+import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
+import { listHostNames, writePinLabels } from './labels.ts';
+import { type PinDeps, resolvePinTarget } from './resolve.ts';
+import { formatData, type PinSubject, warnOfRestart } from './validate-pin.ts';
+
+export const unpinServiceMutation = defineMutation(
+  'unpinService',
+  'service:write',
+  z.object({ cluster: z.string().min(1), service: serviceRefSchema }),
+);
+
+/** A task that waits for its host starts elsewhere at once, which is a safety check. Any other may do so later. */
+const validateUnpin = async (
+  deps: PinDeps,
+  { cluster, name, read }: PinSubject,
+): Promise<ValidationWithEffect> => {
+  if (!read || !hasPin(read.stored.spec)) return { effect: noEffect };
+  const { service, stored, tasks } = read;
+  const places = listDataPlaces(deps.dataTracker, cluster, name, read).filter(
+    ({ isDisposable }) => !isDisposable,
+  );
+  const occupiedIds = listOccupiedNodeIds(read);
+  const isWaiting = tasks.some(
+    ({ nodeId, desiredState }) => nodeId === null && ['READY', 'RUNNING'].includes(desiredState),
+  );
+  const missed = isWaiting
+    ? places.filter(({ nodeId, move }) => !occupiedIds.includes(move?.nodeId ?? nodeId))
+    : [];
+  const describe = (title: string, detail: string) => {
+    const subject = serviceSubject({ serviceId: service.id, name }, detail);
+    return { message: formatSubject(subject), title, subjects: [subject] };
+  };
+  const now = describe(
+    `${name} would start without its data`,
+    `waits for its host, and would start on another node without its data: ${formatData(missed)}`,
+  );
+  const later = describe(
+    `${name} may later start without its data`,
+    `may start on another node at its next restart, without its data: ${formatData(places)}`,
+  );
+  const change = {
+    current: { id: service.id, spec: stored.spec, tasks },
+    spec: removePin(stored.spec),
+    replacesAll: false,
+  };
+  return {
+    guards:
+      missed.length > 0
+        ? [
+            {
+              guard: 'LOCAL_DATA',
+              ...now,
+              nextSteps: [
+                nextStep('Bring the host with its data back first. See what it needs', 'skep problems'),
+              ],
+            },
+          ]
+        : [],
+    warnings: [
+      ...(missed.length === 0 && places.length > 0
+        ? [{ code: 'LOCAL_DATA', target: service.id, ...later }]
+        : []),
+      ...warnOfRestart(deps, cluster.id, read),
+    ],
+    effect: await predictSpecChanges(deps, cluster, [change], []),
+  };
+};
+
+export const unpinServiceAction = (deps: PinDeps) =>
+  defineAction({
+    ...unpinServiceMutation,
+    writesServerData: true,
+    namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
+    resolve: async ({ cluster, service }, requester) =>
+      resolvePinTarget(deps, findWritableCluster(deps, cluster, requester), service),
+    isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    validate: async (plan, operation) => {
+      const { clusterId, name } = plan;
+      await deps.change.readForChange(clusterId);
+      const read = await readTarget(deps, plan, operation.targets[0]);
+      const subject = { cluster: getWritableCluster(deps, clusterId), name, read };
+      plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);
+      plan.isUnchanged = !checkPinWrites(deps, operation.actor, subject, []);
+      if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);
+      return validateUnpin(deps, subject);
+    },
+    execute: (run, plan) =>
+      run.forEachTarget(async (target) => {
+        const { clusterId, name } = plan;
+        if (plan.isUnchanged) return markUnchanged(run, target);
+        const read = await readTarget(deps, plan, target);
+        // With the labels first, Swarm would stop the tasks.
+        if (read) await applyPinToSpec(deps, run, clusterId, read, 0);
+        await deps.pins.save({ clusterId, serviceName: name, hostIds: [] });
+        recordPinChange(run, target, plan, []);
+        await writePinLabels(deps, run, clusterId, name);
+      }),
+  });

@@ -1,0 +1,198 @@
+// Chooses the hosts of a pin, and checks them against the service's data, constraints and tasks.
+import { isPinConstraint, pinLabelValue, removePin, toPinLabel } from '../../../../shared/service-pins.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
+import { isTemporaryConstraint } from '../../../../shared/temporary-changes.ts';
+import type { ValidationWithEffect } from '../../../operations/action.ts';
+import type { Guard, Warning } from '../../../operations/operation.ts';
+import type { LocalData } from '../../../operations/service-impact.ts';
+import { noEffect, type TaskEffect } from '../../../operations/task-effect.ts';
+import { formatSubject, serviceSubject } from '../../../platform/finding.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import { nextStep } from '../../../platform/next-step.ts';
+import type { Cluster, ObservedNode } from '../../clusters/cluster.ts';
+import { matchesConstraint } from '../../nodes/constraints.ts';
+import { formatLocalData } from '../../nodes/impact/local-data.ts';
+import { withLabels } from '../../nodes/label-moves.ts';
+import { toNodeReference } from '../../nodes/node-reference.ts';
+import { listTasksWithOlderCredentials } from '../moved-tasks.ts';
+import { predictSpecChanges } from '../plan/service-effect.ts';
+import type { ServiceRead } from '../read.ts';
+import { type DataPlace, isRecordOf, listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
+import { listNodeIdsOfHosts } from './labels.ts';
+import { suggestPin, suggestPinToAnyHost } from './next-steps.ts';
+import { noHostFailure, type PinDeps } from './resolve.ts';
+import { findMultiHostConflict, refusePin } from './rules.ts';
+import { getPinSpecChange, withPin } from './write-spec.ts';
+
+/** `read` is null if the service was removed. */
+export type PinSubject = { cluster: Cluster; name: string; read: ServiceRead | null };
+
+const unique = <Item>(items: readonly Item[]): Item[] => [...new Set(items)];
+export const formatData = (data: readonly LocalData[]): string =>
+  formatNames(unique(data.map(formatLocalData)), 3);
+const toReferences = (
+  { nodes }: Cluster,
+  data: readonly Pick<LocalData, 'nodeId' | 'hostname'>[],
+): string[] => unique(data.map(({ nodeId, hostname }) => toNodeReference({ id: nodeId, hostname }, nodes)));
+
+/**
+ * Returns the hosts with the service's data, or those of its pin if they include all of them.
+ * @throws Failure INVALID_ARGUMENT if the caller has to choose.
+ */
+export const chooseHostIds = (deps: PinDeps, { cluster, name, read }: PinSubject): string[] => {
+  const places = listDataPlaces(deps.dataTracker, cluster, name, read);
+  const leftBehind = places.filter(({ move }) => move !== null);
+  const current = places.map((place) => ({ ...place, ...place.move }));
+  if (leftBehind.length > 0)
+    throw refusePin(
+      `${name} has moved away from the ${formatData(leftBehind)}, so Skep cannot tell which data it needs`,
+      suggestPin('Move it back to that data', name, toReferences(cluster, places)),
+      suggestPin('Keep it where it is now', name, toReferences(cluster, current)),
+    );
+  const stored = deps.pins.find(cluster.id, name)?.hostIds ?? [];
+  const storedNodeIds = listNodeIdsOfHosts(deps.hosts, stored);
+  if (stored.length > 0 && places.every(({ nodeId }) => storedNodeIds.includes(nodeId))) return [...stored];
+  if (places.length === 0)
+    throw refusePin(`Skep knows of no local data of ${name}`, suggestPinToAnyHost('Name the host', name));
+  return unique(
+    places.map((place) => {
+      if (!cluster.nodes.has(place.nodeId))
+        throw refusePin(
+          `${name} has the ${formatLocalData(place)}, which is no longer in the cluster`,
+          nextStep(`Join ${place.hostname} to the swarm again`),
+          suggestPinToAnyHost('Restore the data on another host, then name that host', name),
+        );
+      const host = deps.hosts.findByMember(place.nodeId);
+      if (!host) throw noHostFailure(place.hostname);
+      return host.id;
+    }),
+  );
+};
+
+/** @throws Failure INVALID_ARGUMENT */
+const requireNodes = ({ hosts }: PinDeps, { cluster, name, read }: PinSubject, hostIds: readonly string[]) =>
+  hostIds.map((hostId): ObservedNode => {
+    const node = cluster.nodes.get(listNodeIdsOfHosts(hosts, [hostId])[0] ?? '');
+    const hostName = hosts.find(hostId)?.name ?? hostId;
+    if (!node)
+      throw refusePin(
+        `host ${hostName} is not a node of ${cluster.name}`,
+        nextStep('Join it first', sh`skep swarm join --host ${hostName}`),
+      );
+    const conflict = read?.service.constraints.find(
+      (text) =>
+        !isPinConstraint(text, name) && !isTemporaryConstraint(text) && !matchesConstraint(text, node),
+    );
+    if (conflict)
+      throw refusePin(
+        `${node.hostname} does not match the constraint ${conflict} of ${name}`,
+        nextStep(
+          'Remove the constraint first, also from its stack file if it has one',
+          sh`skep service update --constraint-rm ${conflict} ${name}`,
+        ),
+      );
+    return node;
+  });
+
+const toDataFinding = ({ name, read }: PinSubject, title: string, detail: string) => {
+  const subject = serviceSubject({ serviceId: read?.service.id ?? null, name }, detail);
+  return { message: formatSubject(subject), title, subjects: [subject] };
+};
+
+const checkData = (
+  deps: PinDeps,
+  subject: PinSubject,
+  nodeIds: readonly string[],
+): Required<Pick<ValidationWithEffect, 'guards' | 'warnings'>> => {
+  const { cluster, name, read } = subject;
+  const places = listDataPlaces(deps.dataTracker, cluster, name, read);
+  const isPinned = (data: { nodeId: string } | null): boolean =>
+    data !== null && nodeIds.includes(data.nodeId);
+  const missed = places.filter((place) => !place.isDisposable && !isPinned(place) && !isPinned(place.move));
+  const stale = deps.dataTracker
+    .listInCluster(cluster.id)
+    .filter((record) => record.role === 'STALE' && isRecordOf(name, record) && isPinned(record));
+  const newer = places.flatMap((place): DataPlace[] =>
+    place.move && isPinned(place) && !isPinned(place.move) ? [{ ...place, ...place.move }] : [],
+  );
+  const isReachable = places.length > 0 && places.every(({ nodeId }) => cluster.nodes.has(nodeId));
+  const nextSteps = [
+    isReachable
+      ? suggestPin('Pin it to the hosts with its data', name, toReferences(cluster, places))
+      : nextStep('Restore its data on that host first'),
+  ];
+  const [title, detail] =
+    stale.length > 0
+      ? [`${name} would start on a stale copy`, `would use the outdated ${formatData(stale)}`]
+      : [
+          `${name} would start without its data`,
+          `would run on another node without its data: ${formatData(missed)}`,
+        ];
+  const guards: Guard[] =
+    missed.length + stale.length > 0
+      ? [{ guard: 'LOCAL_DATA', ...toDataFinding(subject, title, detail), nextSteps }]
+      : [];
+  const returnDetail = `returns to its earlier data; what it wrote since it moved stays in the ${formatData(newer)}`;
+  const returnFinding = toDataFinding(subject, `${name} would leave its newer data behind`, returnDetail);
+  return {
+    guards,
+    warnings:
+      newer.length > 0 ? [{ code: 'LOCAL_DATA', target: read?.service.id ?? null, ...returnFinding }] : [],
+  };
+};
+
+export const warnOfRestart = ({ registries }: PinDeps, clusterId: string, read: ServiceRead): Warning[] => {
+  if (listTasksWithOlderCredentials(read, registries.list(clusterId)).length === 0) return [];
+  const message = `Docker may restart ${read.service.name}, because it started before its registry credentials were renewed`;
+  return [{ code: 'MAY_RESTART', message, target: read.service.id }];
+};
+
+const predictEffect = async (
+  deps: PinDeps,
+  { cluster, name }: PinSubject,
+  read: ServiceRead,
+  nodeIds: readonly string[],
+): Promise<TaskEffect> => {
+  const key = toPinLabel(name);
+  const nodes = new Map(
+    [...cluster.nodes].map(([id, node]): [string, ObservedNode] => {
+      const change = nodeIds.includes(id)
+        ? { set: [{ key, value: pinLabelValue }], remove: [] }
+        : { set: [], remove: [key] };
+      return [id, { ...node, labels: withLabels(node, change).labels }];
+    }),
+  );
+  const current = { id: read.service.id, spec: removePin(read.stored.spec), tasks: read.tasks };
+  const change = { current, spec: withPin(read.stored.spec, nodeIds.length), replacesAll: false };
+  return predictSpecChanges(deps, { ...cluster, nodes }, [change], []);
+};
+
+/** @throws Failure INVALID_ARGUMENT */
+export const validatePin = async (
+  deps: PinDeps,
+  subject: PinSubject,
+  hostIds: readonly string[],
+): Promise<ValidationWithEffect> => {
+  const { cluster, name, read } = subject;
+  const nodeIds = requireNodes(deps, subject, hostIds).map(({ id }) => id);
+  const { guards, warnings } = checkData(deps, subject, nodeIds);
+  if (!read) return { guards, warnings, effect: noEffect };
+  const conflict = findMultiHostConflict(hostIds.length, read.stored.spec);
+  if (conflict) throw conflict;
+  const swap: Warning = {
+    code: 'REPLICAS_MAY_SWAP',
+    message: `a replica of ${name} may start on any free one of its ${hostIds.length} hosts, and then uses the data there`,
+    target: read.service.id,
+  };
+  const keepsTasks = listOccupiedNodeIds(read).some((id) => nodeIds.includes(id));
+  const changesSpec = getPinSpecChange(read.stored.spec, hostIds.length) !== null;
+  return {
+    guards,
+    warnings: [
+      ...warnings,
+      ...(hostIds.length > 1 ? [swap] : []),
+      ...(keepsTasks && changesSpec ? warnOfRestart(deps, cluster.id, read) : []),
+    ],
+    effect: await predictEffect(deps, subject, read, nodeIds),
+  };
+};
