@@ -1,4 +1,4 @@
-// The command that removes volumes on a host. `skep volume rm` removes only stale copies.
+// The command that removes volumes on a host. Unlike `skep volume rm`, it works for any volume.
 import { sh } from '../../../shared/shell-quote.ts';
 
 /** Docker keeps a volume while a stopped container refers to it. A running one makes the command fail. */

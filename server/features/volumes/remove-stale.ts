@@ -1,29 +1,31 @@
-// The removeStaleVolume action: deletes the outdated source of a volume that was moved.
-
+// The removeStaleVolume action: deletes a copy of a volume that is not the current one.
 import * as z from 'zod';
 import { sh } from '../../../shared/shell-quote.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
+import { allowsVolumes } from '../../hosts/agents/volume-access.ts';
 import { getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import type { Guard, Warning } from '../../operations/operation.ts';
-import { Failure, remedy } from '../../platform/failure.ts';
-import { withMessage } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
-import { nextStep } from '../../platform/next-step.ts';
+import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
-import { readNodeResources } from '../../swarm/nodes/impact/read-resources.ts';
+import { listNodeIdsByName } from '../../swarm/nodes/reference.ts';
 import { getServiceLock } from '../../swarm/services/deps.ts';
-import { findCurrentCopy, isStaleCopy, type StaleCopy } from '../../swarm/services/inventory/stale-copies.ts';
+import type { DataRecord } from '../../swarm/services/inventory/record.ts';
 import { checkDiskCommandAllowed } from '../usage/disk.ts';
+import {
+  checkCurrentCopy,
+  findHostWithCopy,
+  listRecords,
+  listRemovableCopies,
+  type VolumeRef,
+  warnAboutDeletion,
+} from './removable-copies.ts';
 import type { VolumeDeps } from './volumes.ts';
 
-type Deps = VolumeDeps & Pick<ClusterDeps, 'scopeOf'>;
-type Plan = { clusterId: string; hostId: string; volume: string };
+type Plan = VolumeRef & { hostId: string };
 
 const workTimeoutMs = 900_000;
-const listStep = nextStep('List the stale copies', 'skep volume ls --filter stale=true');
 
 export const removeStaleVolumeMutation = defineMutation(
   'removeStaleVolume',
@@ -35,157 +37,104 @@ export const removeStaleVolumeMutation = defineMutation(
   }),
 );
 
-export const removeStaleVolumeAction = (deps: Deps) => {
-  const { hosts, commands, dataTracker } = deps;
+export const removeStaleVolumeAction = (deps: VolumeDeps & Pick<ClusterDeps, 'scopeOf'>) => {
+  const { hosts, commands, agentConnections, dataTracker } = deps;
 
-  const listCopies = (clusterId: string, volume: string): StaleCopy[] =>
-    dataTracker
-      .listInCluster(clusterId)
-      .filter(isStaleCopy)
-      .filter(({ kind, source }) => kind === 'VOLUME' && source === volume);
-
-  /** The host counts, because the machine may have left the swarm. */
-  const findHost = (clusterId: string, volume: string, ref: string | null): Host => {
-    const copies = listCopies(clusterId, volume);
-    const isNamed = ({ nodeId, hostname, hostId }: StaleCopy): boolean =>
-      [nodeId, hostname, hostId, hosts.find(hostId ?? '')?.name].some(
-        (name) => name?.toLowerCase() === ref?.toLowerCase(),
-      );
-    const matches = ref === null ? copies : copies.filter(isNamed);
-    const [first] = matches;
-    if (!first)
-      throw new Failure(
-        'NOT_FOUND',
-        `there is no stale copy of the volume ${volume}${ref === null ? '' : ` on ${ref}`}`,
-        remedy(
-          'only the source of a move can be removed this way; pruneHosts removes any unused volume',
-          listStep,
-          nextStep(
-            'Or remove any unused volume while you prune its host',
-            sh`skep host prune HOST --volumes ${volume}`,
-          ),
-        ),
-      );
-    if (matches.some(({ nodeId }) => nodeId !== first.nodeId))
-      throw new Failure(
-        'AMBIGUOUS_REFERENCE',
-        `${volume} has stale copies on ${formatNames([...new Set(matches.map(({ hostname }) => hostname))].sort())}`,
-        remedy('name the node', nextStep('Name the node', sh`skep volume rm ${volume} --node NODE`)),
-      );
-    const host = hosts.find(first.hostId ?? '');
-    if (!host)
-      throw new Failure('HOST_OFFLINE', `node ${first.hostname} has no agent`, 'add its host: skep host add');
+  /** @throws Failure NOT_FOUND, HOST_OFFLINE, NOT_ALLOWED */
+  const requireHost = ({ hostId }: Plan): Host => {
+    const host = hosts.find(hostId);
+    if (!host) throw new Failure('NOT_FOUND', `no host ${hostId}`);
+    const refusal =
+      getUnreachableFailure(host, agentConnections.get(hostId) !== null) ??
+      checkDiskCommandAllowed(agentConnections, host, allowsVolumes(host) ? 'ReadDisk' : 'FreeDisk');
+    if (refusal) throw refusal;
     return host;
   };
 
-  /** Returns the names of the ended tasks' containers, which keep the engine from deleting the volume. Null if it is gone. */
-  const readHolders = async ({ hostId, volume }: Plan, hostname: string): Promise<string[] | null> => {
-    const { volumes } = await commands.read(hostId, { kind: 'ReadVolumes' });
+  const requireCopy = (plan: Plan): DataRecord => {
+    const copy = listRemovableCopies(deps, plan).find(({ hostId }) => hostId === plan.hostId);
+    if (!copy)
+      throw new Failure('NOT_FOUND', `${plan.volume} is no longer a stale copy`, 'see: skep volume ls');
+    return copy;
+  };
+
+  /**
+   * Returns the containers of ended tasks, which keep the engine from deleting the volume. Null if the volume is gone.
+   * @throws Failure IN_USE
+   */
+  const readEndedContainers = async (
+    { id, name: hostName }: Host,
+    volume: string,
+  ): Promise<string[] | null> => {
+    const { volumes } = await commands.read(id, { kind: 'ReadVolumes' });
     const containers = volumes.find(({ name }) => name === volume)?.containers;
     const user = containers?.find(({ isRunning, serviceId }) => isRunning !== false || serviceId === null);
     if (user)
       throw new Failure(
         'IN_USE',
-        `the container ${user.name} uses ${volume} on ${hostname}`,
+        `the container ${user.name} uses ${volume} on ${hostName}`,
         user.serviceId
           ? 'see: skep problems'
-          : sh`if it is not needed, run on ${hostname}: docker rm ${user.name}`,
+          : sh`if it is not needed, run on ${hostName}: docker rm ${user.name}`,
       );
     return containers?.map(({ name }) => name) ?? null;
   };
 
-  const requireCopy = ({ clusterId, hostId, volume }: Plan): StaleCopy => {
-    const copy = listCopies(clusterId, volume).find((record) => record.hostId === hostId);
-    if (!copy)
-      throw new Failure(
-        'NOT_FOUND',
-        `${volume} is no longer a stale copy`,
-        remedy('list the volumes', listStep),
-      );
-    return copy;
-  };
-
-  /** The stale copy may be all that is left of the data. */
-  const checkCurrentCopy = async ({ clusterId, volume }: Plan, copy: StaleCopy): Promise<Guard[]> => {
-    const current = findCurrentCopy(dataTracker.listInCluster(clusterId), copy);
-    const resources =
-      current &&
-      (await readNodeResources(deps, current.nodeId, { volumes: [volume], paths: [], images: [] }));
-    if (resources?.volumes.some(({ name }) => name === volume)) return [];
-    const title = !current
-      ? `Skep knows no current copy of ${volume}, so the one on ${copy.hostname} may be the last`
-      : resources
-        ? `${current.hostname} no longer has ${volume}, so the copy on ${copy.hostname} may be the last`
-        : `Skep cannot confirm that ${current.hostname} still has the current copy of ${volume}`;
-    return [
-      withMessage({
-        guard: 'LOCAL_DATA',
-        title,
-        nextSteps: [nextStep('See where the volume is', sh`skep volume ls --filter ${`name=${volume}`}`)],
-      }),
-    ];
-  };
-
-  const warnAboutDeletion = ({ source, hostname, hostId, serviceName, stale }: StaleCopy): Warning => {
-    const title = stale.isModified
-      ? `${serviceName} has run on the stale copy of ${source} on ${hostname}, and what it wrote there cannot be restored`
-      : `the stale copy of ${source} on ${hostname} cannot be restored`;
-    return { code: 'LOCAL_DATA', target: hostId, title, message: title };
+  /** A copy made by hand needs no agent that allows `volumes`, and so neither does the removal of its source. */
+  const deleteVolume = async (run: Run, host: Host, volume: string, containers: string[]): Promise<void> => {
+    const command = { run, hostId: host.id, step: 'remove', workTimeoutMs };
+    const response = allowsVolumes(host)
+      ? await commands.execute({ ...command, body: { kind: 'RemoveVolume', volume } })
+      : await commands.execute({
+          ...command,
+          body: { kind: 'FreeDisk', containers, images: [], volumes: [volume], buildCache: 'none' },
+        });
+    if (response.outcome !== 'DONE') throw toCommandFailure(response);
   };
 
   const remove = async (run: Run, plan: Plan): Promise<void> => {
     const { clusterId, hostId, volume } = plan;
-    const hostname = hosts.find(hostId)?.name ?? hostId;
-    const containers = await readHolders(plan, hostname);
+    const host = requireHost(plan);
+    const containers = await readEndedContainers(host, volume);
     if (containers) {
       requireCopy(plan);
-      await run.step('remove', hostId, async () => {
-        const response = await commands.execute({
-          run,
-          hostId,
-          step: 'remove',
-          body: { kind: 'FreeDisk', containers, images: [], volumes: [volume], buildCache: 'none' },
-          workTimeoutMs,
-        });
-        if (response.outcome !== 'DONE') throw toCommandFailure(response);
-        const kept = response.result.kept.find(({ name }) => name === volume);
-        if (kept) throw new Failure('IN_USE', `${volume} stays on ${hostname}: ${kept.reason}`, 'try again');
-      });
+      await run.step('remove', hostId, () => deleteVolume(run, host, volume, containers));
     }
     const startedAt = run.clock.now();
-    if (await readHolders(plan, hostname))
-      throw new Failure('NOT_OBSERVED', `${volume} is still on ${hostname}`, 'run it again');
+    if (await readEndedContainers(host, volume))
+      throw new Failure('NOT_OBSERVED', `${volume} is still on ${host.name}`, 'run it again');
     run.observed(startedAt);
-    await dataTracker.forgetStaleCopy(clusterId, hostId, volume);
+    await dataTracker.forgetCopy(clusterId, hostId, volume);
     run.changed(hostId, [{ path: `volumes.${volume}`, old: true, new: false }]);
   };
 
   return defineAction({
     ...removeStaleVolumeMutation,
     affectsTasks: false,
-    resolve: async ({ cluster, volume, node }, requester) => {
-      const { id: clusterId } = findWritableCluster(deps, cluster, requester);
-      const { id: hostId, name } = findHost(clusterId, volume, node ?? null);
-      const serviceIds = listCopies(clusterId, volume).flatMap(({ serviceId }) => serviceId ?? []);
+    resolve: async ({ cluster: clusterRef, volume, node }, requester) => {
+      const cluster = findWritableCluster(deps, clusterRef, requester);
+      const ref = { clusterId: cluster.id, volume };
+      const nodeIds = new Set(node ? [node, ...listNodeIdsByName(hosts, [cluster], node)] : []);
+      await dataTracker.refresh(
+        cluster.id,
+        [...nodeIds].flatMap((id) => cluster.nodes.get(id) ?? []),
+        () => false,
+      );
+      const { id: hostId, name } = findHostWithCopy(deps, ref, node ?? null);
+      const serviceIds = new Set(listRecords(deps, ref).flatMap(({ serviceId }) => serviceId ?? []));
       return {
-        clusterId,
-        plan: { clusterId, hostId, volume },
+        clusterId: cluster.id,
+        plan: { ...ref, hostId },
         targets: [{ kind: 'HOST', id: hostId, name }],
         // A move or an accepted copy would make this volume the current one.
-        locks: [`disk:${hostId}`, ...serviceIds.map(getServiceLock)],
+        locks: [`disk:${hostId}`, ...[...serviceIds].map(getServiceLock)],
       };
     },
-    isReachable: async ({ hostId }) => deps.agentConnections.get(hostId) !== null,
+    isReachable: async ({ hostId }) => agentConnections.get(hostId) !== null,
     validate: async (plan) => {
       const copy = requireCopy(plan);
-      const host = hosts.find(plan.hostId);
-      if (!host) throw new Failure('NOT_FOUND', `no host ${plan.hostId}`);
-      const refusal =
-        getUnreachableFailure(host, deps.agentConnections.get(host.id) !== null) ??
-        checkDiskCommandAllowed(deps.agentConnections, host, 'FreeDisk');
-      if (refusal) throw refusal;
-      if (!(await readHolders(plan, host.name))) return {};
-      return { guards: await checkCurrentCopy(plan, copy), warnings: [warnAboutDeletion(copy)] };
+      if (!(await readEndedContainers(requireHost(plan), plan.volume))) return {};
+      return { guards: await checkCurrentCopy(deps, plan, copy), warnings: [warnAboutDeletion(copy)] };
     },
     execute: (run, plan) => run.forEachTarget(() => remove(run, plan)),
   });

@@ -911,15 +911,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   undoOperation: ['CHANGED_SINCE', 'NOT_FOUND', 'NOT_UNDOABLE'],
   // usage/prune.test.ts
   pruneHosts: ['NOT_FOUND', 'HOST_OFFLINE', 'NOT_ALLOWED'],
-  // volumes/stale-copies.long.real.test.ts
-  removeStaleVolume: [
-    'NOT_FOUND',
-    'AMBIGUOUS_REFERENCE',
-    'IN_USE',
-    'LOCAL_DATA',
-    'HOST_OFFLINE',
-    'NOT_ALLOWED',
-  ],
+  // volumes/stale-copies.long.test.ts
+  removeStaleVolume: ['NOT_FOUND', 'AMBIGUOUS_REFERENCE', 'IN_USE', 'LOCAL_DATA', 'HOST_OFFLINE'],
   // agent/identity.test.ts
   releaseHost: ['ENGINE_CLAIMED', 'ENGINE_NOT_SEEN'],
   // This mutation has no rules of its own: only the permission and the input can be wrong.
@@ -993,7 +986,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'SUBNET_FULL',
     'SUBNET_NEARLY_FULL',
   ],
-  // features/problems/local-data.test.ts and volumes/stale-copies.long.real.test.ts; the last two are warnings.
+  // features/problems/local-data.test.ts and volumes/stale-copies.long.test.ts; the last two are warnings.
   acceptDataMove: ['NOT_FOUND', 'IN_USE', 'LOCAL_DATA', 'COPY_NOT_COMPARED', 'NOT_PINNED'],
   // swarm/services/pins/
   pinService: ['REPLICAS_MAY_SWAP', 'LOCAL_DATA', 'INVALID_ARGUMENT', 'BUSY'],
@@ -1048,8 +1041,9 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   proceedMaintenance: ['NOT_WAITING', 'NOT_CANCELLABLE', 'WORKLOAD_INCOMPLETE'],
   pauseMaintenance: ['NOT_CANCELLABLE'],
   resumeMaintenance: ['NOT_CANCELLABLE'],
-  // membership/decommission.long.test.ts
+  // membership/decommission.long.test.ts; the first: features/retirement/move-data.slow.test.ts.
   decommissionNodes: [
+    'NOT_MOVABLE',
     'NODE_NOT_DOWN',
     'WOULD_LOSE_QUORUM',
     'LAST_MANAGER',

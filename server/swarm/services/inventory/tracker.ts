@@ -149,11 +149,11 @@ export const createDataTracker = async (
     /** The record outlasts its volume until the next scan, which `refresh` starts. */
     findStaleCopy: (nodeId: string, source: string): StaleCopy | undefined =>
       findStaleCopy(inventory.listOnNode(nodeId), { nodeId, source }),
-    forgetStaleCopy: (clusterId: string, hostId: string, source: string): Promise<void> =>
+    forgetCopy: (clusterId: string, hostId: string, source: string): Promise<void> =>
       update(() => ({
         removed: inventory
           .listInCluster(clusterId)
-          .filter((record) => isStaleCopy(record) && record.hostId === hostId && record.source === source),
+          .filter((record) => record.role !== 'HOME' && record.hostId === hostId && record.source === source),
       })),
     /** Gives up the data that these services have on a node, so that they count as at home wherever they run. */
     giveUpData: (nodeId: string, serviceNames: readonly string[]): Promise<void> =>
