@@ -36,8 +36,9 @@ const isPartOfSkep = ({ state }: MoveDeps, clusterId: string, { read, name }: Me
 /** @throws Failure BUSY or UPDATE_PAUSED */
 export const assertIdle = (deps: MoveDeps, { id, name, read }: Member): void => {
   const open = deps.operations().listOpen();
-  const owner = listTemporaryChanges(read.service.labels).find(({ operationId }) =>
-    open.some((operation) => operation.id === operationId),
+  // A decommission keeps each service on its node until the move takes over.
+  const owner = listTemporaryChanges(read.service.labels).find(({ kind, operationId }) =>
+    open.some(({ id, action }) => id === operationId && (kind !== 'PIN' || action !== 'decommissionNodes')),
   );
   if (owner)
     throw new Failure(

@@ -14,9 +14,9 @@ import {
   formatLocalData,
   type HostResources,
 } from '../../swarm/nodes/impact/local-data.ts';
+import { listManualCopySteps } from '../../swarm/services/inventory/manual-copy.ts';
 import type { MoveDeps } from './deps.ts';
 import type { ClusterView, Group, Member } from './find-group.ts';
-import { listFolderSteps } from './folder-recipe.ts';
 import type { PlannedMove } from './plan.ts';
 import { createNotMovable } from './refusal.ts';
 import { inspectVolumes } from './transfer/volume-commands.ts';
@@ -103,7 +103,12 @@ export const checkSource = async (
       requested,
       folder.member,
       `has a host folder, which Skep cannot copy: ${formatNames(folders.map(formatLocalData), 3)}`,
-      ...listFolderSteps(group, distinct, node, target),
+      ...listManualCopySteps({
+        services: group,
+        data: distinct,
+        sourceHostname: node.hostname,
+        target: target && { hostname: target.hostname, address: target.status.address },
+      }),
     );
   }
   const host = requireHost(deps, requested, node);

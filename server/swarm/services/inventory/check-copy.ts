@@ -23,7 +23,7 @@ const measureTimeoutMs = 900_000;
 const maxGrowthFactor = 2;
 
 /** Returns null if the node's agent cannot be asked. A size is null if the volume's driver cannot tell it. */
-export const measureVolumes = async (
+const measureVolumes = async (
   { hosts, commands }: ResourceDeps,
   nodeId: string,
 ): Promise<Map<string, number | null> | null> => {
@@ -51,7 +51,12 @@ const createMissingFailure = ({ from, to }: DataCopy, item: Item): Failure => {
   const nextSteps =
     item.kind === 'VOLUME'
       ? [nextStep('Let Skep copy it', sh`skep service move ${service.name} --to ${to.hostname}`)]
-      : listManualCopySteps({ service, data: [item], from: from.hostname, to: to.hostname });
+      : listManualCopySteps({
+          services: [service],
+          data: [item],
+          sourceHostname: from.hostname,
+          target: { ...to, address: null },
+        });
   return new Failure('NOT_FOUND', title, nextSteps.map(formatNextStep).join('. '), { title, nextSteps });
 };
 

@@ -1,6 +1,6 @@
 // The steps for copying a service's data to another node by hand, which is the only way for a host folder.
 
-import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { LocalData } from '../../../operations/service-impact.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { formatMount } from '../../nodes/impact/local-data.ts';
@@ -8,63 +8,55 @@ import type { DataRecord } from './record.ts';
 
 type Mount = Pick<LocalData, 'kind' | 'source'>;
 
-export type ManualCopy = {
-  service: { name: string; replicas: number };
-  /** All volumes and folders of the service on the source, because the copy is accepted as a whole. */
+type ManualCopy = {
+  /** The services that use the data. Accepting the copy for the first also counts for the others. */
+  services: readonly { name: string; replicas: number }[];
+  /** All their volumes and folders on the source, because the copy is accepted as a whole. */
   data: readonly Mount[];
-  /** The hostnames. Without a target, the commands have the placeholder NODE. */
-  from: string;
-  to: string | null;
+  sourceHostname: string;
+  /** Without a target, the commands have placeholders. */
+  target: { hostname: string; address: string | null } | null;
 };
 
-const formatEnter = ({ kind, source }: Mount): string =>
-  kind === 'BIND'
-    ? sh`cd ${source}`
-    : sh`cd "$(docker volume inspect -f {{.Mountpoint}} ${source} || echo none)"`;
+const tar = 'tar --numeric-owner --acls --xattrs --xattrs-include="*" --sparse';
 
-const formatCreate = ({ kind, source }: Mount): string =>
-  kind === 'BIND' ? sh`mkdir -p ${source}` : sh`docker volume create ${source}`;
-
-/** The second pass compares the copy with its source. Both need GNU tar. */
-const formatCopy = (mount: Mount, from: string, to: string): string => {
-  const formatSsh = (hostname: string, ...commands: string[]): string =>
-    `${sh`ssh ${`root@${hostname}`}`} ${quoteForShell(commands.join(' && '))}`;
-  const enter = formatEnter(mount);
-  const read = formatSsh(from, enter, 'tar --numeric-owner -cf - .');
-  const write = formatSsh(
-    to,
-    formatCreate(mount),
-    enter,
-    '! ls -A | grep .',
-    'tar --numeric-owner -xpf -',
-    'sync',
-  );
-  return `${read} | ${write} && ${read} | ${formatSsh(to, enter, 'tar --numeric-owner -df -')}`;
+/** The second tar compares the copy with its source, so a full disk or a broken connection cannot pass. */
+const formatCopyCommand = ({ kind, source }: Mount, address: string): string => {
+  const path = kind === 'BIND' ? sh`${source}` : sh`"$(docker volume inspect -f {{.Mountpoint}} ${source})"`;
+  const create = kind === 'BIND' ? `mkdir -p ${path}` : sh`docker volume create ${source}`;
+  const sendTo = (remote: string): string =>
+    `${tar} -C ${path} -cf - . | ${sh`ssh ${`root@${address}`} ${remote}`}`;
+  return [
+    sendTo(`${create} && ! ls -A ${path} | grep . && ${tar} -C ${path} -xpf - && sync`),
+    sendTo(`tar --numeric-owner -C ${path} -df -`),
+    'echo Copied',
+  ].join(' && ');
 };
 
-/** Returns steps that are all needed, in this order. */
-export const listManualCopySteps = ({ service, data, from, to }: ManualCopy): NextStep[] => {
-  const { name, replicas } = service;
-  const target = to ?? 'NODE';
+/** Returns steps that are all needed, in this order. They need GNU tar on both machines. */
+export const listManualCopySteps = ({ services, data, sourceHostname, target }: ManualCopy): NextStep[] => {
+  const targetName = target?.hostname ?? 'NODE';
+  const running = services.filter(({ replicas }) => replicas > 0);
+  const formatScale = (isStopped: boolean): string[] =>
+    running.length === 0
+      ? []
+      : [
+          `skep service scale ${running.map(({ name, replicas }) => sh`${`${name}=${isStopped ? 0 : replicas}`}`).join(' ')}`,
+        ];
   const commands = [
-    sh`skep service accept-move ${name} --from ${from} --to ${target}`,
-    sh`skep service pin ${name}`,
-    ...(replicas > 0 ? [sh`skep service scale ${`${name}=${replicas}`}`] : []),
+    sh`skep service accept-move ${services[0]?.name ?? 'SERVICE'} --to ${targetName}`,
+    ...services.map(({ name }) => sh`skep service pin ${name} --host ${targetName}`),
+    ...formatScale(false),
   ];
   return [
-    ...(replicas > 0
-      ? [nextStep(`To copy the data by hand, first stop ${name}`, sh`skep service scale ${`${name}=0`}`)]
-      : []),
-    ...data.map((mount) =>
+    ...formatScale(true).map((command) => nextStep('To move it by hand, stop it', command)),
+    ...data.map((item) =>
       nextStep(
-        `Copy the ${formatMount(mount)} and compare the copy; this fails if the one on ${target} is not empty`,
-        formatCopy(mount, from, target),
+        `Copy the ${formatMount(item)}, which must be empty or absent on ${targetName}. Run as root on ${sourceHostname}`,
+        formatCopyCommand(item, target?.address ?? target?.hostname ?? 'ADDRESS'),
       ),
     ),
-    nextStep(
-      `If that succeeded, accept the copy${replicas > 0 ? `, and start ${name} on it` : ` and pin ${name} to it`}`,
-      commands.join(' && '),
-    ),
+    nextStep('If that printed "Copied", accept the copy and start there', commands.join(' && ')),
   ];
 };
 
