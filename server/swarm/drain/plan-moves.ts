@@ -13,7 +13,7 @@ import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { computeImpact } from '../nodes/impact/impact.ts';
 import { disposableLabel } from '../nodes/impact/local-data.ts';
-import { copyDataStep, suggestMaintenance } from '../nodes/impact/remedies.ts';
+import { copyDataStep, suggestMaintenance, suggestMovingVolumes } from '../nodes/impact/remedies.ts';
 import type { ImpactState } from '../nodes/impact/state.ts';
 import { describeMissedData, suggestKeepingData } from '../nodes/impact/warnings.ts';
 import { toNodeReference } from '../nodes/node-reference.ts';
@@ -68,9 +68,9 @@ const describeData = ({ localData }: ServiceImpact): string =>
     )
     .join(' and ');
 
-const toLocalDataGuard = (impact: ServiceImpact, obstacle: string, remedy: NextStep): Guard => ({
+const toLocalDataGuard = (impact: ServiceImpact, obstacle: string, steps: readonly NextStep[]): Guard => ({
   guard: 'LOCAL_DATA',
-  ...describeMissedData(impact, { steps: [remedy] }),
+  ...describeMissedData(impact, { steps }),
   message: `${impact.name} would leave ${describeData(impact)} behind${obstacle}; if it needs no old data, label it in its stack file, or run: skep service update --label-add ${disposableLabel}=true ${impact.name}`,
 });
 
@@ -86,11 +86,14 @@ const toPinDeniedGuard = (impact: ServiceImpact, { message, hint }: Failure): Gu
 };
 
 /** A service that is tied to the node does not start elsewhere. */
-const toStrandedDataGuard = (impact: ServiceImpact): Guard => ({
-  ...toLocalDataGuard(impact, '', copyDataStep),
-  title: `${impact.name} would leave its data behind`,
-  subjects: [serviceSubject(impact, `leaves ${describeData(impact)} behind`, copyDataStep)],
-});
+const toStrandedDataGuard = (impact: ServiceImpact): Guard => {
+  const [step = copyDataStep] = suggestMovingVolumes(impact, true);
+  return {
+    ...toLocalDataGuard(impact, '', [step]),
+    title: `${impact.name} would leave its data behind`,
+    subjects: [serviceSubject(impact, `leaves ${describeData(impact)} behind`, step)],
+  };
+};
 
 const runsOnlyOn = ({ tasks }: ServiceRead, nodeIds: ReadonlySet<string>): boolean =>
   tasks.every(
@@ -238,7 +241,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
         guard: 'WORKLOAD_INCOMPLETE',
         message: `${name} can run on no other node${advice}`,
         ...describeStop(impact),
-        nextSteps: purpose === 'DRAIN' ? [suggestMaintenance(targets)] : [],
+        nextSteps: purpose === 'DRAIN' ? [suggestMaintenance(targets), ...suggestMovingVolumes(impact)] : [],
       });
       return;
     }

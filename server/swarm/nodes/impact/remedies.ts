@@ -58,6 +58,23 @@ export const suggestKeepingWithData = (name: string): NextStep =>
     inOwnCluster('pinService', { service: name }),
   );
 
+/**
+ * Returns no step unless all tasks of the service have their data in named volumes on one node.
+ * @param isRemoval whether the request is a decommission, which can take the data along itself.
+ */
+export const suggestMovingVolumes = (service: ServiceImpact, isRemoval = false): NextStep[] => {
+  const { name, mode, localData, droppedData = [], tasksStopping, runningBefore } = service;
+  const seemsMovable =
+    mode === 'REPLICATED' &&
+    tasksStopping >= runningBefore &&
+    droppedData.length === 0 &&
+    new Set(localData.map(({ nodeId }) => nodeId)).size === 1 &&
+    localData.every(({ kind }) => kind === 'VOLUME');
+  if (!seemsMovable) return [];
+  if (isRemoval) return [moveDataStep];
+  return [nextStep(`Move ${name} with its volumes to another node first`, sh`skep service move ${name}`)];
+};
+
 export const copyDataStep = nextStep('Copy the data to the other nodes or to shared storage first');
 
 const listNames = (services: readonly NamedService[]): string =>

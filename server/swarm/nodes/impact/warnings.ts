@@ -32,6 +32,7 @@ import {
   suggestDisposable,
   suggestKeepingWithData,
   suggestMaintenance,
+  suggestMovingVolumes,
   suggestStartFirst,
 } from './remedies.ts';
 import { isGlobal } from './state.ts';
@@ -91,7 +92,7 @@ export const warnAboutLocalData = (
 ];
 
 /**
- * Returns the safest way to take nodes away from a service with local data.
+ * Returns the ways to take nodes away from a service with local data, the safest first.
  * @param services all that the change affects.
  */
 export const suggestKeepingData = (
@@ -99,11 +100,15 @@ export const suggestKeepingData = (
   nodes: readonly NamedNode[],
   { graceful, isTemporary, isRemoval }: DrainOptions,
   services: readonly ServiceImpact[],
-): NextStep => {
-  const moving = services.filter((item) => item.fate === 'LEAVES_DATA');
-  if (isRemoval) return suggestCopyingData(moving.includes(service) ? moving : [service]);
-  if (!isTemporary) return suggestMaintenance(nodes);
-  return graceful ? suggestCopyingData([service]) : gracefulMaintenanceStep;
+): NextStep[] => {
+  const moveSteps = suggestMovingVolumes(service, isRemoval);
+  if (!isRemoval && !isTemporary) return [suggestMaintenance(nodes), ...moveSteps];
+  if (isTemporary && !graceful) return [gracefulMaintenanceStep];
+  if (moveSteps.length > 0) return moveSteps;
+  const unmovable = services.filter(
+    (item) => item.fate === 'LEAVES_DATA' && suggestMovingVolumes(item).length === 0,
+  );
+  return [suggestCopyingData(isRemoval && unmovable.includes(service) ? unmovable : [service])];
 };
 
 /** @param nodes the nodes that are drained. */
@@ -151,7 +156,7 @@ export const toDrainEffect = (
       ...warnAboutLocalData(analysis, (service) => {
         const advice = {
           text: graceful ? moveDataFirst.text : gracefulAdvice,
-          steps: [suggestKeepingData(service, nodes, options, analysis.services)],
+          steps: suggestKeepingData(service, nodes, options, analysis.services),
         };
         // A graceful drain and a removal refuse to stop a pinned service, so a pin would only lead to the next refusal.
         return graceful || options.isRemoval ? advice : withPinFirst(service, advice);
