@@ -8,12 +8,12 @@ import { catchFailure, extendFailure, Failure, toFailureInfo } from '../../platf
 import { formatNames } from '../../platform/format-names.ts';
 import type { DataMover } from '../../swarm/drain/data-mover.ts';
 import type { DrainDeps } from '../../swarm/drain/drain-plan.ts';
-import { addPin } from '../../swarm/drain/graceful.ts';
 import { removePins } from '../../swarm/drain/pins.ts';
 import { setAvailability } from '../../swarm/nodes/availability.ts';
 import { restoreAvailability } from '../../swarm/nodes/empty.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
-import { removeAllTemporary, retryRead } from '../../swarm/services/remove-temporary.ts';
+import { retryRead } from '../../swarm/services/remove-temporary.ts';
+import { addTemporary } from '../../swarm/services/write-temporary.ts';
 import {
   findExistingChild,
   startChild,
@@ -47,17 +47,21 @@ const withAvailabilityLock = async (
   await work().finally(release);
 };
 
-/** A task that restarts on a paused node would start elsewhere without its data, so those that wait are pinned first. */
+/**
+ * A task that restarts on a paused node would start elsewhere without its data, so each service first gets a temporary
+ * constraint, which its move replaces.
+ */
 const pauseNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise<void> => {
   const { clusterId, nodeIds, earlier, dataMoves = [] } = plan;
   const deadline = computeDeadline(run.clock, run.clock.now(), pinTimeoutSeconds);
   for (const nodeId of nodeIds.filter((id) => earlier[id] === 'ACTIVE'))
     await run.step('pause', nodeId, async () => {
       const waiting = dataMoves
-        .slice(1)
         .flatMap(({ source, services }) => (source.nodeId === nodeId ? services : []))
         .filter(({ name, replicas }) => replicas > 0 && !deps.pins.find(clusterId, name));
-      for (const { id } of waiting) await addPin(deps, run, plan, id, nodeId, deadline);
+      const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
+      for (const { id: serviceId } of waiting)
+        await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
       if (run.cancel.aborted) return;
       await withAvailabilityLock(
         run,
@@ -67,41 +71,11 @@ const pauseNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise<v
     });
 };
 
-/** @throws Failure if a service waits for its node, because it would start on another one without its pin. */
-const releasePins = async (
-  deps: Deps,
-  run: Run,
-  plan: RetirementPlan,
-  { services, source }: PlannedMove,
-): Promise<void> => {
-  const { clusterId, dataMoves = [] } = plan;
-  if (dataMoves.length < 2) return;
-  const ids = services.map(({ id }) => id);
-  const pinnedIds = plan.pins?.[source.nodeId] ?? [];
-  for (const { id, name } of services.filter((service) => pinnedIds.includes(service.id))) {
-    const read = await retryRead(run, () => deps.services.one(clusterId, id));
-    const running = read?.tasks.filter(
-      ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
-    );
-    if ((running?.length ?? 0) < (read?.service.replicas ?? 0))
-      throw new Failure(
-        'NOT_CONVERGED',
-        `a task of ${name} has stopped while it waited for its move`,
-        `when it runs again, repeat the command; see: skep service ps ${name}`,
-      );
-  }
-  plan.pins = { ...plan.pins, [source.nodeId]: pinnedIds.filter((id) => !ids.includes(id)) };
-  await run.persist();
-  const [leftover] = await removeAllTemporary(deps, run, clusterId, (_, { id }) => ids.includes(id));
-  if (leftover) throw leftover.failure;
-};
-
-const runMove = async (deps: Deps, run: Run, plan: RetirementPlan, move: PlannedMove): Promise<void> => {
+const runMove = async (deps: Deps, run: Run, move: PlannedMove): Promise<void> => {
   const operations = deps.operations();
   let child = await findChild(deps, run, move);
   if (!child) {
     if (run.cancel.aborted) return;
-    await releasePins(deps, run, plan, move);
     child = await startChild(operations, run, {
       key: toChildKey(move),
       mutation: moveServiceMutation.name,
@@ -155,7 +129,7 @@ const moveAll = async (
   const { clusterId, nodeIds, dataMoves = [] } = plan;
   // The first child proves that an earlier process has paused the nodes.
   if (dataMoves[0] && !(await findChild(deps, run, dataMoves[0]))) await pauseNodes(deps, run, plan);
-  for (const move of dataMoves) await runMove(deps, run, plan, move);
+  for (const move of dataMoves) await runMove(deps, run, move);
   if (run.cancel.aborted) return;
   await retryRead(run, async () =>
     assertNoDataStays(deps, plan, requireNodes(await deps.change.readForChange(clusterId), nodeIds)),

@@ -1,26 +1,31 @@
 // Finds the services that their pins would keep waiting for nodes which leave the cluster.
+
 import type { Hosts } from '../../hosts/registry.ts';
 import { type FindingDetails, serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { NextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import type { Clusters } from '../clusters/registry.ts';
 import { findHostOfNode } from '../nodes/node-host.ts';
 import { suggestUnpin } from '../services/pins/next-steps.ts';
 import type { PinStore } from '../services/pins/store.ts';
 import type { CachedService, SwarmState } from '../services/state.ts';
 
-export type PinnedDeps = { pins: PinStore; hosts: Hosts; state: SwarmState };
+export type PinnedDeps = { pins: PinStore; hosts: Hosts; clusters: Clusters; state: SwarmState };
 export type PinnedService = { service: CachedService; node: NodeObservation };
 
 /** A service with enough other pinned hosts is left out, and so is a host that has joined again as another node. */
 export const listPinnedServices = (
-  { pins, hosts, state }: PinnedDeps,
+  { pins, hosts, clusters, state }: PinnedDeps,
   clusterId: string,
   nodes: readonly NodeObservation[],
 ): PinnedService[] => {
   const nodesByHost = new Map(
     nodes.flatMap((node) => {
-      const host = findHostOfNode(hosts, { hostId: null, ...node });
+      const host = findHostOfNode(
+        hosts,
+        clusters.find(clusterId)?.nodes.get(node.id) ?? { ...node, hostId: null },
+      );
       return host && (host.membership?.nodeId ?? node.id) === node.id ? [[host.id, node] as const] : [];
     }),
   );

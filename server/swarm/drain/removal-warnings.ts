@@ -8,7 +8,6 @@ import { formatNames } from '../../platform/format-names.ts';
 import { inOwnCluster, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { requireCluster } from '../clusters/find.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import type { Clusters } from '../clusters/registry.ts';
 import { buildClusterModel, isSchedulable } from '../nodes/impact/cluster-model.ts';
 import { moveDataStep } from '../nodes/impact/remedies.ts';
 import { findStrandedServices } from '../nodes/impact/stranded.ts';
@@ -20,7 +19,7 @@ import type { DataTracker } from '../services/inventory/tracker.ts';
 import type { Relocation } from './data-mover.ts';
 import { describePinnedServices, listPinnedServices, type PinnedDeps } from './pinned-services.ts';
 
-type RemovalDeps = PinnedDeps & { clusters: Clusters; workload: WorkloadReader; dataTracker: DataTracker };
+type RemovalDeps = PinnedDeps & { workload: WorkloadReader; dataTracker: DataTracker };
 
 /** A decommission passes this. `relocations` is null unless it takes the data along. */
 type Decommission = { relocations: readonly Relocation[] | null };

@@ -6,5 +6,8 @@ import type { ObservedNode } from '../clusters/cluster.ts';
 export type HostLookup = Pick<Hosts, 'find' | 'findByMember' | 'listByPastNode'>;
 
 /** If the node was matched to a host that is now forgotten, any other host with a membership in it was a copy. */
-export const findHostOfNode = (hosts: HostLookup, { id, hostId }: ObservedNode): Host | null =>
+export const findHostOfNode = (
+  hosts: HostLookup,
+  { id, hostId }: Pick<ObservedNode, 'id' | 'hostId'>,
+): Host | null =>
   hosts.findByMember(id) ?? (hostId === null ? (hosts.listByPastNode(id)[0] ?? null) : hosts.find(hostId));
