@@ -53,14 +53,9 @@ it('docs/rebuild.md', async () => {
   );
   const deploy = nextStep.command.replace('FILE', 'stack.yml');
   expect(await prepare(shell, `${deploy} 2>&1`)).not.toContain('shop_migrate was removed');
-  await waitForProblem(system, 'REBUILD_UNFINISHED', ({ cause }) =>
-    cause.startsWith('the rebuild left shop_db with other constraints'),
-  );
-  shell.save('stack.yml', stackFile.replace('node.role==worker', 'node.role==worker, node.hostname==web-2'));
-  await prepare(shell, deploy);
   await until(
     async () => !(await listProblems(system)).some(({ what }) => what === 'shop is not fully restored'),
-    'the file has the constraint',
+    'the stack is restored',
   );
   await prepare(shell, 'skep host forget web-1 && skep cluster forget production-lost');
   await waitForProblemToEnd(system, 'REBUILD_UNFINISHED');

@@ -164,6 +164,8 @@ export const tryAdvice = async (lab: MachineLab, advice: Advice): Promise<void> 
 export const canFollow = (model: Model, advice: Advice): boolean => {
   const [command] = listCommands(model, advice);
   if (!command || hasNoEffect(command) || dryRunOnlyPattern.test(command)) return false;
+  // The model does not know the labels and constraints of pins.
+  if (advice.command.includes('skep service pin ')) return false;
   if (isUnsafe(model, advice, command)) return false;
   // Nobody can tell where the data of such a service is until the copy has left.
   if (splitArgs(advice.command).some((word) => findCopiedNodeOfService(model.state, word))) return false;

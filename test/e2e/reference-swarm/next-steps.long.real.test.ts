@@ -121,7 +121,12 @@ describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${e
   it.each([
     ['owner', null, /^skep maintenance roll/, []],
     ['operator', { role: 'OPERATOR' }, /^skep maintenance roll/, ['an admin']],
-    ['team', { role: 'OPERATOR', stacks: ['shop'] }, /--constraint-add/, ['an operator of the cluster']],
+    [
+      'team',
+      { role: 'OPERATOR', stacks: ['shop'] },
+      /^skep service pin shop_db/,
+      ['an operator of the cluster'],
+    ],
   ] as const)(
     'of warnings and refusals can be run by the %s, or say whom to ask',
     async (name, grant, expectedCommand, expectedAsks) => {

@@ -77,9 +77,7 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
   it('restarts the database without losing a row, after running the command of the warning', async () => {
     const { swarm } = installation;
     const { err } = await run('skep service update --force shop_db --dry-run');
-    await runWithoutQuestion(
-      /skep service update --constraint-add \S+ shop_db/.exec(err)?.[0] ?? expect.fail(err),
-    );
+    await runWithoutQuestion(/skep service pin shop_db/.exec(err)?.[0] ?? expect.fail(err));
     await runWithoutQuestion('skep service update --force shop_db');
     expect(swarm.countRuns('shop_db')).toBe(2);
     await swarm.waitUntilReady();

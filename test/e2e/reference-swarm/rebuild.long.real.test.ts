@@ -154,8 +154,8 @@ describe.skipIf(engines.kind !== 'real')(
         await until(() => run(`${rebuild} --dry-run`), 'the hosts are back', 120_000);
         return run(rebuild);
       });
-      expect(output).toContain(`shop_db gets the constraint node.hostname==${oldDatabase.host.hostname}`);
-      expect(output.match(/\S+(?= gets the constraint)/g)).toEqual(['shop_db']);
+      expect(output).toContain(`shop_db is pinned to ${oldDatabase.host.hostname}`);
+      expect(output.match(/\S+(?= is pinned to)/g)).toEqual(['shop_db']);
       expect(output.match(/\S+(?= is not created)/g)).toEqual(leftOut);
       expect(output.match(/NOT_RESTORED/g), output).toHaveLength(leftOut.length);
       expect(output).toMatch(
@@ -179,9 +179,8 @@ describe.skipIf(engines.kind !== 'real')(
       for (const name of leftOut) delete expected.services[name];
       // Creating a service writes Docker's default delay into a restart policy that has none.
       expected.services.shop_backup.TaskTemplate.RestartPolicy.Delay = 5e9;
-      expected.services.shop_db.TaskTemplate.Placement.Constraints.push(
-        `node.hostname==${oldDatabase.host.hostname}`,
-      );
+      expected.services.shop_db.TaskTemplate.Placement.Constraints.push('node.labels.skep.pin.shop_db==true');
+      expected.nodes[oldDatabase.host.hostname].Labels['skep.pin.shop_db'] = 'true';
       expect(await readSwarmDefinition(manager)).toEqual(expected);
       expect(expected.networks.tools.Options).toEqual({ 'com.docker.network.driver.mtu': '1400' });
       expect(await manager.exec(['curl', '-fsS', `http://${manager.address}/`])).toContain(

@@ -93,7 +93,7 @@ const listRequests = (): Request[] => [
 it.each([
   ['owner', /^skep maintenance roll/, []],
   ['operator', /^skep maintenance roll/, ['an admin']],
-  ['team', /--constraint-add/, ['an operator of the cluster']],
+  ['team', /^skep service pin shop_db/, ['an operator of the cluster']],
 ] as const)(
   'gives the %s only steps that it can run, or says whom to ask',
   async (name, expectedCommand, expectedAsks) => {
@@ -163,21 +163,29 @@ it('names no service of another stack to a team, in its own change or in that of
   }
 });
 
-it('names an owner for a step that moves a service with a bind mount, until the mount is approved', async () => {
+it('lets an operator pin a service with a bind mount, and names an owner for a constraint until the mount is approved', async () => {
   const { owner, operator } = callers;
   const web = toService('node.role==worker', { volumes: ['/srv/files:/data'] });
   const deployment = { cluster, ...toDeployment('files', { web }) };
   expect(await owner.perform('deployStack', deployment)).toMatchObject({ failure: null });
   const request: Request = ['updateService', { service: 'files_web', forceUpdate: true }];
-  const findPin = async () =>
-    (await collectSteps(operator, [request])).find(({ command }) => command?.includes('--constraint-add')) ??
+  const findStep = async (text: string) =>
+    (await collectSteps(operator, [request])).find(({ command }) => command?.includes(text)) ??
     expect.fail('no step keeps it with its data');
-  const denied = await findPin();
+  const pin = await findStep('service pin');
+  expect(pin.ask).toBeNull();
+  await expectStepsToRun([pin], operator, owner);
+
+  // A periodic service cannot be pinned.
+  expect(await owner.skep('service update --detach --label-add skep.kind=periodic files_web')).toMatchObject({
+    code: 0,
+  });
+  const denied = await findStep('--constraint-add');
   expect(denied.ask).toBe('an owner');
   await expectStepsToRun([denied], operator, owner);
 
   expect(await owner.skep('stack approve files --yes')).toMatchObject({ code: 0 });
-  const allowed = await findPin();
+  const allowed = await findStep('--constraint-add');
   expect(allowed.ask).toBeNull();
   await expectStepsToRun([allowed], operator, owner);
 });

@@ -221,7 +221,8 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     await proceed(id);
     await lab.finish(id);
     await until(
-      async () => (await waitForProblem('DATA_LEFT_BEHIND')).nextStep.command.includes('--constraint-add'),
+      async () =>
+        (await waitForProblem('DATA_LEFT_BEHIND')).nextStep.command.includes('skep service pin db --host'),
       'the way back is suggested',
     );
   });

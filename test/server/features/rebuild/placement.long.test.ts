@@ -65,6 +65,7 @@ describe('the placements of a rebuild, on simulated engines', () => {
       const states = services.edges.flatMap(({ node }: any) => node.tasks.map(({ state }: any) => state));
       return expect(states.sort()).toEqual(['COMPLETE', 'FAILED', ...Array(5).fill('RUNNING')]) ?? true;
     }, 'the tasks run');
+    expect((await perform('pinService', { service: 'by-id' })).failure).toBeNull();
     await perform('setNodeAvailability', { nodes: [getNodeId(3)], availability: 'ACTIVE' });
     await perform('setNodeAvailability', { nodes: [getNodeId(2)], availability: 'PAUSE' });
     // Simulated tasks create no volumes.
@@ -118,10 +119,13 @@ describe('the placements of a rebuild, on simulated engines', () => {
     const manager = getHost(4);
     const { services } = await readSwarmDefinition(manager);
     expect(Object.keys(services).sort()).toEqual(['by-id', 'nightly', 'pair']);
+    expect(services['by-id'].TaskTemplate.Placement.Constraints).toContain(
+      'node.labels.skep.pin.by-id==true',
+    );
     expect(services.nightly.Mode).toEqual({ Replicated: { Replicas: 0 } });
     expect(services.pair.TaskTemplate.Placement.Constraints).toEqual([
       'node.role==worker',
-      `node.hostname!=${getHost(3).hostname}`,
+      'node.labels.skep.pin.pair==true',
     ]);
     const hostnames = new Map(
       (await listNodes(manager)).map(({ ID, Description }) => [ID, Description.Hostname]),
@@ -144,8 +148,12 @@ describe('the placements of a rebuild, on simulated engines', () => {
     const { services } = await readSwarmDefinition(getHost(4));
     expect(services.shards.TaskTemplate.Placement.Constraints).toEqual([
       'node.role==worker',
-      `node.hostname==${hostname}`,
+      'node.labels.skep.pin.shards==true',
     ]);
+    expect((await readSwarmDefinition(getHost(4))).nodes[hostname].Labels).toHaveProperty(
+      ['skep.pin.shards'],
+      'true',
+    );
   });
 
   it('ends each remaining step when it is run', async () => {

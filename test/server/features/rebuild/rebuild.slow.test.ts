@@ -23,12 +23,12 @@ type Fields = Record<string, any>;
 
 const secretValue = 'value-of-the-secret';
 const optionValue = 'value-of-the-option';
-const toShopFile = (release: string, constraints: string[] = []): string =>
+const toShopFile = (release: string): string =>
   toStackFile(
     {
       db: service('1', {
         volumes: ['rows:/data'],
-        deploy: { placement: { constraints: ['node.role==worker', ...constraints] } },
+        deploy: { placement: { constraints: ['node.role==worker'] } },
       }),
       web: service(release),
       migrate: job('exit 0'),
@@ -201,7 +201,7 @@ describe('rebuildCluster, on simulated engines', () => {
       'NOT_RESTORED shop_migrate is not created',
       `LOCAL_DATA cache starts without the volume cache on ${manager.host.hostname}`,
       `LOCAL_DATA dump starts without the volume dumps on ${manager.host.hostname}`,
-      `PLACEMENT_CHANGED shop_db gets the constraint node.hostname==${dataWorker.host.hostname}`,
+      `PIN_CHANGED shop_db is pinned to ${dataWorker.host.hostname}`,
       'SYNC_PAUSED shop follows git and is paused',
     ]);
   });
@@ -326,9 +326,8 @@ describe('rebuildCluster, on simulated engines', () => {
     delete expected.services.shop_migrate;
     delete expected.nodes[manager.host.hostname];
     expected.nodes[spare.host.hostname] = before.nodes[manager.host.hostname];
-    expected.services.shop_db.TaskTemplate.Placement.Constraints.push(
-      `node.hostname==${dataWorker.host.hostname}`,
-    );
+    expected.services.shop_db.TaskTemplate.Placement.Constraints.push('node.labels.skep.pin.shop_db==true');
+    expected.nodes[dataWorker.host.hostname].Labels['skep.pin.shop_db'] = 'true';
     // Creating a service writes Docker's default delay into a restart policy that has none.
     expected.services.shop_backup.TaskTemplate.RestartPolicy.Delay = 5e9;
     expected.services.docs_web.TaskTemplate.ContainerSpec.Env = ['V=2'];
@@ -356,15 +355,12 @@ describe('rebuildCluster, on simulated engines', () => {
 
   it('lists what is left to do until it is done, also across a restart of the server', async () => {
     const problems = createProblemLog(system, createAdminCli(system));
-    const constraint = `node.hostname==${dataWorker.host.hostname}`;
     await problems.waitFor('REBUILD_UNFINISHED');
     await restartServer();
     const { cause, nextStep } = await problems.waitFor('REBUILD_UNFINISHED');
-    expect(cause).toMatch(
-      /did not create shop_migrate; .* shop_db with other constraints, .* paused the syncs/,
-    );
+    expect(cause).toMatch(/did not create shop_migrate; it paused the syncs/);
     expect(nextStep).toEqual({
-      text: `In the file of shop, add the constraint ${constraint} to shop_db. Then push it and sync. This runs shop_migrate`,
+      text: 'Sync shop. This runs shop_migrate',
       command: 'skep stack resume shop && skep repo sync infra shop',
     });
     const { cluster } = await system.graphql('{ cluster(id: "test") { stepsAfterRebuild { command } } }');
@@ -374,7 +370,7 @@ describe('rebuildCluster, on simulated engines', () => {
       { command: 'skep cluster forget test-lost' },
     ]);
 
-    await repo.push({ 'shop.yml': toShopFile('2', [constraint]) });
+    await repo.push({ 'shop.yml': toShopFile('2') });
     await until(
       async () =>
         (await system.graphql('{ hosts { edges { node { status } } } }')).hosts.edges.filter(
@@ -384,6 +380,10 @@ describe('rebuildCluster, on simulated engines', () => {
     );
     expect(await problems.runStep(nextStep)).toMatchObject({ code: 0 });
     await until(async () => !(await problems.find('REBUILD_UNFINISHED')), 'shop is restored');
+    const { services } = await readSwarmDefinition(spare.host);
+    expect(services.shop_db.TaskTemplate.Placement.Constraints).toContain(
+      'node.labels.skep.pin.shop_db==true',
+    );
   });
 
   it('never advises to start the lost manager, and stops it if it returns after its cluster was forgotten', async () => {

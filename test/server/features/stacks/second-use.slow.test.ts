@@ -177,7 +177,7 @@ describe.concurrent(`later changes of a stack, on ${enginesLabel}`, () => {
     expect((await deployDb('1', here)).warnings).toEqual([]);
     expect([await listWarnings('2', here), await listWarnings('1', [])]).toEqual([[], []]);
     expect(await listWarnings('2', [])).toMatchObject([
-      { code: 'LOCAL_DATA', message: expect.stringContaining(`add ${here} to deploy.placement.constraints`) },
+      { code: 'LOCAL_DATA', message: expect.stringContaining('run: skep service pin data_db.') },
     ]);
     expect((await deployDb('1', elsewhere)).warnings).toMatchObject([
       {

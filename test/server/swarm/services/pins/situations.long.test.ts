@@ -40,6 +40,9 @@ describe(`pins (${enginesLabel})`, () => {
       .payload.key;
     await swarm.deploy('shop', database('1'), withVolume);
     [home, other] = await swarm.findWorkers('shop_db');
+    // Simulated tasks create no volumes.
+    const engine = swarm.system.machines.world?.engines().find(({ hostname }) => hostname === home);
+    engine?.disk.volumes.set('shop_data', { bytes: 1_000 });
   }, 240_000);
   afterAll(() => swarm?.system.stop());
 
@@ -145,7 +148,7 @@ describe(`pins (${enginesLabel})`, () => {
 
   it('never run a job, and leave a scheduled service at 0 replicas', async () => {
     const backup = service('1', { deploy: { replicas: 0, restart_policy: { condition: 'none' } } });
-    await swarm.deploy('tasks', { migrate: job('true'), backup });
+    await swarm.deploy('tasks', { migrate: job('exit 0'), backup });
     expect((await swarm.refuse('pinService', { service: 'tasks_migrate', hosts: [home] })).message).toContain(
       'tasks_migrate is a job',
     );
