@@ -11,6 +11,8 @@ import { createEngine } from './engine/engine.ts';
 import { createEngineTrace } from './engine/engine-trace.ts';
 import { createNodeCache, type NodeCache } from './engine/node-cache.ts';
 import { lockFolder } from './folder-lock.ts';
+import { createLeaveListener } from './leave/leave-socket.ts';
+import { createRequestLeave, defaultDeadlineSeconds } from './leave/request-leave.ts';
 import { openAuditHeadStore } from './link/audit-heads.ts';
 import { createWitness } from './link/audit-witness.ts';
 import { maintainConnection, type Session } from './link/connection-loop.ts';
@@ -38,6 +40,8 @@ import { importVolume } from './volumes/import-volume.ts';
 export interface Agent {
   /** Waits up to `graceMs` for running effects to finish, then releases all resources. */
   stop(graceMs: number): Promise<void>;
+  /** Takes an ephemeral host out of its cluster, and does nothing on any other. It never rejects. */
+  prepareForShutdown(): Promise<void>;
 }
 
 /**
@@ -142,6 +146,10 @@ export async function startAgent({
 
   const stopping = new AbortController();
   let session: Session | undefined;
+  const isEphemeral = (): boolean => identity.membership()?.isEphemeral === true;
+  const requestLeave = createRequestLeave(() => session);
+  const leaveListener = createLeaveListener(stateFolder, requestLeave, log);
+  if (isEphemeral()) leaveListener.open();
 
   const connectionLoop = maintainConnection({
     servers: config.servers,
@@ -160,6 +168,7 @@ export async function startAgent({
     listJournaled: () => journal.all(),
     onAttached: async (next) => {
       session = next;
+      if (isEphemeral()) leaveListener.open();
       for (const component of components) await component.attached(next);
     },
     recordStatus: createRecordStatus({ folder: config.stateFolder, log }),
@@ -200,6 +209,7 @@ export async function startAgent({
     // Wait for the channels, so that no program in a task outlives the agent that can terminate it.
     await Promise.all([eventLoop, connectionLoop, channels.stopped()]);
     journal.close();
+    leaveListener.close();
     await lock.release();
   };
   let stopped: Promise<void> | undefined;
@@ -207,6 +217,12 @@ export async function startAgent({
     stop: (graceMs) => {
       stopped ??= stop(graceMs);
       return stopped;
+    },
+    prepareForShutdown: async () => {
+      if (!isEphemeral()) return;
+      log.info({}, 'the host shuts down: asking the server to remove it');
+      const { hasLeft, message } = await requestLeave(defaultDeadlineSeconds);
+      log[hasLeft ? 'info' : 'warn']({}, message);
     },
   };
 }

@@ -23,17 +23,21 @@ const formatHelp = (): string => {
   return `Connects the Docker Engine of this host to a Skep server, and runs until SIGTERM.
 
   skep-agent --server URL [--FLAG VALUE …]
+  skep-agent leave [--deadline 60s] [--state FOLDER]
   skep-agent --version | --help
 
 ${rows.join('\n')}
 
 Each flag is also an environment variable: --docker-socket is SKEP_AGENT_DOCKER_SOCKET. The flag wins.
 SKEP_AGENT_ENROLMENT can hold the enrolment secret itself.
+
+"leave" takes an ephemeral host out of its cluster until its next boot. Its tasks get until the deadline to move.
 `;
 };
 
 /** Returns the text to print before exiting with 0, or null if the agent should start. */
 export function getHelpOrVersion(args: readonly string[], version: string): string | null {
+  if (args[0] === 'leave' && args.includes('--help')) return formatHelp();
   if (args.length !== 1) return null;
   if (args[0] === '--version') return `skep-agent ${version}\n`;
   return args[0] === '--help' ? formatHelp() : null;

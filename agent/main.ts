@@ -1,5 +1,5 @@
 // The agent's entry point. It reads the configuration and handles signals. It exits with 0 after SIGTERM, 2
-// for an invalid configuration, and 1 otherwise.
+// for an invalid configuration, and 1 otherwise. SIGUSR2 announces that the host shuts down.
 import { en } from 'zod/locales';
 import * as z from 'zod/mini';
 import packageJson from '../package.json' with { type: 'json' };
@@ -34,6 +34,14 @@ function dialEarly({
   }
 }
 
+async function leave(args: readonly string[]): Promise<never> {
+  const { runLeaveCommand } = await import('./leave/leave-command.ts');
+  const { hasLeft, message } = await runLeaveCommand(args, process.env);
+  if (hasLeft) process.stdout.write(`${message}\n`);
+  else process.stderr.write(`skep-agent: ${message}\n`);
+  process.exit(hasLeft ? 0 : 1);
+}
+
 async function main(): Promise<void> {
   const usage = getHelpOrVersion(process.argv.slice(2), version);
   if (usage !== null) {
@@ -42,6 +50,7 @@ async function main(): Promise<void> {
   }
   let agent: Agent;
   try {
+    if (process.argv[2] === 'leave') await leave(process.argv.slice(3));
     const config = readConfig({ args: process.argv.slice(2), environment: process.env });
     // Libraries read DEBUG when they are loaded, and would print join tokens and proxy passwords.
     delete process.env.DEBUG;
@@ -56,10 +65,19 @@ async function main(): Promise<void> {
     process.exit(error instanceof ConfigError ? 2 : 1);
   }
   let isStopping = false;
+  let leaving: Promise<void> | undefined;
+  // The systemd unit sends this signal just before SIGTERM, but only if the whole machine stops.
+  process.on('SIGUSR2', () => {
+    leaving ??= agent.prepareForShutdown().finally(() => {
+      leaving = undefined;
+    });
+  });
   const stop = (): void => {
     if (isStopping) return;
     isStopping = true;
-    agent.stop(graceMs).finally(() => process.exit(0));
+    Promise.resolve(leaving)
+      .then(() => agent.stop(graceMs))
+      .finally(() => process.exit(0));
   };
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);

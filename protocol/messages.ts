@@ -193,6 +193,11 @@ export type JoinStatus = z.infer<typeof joinStatusSchema>;
 
 const emptySchema = z.object({});
 
+/** How many seconds the tasks of a leaving host get to move. */
+export const leaveDeadlineSchema = z.int().check(z.minimum(1), z.maximum(3_600));
+/** The server closes the connection of an ephemeral host with this code once it has removed the host. */
+export const hostRemovedCloseCode = 4410;
+
 /**
  * The requests that an agent can send, each with the schemas of its input and its response (`answer`). All
  * except `enrol` and `attach` require `attach` first.
@@ -224,6 +229,8 @@ export const agentRequests = {
       host: stringSchema,
       heartbeatSeconds: z.number().check(z.positive()),
       recall: z.boolean(),
+      /** True if the host may send `leave`. */
+      isEphemeral: z.optional(z.boolean()),
     }),
   },
   /**
@@ -268,6 +275,14 @@ export const agentRequests = {
       engine: nullByDefault(engineTimesSchema),
     }),
     answer: emptySchema,
+  },
+  /**
+   * Asks for the decommission of the agent's own host, which must be ephemeral. The agent repeats the request with
+   * the same `requestId` until the host has left or the request fails.
+   */
+  leave: {
+    input: z.object({ requestId: stringSchema.check(z.maxLength(50)), deadlineSeconds: leaveDeadlineSchema }),
+    answer: z.object({ hasLeft: z.boolean() }),
   },
   /** Sends the latest effects in the agent's journal, without secrets, to a restored server. */
   recall: {

@@ -113,6 +113,9 @@ export async function maintainConnection({
     const response = await connection.ask('attach', { signature, bootId, engineId, head: newestHead() });
     connection.startHeartbeat(response.heartbeatSeconds * 1000);
     failures = 0;
+    const membership = identity.membership();
+    if (membership && membership.isEphemeral !== response.isEphemeral)
+      identity.saveMembership({ ...membership, isEphemeral: response.isEphemeral });
     log.info({ host: opening.host }, 'attached to the server');
     await failpoint('link.attached');
     if (response.recall) {

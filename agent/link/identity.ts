@@ -12,6 +12,8 @@ const membershipSchema = z.object({
   serverKey: z.string().check(z.minLength(1)),
   /** The highest server term that this agent has seen. See `verifyTerm`. */
   term: z.optional(z.number()),
+  /** Whether the server has said that this host may leave by itself. */
+  isEphemeral: z.optional(z.boolean()),
 });
 
 /** The result of enrolment: this host's id and the server's Ed25519 public key (SPKI DER, base64url). */
