@@ -191,7 +191,8 @@ export const createAlarmWatcher = async ({
       now,
       mayEnd,
     );
-    for (const step of steps) if (step.do === 'end') observedKeys.delete(getConditionKey(step));
+    for (const step of steps)
+      if (step.do === 'end' || step.do === 'drop') observedKeys.delete(getConditionKey(step));
     return steps;
   };
 

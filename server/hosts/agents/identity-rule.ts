@@ -125,7 +125,10 @@ export const createIdentityRule = ({
     const nodeId = before?.report?.swarm?.nodeId;
     if (nodeId && !report?.swarm?.nodeId) lastNodeIds.set(id, nodeId);
   });
-  hosts.onRemove((id) => lastNodeIds.delete(id));
+  hosts.onRemove((id) => {
+    lastNodeIds.delete(id);
+    replacementTimes.delete(id);
+  });
   const getLastNodeId = ({ id, report, membership }: Host): string | undefined =>
     report?.swarm?.localState === 'INACTIVE'
       ? undefined

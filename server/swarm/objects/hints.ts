@@ -82,6 +82,8 @@ export const createReadHints = ({
         nodeStates.set(id, status.state);
         if (before !== undefined && before !== status.state) markNodeTasks(id);
       }
+      if (nodeStates.size > nodes.size)
+        for (const id of nodeStates.keys()) if (!nodes.has(id)) nodeStates.delete(id);
       wakeIfPending();
     },
   };
