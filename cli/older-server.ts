@@ -40,6 +40,7 @@ export const fieldsAfter030 = [
   'renames',
   'replaces',
   'retiredAt',
+  'isEphemeral',
   'summaryParts',
   'parentOperationId',
   'revealedBy',

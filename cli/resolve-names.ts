@@ -34,7 +34,7 @@ const checkName = (name: string): void => {
     );
 };
 
-const ambiguousNameError = <Item extends { id: string }>(
+export const ambiguousNameError = <Item extends { id: string }>(
   name: string,
   found: readonly Item[],
   describe: (item: Item) => readonly (string | null | undefined)[],
@@ -187,7 +187,7 @@ export const getHostAddress = ({ swarm, addresses }: HostFieldsFragment): string
 export const fetchAllHosts = (session: Session): Promise<HostFieldsFragment[]> =>
   fetchAllPages(async (after) => (await session.request(HostsDocument, { filter: null, after })).hosts);
 
-const fitsHost = (host: HostFieldsFragment, name: string): boolean =>
+export const fitsHost = (host: HostFieldsFragment, name: string): boolean =>
   [host.name, host.hostname].some((other) => other && isSameMachine(other, name));
 
 const describeHost = (host: HostFieldsFragment) => [host.name, host.status, getHostAddress(host)];

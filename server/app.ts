@@ -199,6 +199,7 @@ export const createApp = async ({
     agents,
     swarm,
     features,
+    operations,
     telemetry,
     onRestoreDetected,
     clock,

@@ -14,8 +14,10 @@ import { getHostAddress, resolveHosts } from '../resolve-names.ts';
 /** Servers up to 0.3.0 do not have the past of a host. */
 type InspectedHost = HostFieldsFragment & Partial<NonNullable<HostPastQuery['host']>>;
 
-export const formatHostStatus = ({ status, retiredAt }: HostFieldsFragment): string =>
-  `${capitalize(status)}${retiredAt ? ' (retired)' : ''}`;
+export const formatHostStatus = ({ status, retiredAt, isEphemeral }: HostFieldsFragment): string => {
+  const notes = [...(isEphemeral ? ['ephemeral'] : []), ...(retiredAt ? ['retired'] : [])];
+  return `${capitalize(status)}${notes.length > 0 ? ` (${notes.join(', ')})` : ''}`;
+};
 
 /** The newest change has the current value, even if the engine still advertises an earlier address. */
 const formatRenames = ({ renames = [] }: InspectedHost, field: 'HOSTNAME' | 'ADDRESS'): string | null => {
@@ -33,6 +35,7 @@ const formatHost = (host: InspectedHost, clusterNames: ReadonlyMap<string, strin
     Address: formatRenames(host, 'ADDRESS') ?? getHostAddress(host),
     Status: formatHostStatus(host),
     Retired: retiredAt && `${formatTimeAgo(retiredAt)}, until it joins a swarm again`,
+    Ephemeral: host.isEphemeral && 'its install line removes it when it is gone, unless it has data',
     Engine: host.engine?.version,
     Agent: host.agentVersion,
     Replaces: replaces

@@ -24,6 +24,7 @@ import type { Session } from '../session.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
 import { addHostInspect, formatHostStatus } from './host-inspect.ts';
+import { printRemovedHosts, resolveHostToRevoke } from './host-removed.ts';
 import { addHostReplace } from './host-replace.ts';
 
 const columns: Column<HostFieldsFragment>[] = [
@@ -72,13 +73,18 @@ const printRevokeCommand = async (session: Session, hostId: string, warning: str
 export const addHost = (runtime: CliRuntime, program: Command): void => {
   const host = addGroup(program, 'host', 'Manage hosts');
 
-  addSubcommand(
+  addSubcommand<{ removed?: boolean }>(
     runtime,
     host,
     'ls',
-    { summary: 'List hosts', aliases: ['list'], examples: ['host ls', 'host ls --format json'] },
-    noOptions,
-    async (session) => {
+    {
+      summary: 'List hosts',
+      aliases: ['list'],
+      examples: ['host ls', 'host ls --removed', 'host ls --format json'],
+    },
+    (command) => command.option('--removed', 'list the ephemeral hosts that were removed and may return'),
+    async (session, _, { removed }) => {
+      if (removed) return printRemovedHosts(session).then(() => 'succeeded');
       const hosts = await fetchAllHosts(session);
       printList(session, hosts, columns);
       if (hosts.length === 0) session.hint('Add a host: skep host add');
@@ -230,7 +236,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session, [ref = ''], options) => {
-      const { id, name } = await resolveHostToRemove(session, ref);
+      const { id, name } = await resolveHostToRevoke(session, ref);
       const result = await performAction(session, RevokeHostDocument, { id }, options);
       const status = await reportResult(session, result, () => [name]);
       const warning = result.operation.warnings.find(({ code }) => code === 'OPEN_ENROLMENTS');

@@ -14,6 +14,8 @@ export const recordedActions: Readonly<Record<string, string>> = {
   clusterDiscovered: 'An agent reported a swarm that Skep did not know.',
   caRotated: 'A root CA rotation completed after its operation had ended.',
   enrolHost: 'An agent connected for the first time.',
+  removeEphemeralHost: 'An install line removed an ephemeral host that had vanished or asked to leave.',
+  hostReturned: 'An ephemeral host that Skep had removed connected again.',
   attachAgent: 'An agent was refused.',
   quarantineHost: 'A host’s agent was rejected as a possible copy.',
   engineChanged: 'A host’s engine got a new id and stayed the same swarm node, as in an upgrade.',

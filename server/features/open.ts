@@ -18,6 +18,7 @@ import { startCleanUp } from '../swarm/drain/clean-up.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { openBackupHistory } from './backup/history.ts';
 import { type BackupSettings, createBackupSchedule } from './backup/schedule.ts';
+import { createEphemeralHosts } from './ephemeral/watch.ts';
 import { createDeclarations } from './fleet/declarations.ts';
 import { createFleetPlanner } from './fleet/plan.ts';
 import { createDriftWatcher } from './fleet/watch.ts';
@@ -205,7 +206,10 @@ export const openFeatures = async ({
   const silences = await createSilences({ db, clock, hosts });
   const rebuilds = await openRebuildRecords(db);
   const moves = await openMoveStore(db, wasRestored);
+  const ephemeralHosts = createEphemeralHosts({ ...swarm, hosts, joinLines, clock, log });
+  swarm.outages.expectAbsences(ephemeralHosts.isAbsenceExpected);
   const problems = await createProblems({
+    ephemeralHosts,
     db,
     events,
     clusters,
@@ -318,6 +322,7 @@ export const openFeatures = async ({
       following.start(operations);
       repositories.start();
       backups.start();
+      ephemeralHosts.start(operations);
       problems.start(operations.listOpen);
       await watchAlarms({ hosts, clusters, declarations, problems, outages: swarm.outages });
       const notifier = await startNotifier({
@@ -337,6 +342,7 @@ export const openFeatures = async ({
       return () =>
         Promise.all([
           problems.stop(),
+          ephemeralHosts.stop(),
           usage.stop(),
           stopUsageHistory(),
           backups.stop(),

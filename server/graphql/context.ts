@@ -15,6 +15,7 @@ import type { Witnesses } from '../hosts/agents/audit-witnesses.ts';
 import type { AgentInstall } from '../hosts/agents/install.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';
+import type { RemovedHosts } from '../hosts/removed-hosts.ts';
 import type { Operations } from '../operations/operations.ts';
 import type { StoredEvent, Topic } from '../platform/events/event.ts';
 import type { RequestTrace } from '../platform/trace.ts';
@@ -82,6 +83,7 @@ export type Deps = Access &
   Pick<ClusterDeps, 'db' | 'events' | 'clock' | 'hosts' | 'agentConnections' | 'commands'> & {
     operations: Operations;
     enrolments: Enrolments;
+    removedHosts: RemovedHosts;
     rejectedAgents: RejectedAgents;
     denials: Denials;
     auditLogLock: AuditLogLock;

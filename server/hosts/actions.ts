@@ -13,6 +13,7 @@ import type { HostDeps } from './deps.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from './host.ts';
 import { toHostReference } from './host-reference.ts';
 import type { Hosts } from './registry.ts';
+import type { RemovedHosts } from './removed-hosts.ts';
 import { listRevokedHostWarnings, type RevocationWarningDeps } from './revocation-warnings.ts';
 
 export const hostNameSchema = z.string().trim().min(1).max(100);
@@ -140,21 +141,39 @@ export const revokeHostMutation = defineMutation('revokeHost', 'host:update', ho
 
 /**
  * Disconnects the host's agent and rejects it from now on. The engine and its swarm membership are not
- * changed.
+ * changed. It also takes an ephemeral host that was removed and may return.
  */
 export const revokeHostAction = (
-  deps: HostActionDeps & RevocationWarningDeps & Pick<HostDeps, 'agentConnections' | 'commands' | 'clock'>,
-) =>
-  defineHostAction(deps, {
+  deps: HostActionDeps &
+    RevocationWarningDeps &
+    Pick<HostDeps, 'agentConnections' | 'commands' | 'clock'> & { removedHosts: RemovedHosts },
+) => {
+  const { hosts, removedHosts, scopeOf } = deps;
+  const action = defineHostAction(deps, {
     mutation: revokeHostMutation,
     // Operations on the host must not delay the revocation, which ends them.
     takesLock: false,
     validate: async ({ id }, operation) => {
-      const host = deps.hosts.find(id);
+      const host = hosts.find(id);
       return { warnings: host ? await listRevokedHostWarnings(deps, host, operation) : [] };
     },
-    work: ({ id }, operationId) => revokeHost(deps, id, operationId),
+    // An ephemeral host can be removed or return at any moment, so its right to return ends before and after.
+    work: async ({ id }, operationId) => {
+      await removedHosts.revoke(id);
+      try {
+        if (hosts.find(id)) await revokeHost(deps, id, operationId);
+      } finally {
+        await removedHosts.revoke(id);
+      }
+    },
   });
+  const resolve: typeof action.resolve = async (plan, requester) => {
+    const removed = scopeOf(requester) === null ? await removedHosts.find(plan.id) : null;
+    if (!removed) return action.resolve(plan, requester);
+    return { clusterId: null, plan, targets: [{ kind: 'HOST', id: removed.id, name: removed.name }] };
+  };
+  return { ...action, resolve };
+};
 
 export const releaseHostMutation = defineMutation(
   'releaseHost',

@@ -12,6 +12,7 @@ import type { ServerIdentity } from './agents/server-identity.ts';
 import { createAutoJoin } from './auto-join.ts';
 import type { Host } from './host.ts';
 import { type JoinLineSettings, type JoinLines, parseJoinSettings } from './join-lines.ts';
+import { createHost, findFreeName } from './new-host.ts';
 import type { Hosts } from './registry.ts';
 
 /**
@@ -96,16 +97,6 @@ export const createEnrolments = ({
   const assertNotRevoked = async (id: string, hash: string): Promise<void> => {
     if ((await db.read.enrolment.count({ where: { id, hash, revokedAt: { not: null } } })) > 0)
       throw invalidSecret(`revoked (enrolment ${id})`);
-  };
-
-  /**
-   * Returns the preferred name, with a numeric suffix if it is taken. Two hosts can have the same hostname.
-   */
-  const findFreeName = (preferred: string): string => {
-    for (let n = 1; ; n += 1) {
-      const name = n === 1 ? preferred : `${preferred}-${n}`;
-      if (!hosts.findByName(name)) return name;
-    }
   };
 
   /**
@@ -264,24 +255,16 @@ export const createEnrolments = ({
           const enrolment = await tx.enrolment.findUniqueOrThrow({ where: { id } });
           const join = parseJoinSettings(enrolment);
           const host: Host = {
-            id: deriveHostId(id, publicKey),
-            name: findFreeName(enrolment.hostName ?? hostname),
-            publicKey,
-            engineId,
-            status: 'ENROLLED',
-            report: null,
-            enrolledAt: now,
-            enrolmentId: id,
-            lastSeenAt: null,
-            revokedAt: null,
-            quarantine: null,
-            membership: null,
-            memberships: [],
-            replaces: [],
-            retiredAt: null,
+            ...createHost({
+              id: deriveHostId(id, publicKey),
+              name: findFreeName(hosts, enrolment.hostName ?? hostname),
+              publicKey,
+              engineId,
+              enrolmentId: id,
+              enrolledAt: now,
+            }),
             isEphemeral: join?.ephemeralMinutes != null,
             ...(join && { autoJoin: createAutoJoin(now) }),
-            renames: [],
           };
           const isSpent = enrolment.hostsLeft <= 0;
           await tx.enrolment.update({

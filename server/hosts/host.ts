@@ -107,6 +107,8 @@ export type Host = {
   retiredAt: Date | null;
   /** Whether its install line removes it when it vanishes. */
   isEphemeral: boolean;
+  /** When its volumes were last scanned, to the minute. It is stored only for an ephemeral host. */
+  volumesReadAt: Date | null;
   /** Set if its install line joins hosts. */
   autoJoin?: AutoJoin | undefined;
   /** Newest first. */

@@ -24,6 +24,7 @@ import {
   storeMemberships,
   storeRemovedNode,
 } from './memberships.ts';
+import { type ReturnTerms, releaseEnrolmentUse, toReturnJson } from './return-ticket.ts';
 
 export type Hosts = Awaited<ReturnType<typeof createHosts>>;
 
@@ -342,6 +343,7 @@ export const createHosts = async ({
     /**
      * Forgets a host. Its name and its memberships stay in the history.
      * @param replacedById the host that continues that history.
+     * @param returnTerms lets an ephemeral host return.
      * @throws Failure NOT_FOUND if there is no such replacement.
      */
     remove: async (
@@ -349,7 +351,8 @@ export const createHosts = async ({
       {
         replacedById = null,
         operationId = null,
-      }: { replacedById?: string | null; operationId?: string | null } = {},
+        returnTerms = null,
+      }: { replacedById?: string | null; operationId?: string | null; returnTerms?: ReturnTerms | null } = {},
     ): Promise<void> => {
       await events.transact(
         async (tx, emit): Promise<Host | null> => {
@@ -360,7 +363,11 @@ export const createHosts = async ({
             throw new Failure('NOT_FOUND', `no host ${replacedById}`, remedies.listHosts);
           const forgottenAt = clock.now();
           await tx.host.delete({ where: { id } });
-          await tx.formerHost.create({ data: { id, name: host.name, forgottenAt, replacedById } });
+          const returnJson = toReturnJson(host, returnTerms);
+          await tx.formerHost.create({
+            data: { id, name: host.name, forgottenAt, replacedById, returnJson },
+          });
+          await releaseEnrolmentUse(tx, host);
           await emitHost(emit, 'REMOVED', host, host, operationId);
           const replaced = [{ id, name: host.name, replacedAt: forgottenAt }, ...host.replaces];
           return (

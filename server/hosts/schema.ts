@@ -6,6 +6,7 @@ import './schema/witness.ts';
 import './schema/enrolment.ts';
 import './schema/filter.ts';
 import './schema/rejected-agent.ts';
+import './schema/removed-host.ts';
 import './schema/queries.ts';
 import './schema/events.ts';
 import './schema/mutations.ts';

@@ -17,6 +17,7 @@ import type { ApiKeys } from '../access/api-keys.ts';
 import { revokeSessionAction } from '../access/revoke-session.ts';
 import type { AuditSealer } from '../audit/sealer.ts';
 import { type CreateEnrolmentDeps, createEnrolmentAction } from '../features/auto-join/create-enrolment.ts';
+import { removeEphemeralHostAction } from '../features/ephemeral/remove-host.ts';
 import { applyFleetAction } from '../features/fleet/apply.ts';
 import type { ApplyFleetDeps } from '../features/fleet/execute-step.ts';
 import { forgetFleetAction } from '../features/fleet/forget.ts';
@@ -85,6 +86,7 @@ import type { JoinLines } from '../hosts/join-lines.ts';
 import type { MemberLinkDeps } from '../hosts/preflight/member-links.ts';
 import { preflightAction } from '../hosts/preflight/preflight.ts';
 import type { PublishedPortDeps } from '../hosts/preflight/published-port-findings.ts';
+import type { RemovedHosts } from '../hosts/removed-hosts.ts';
 import { revokeEnrolmentAction, withOpenEnrolmentsWarning } from '../hosts/revoke-enrolment.ts';
 import { type UpdateAgentsDeps, updateAgentsAction } from '../hosts/update-agents.ts';
 import type { AnyAction } from '../operations/action.ts';
@@ -164,6 +166,7 @@ export type ActionDeps = AccountDeps &
     sealHistory: AuditSealer;
     apiKeys: ApiKeys;
     enrolments: Enrolments;
+    removedHosts: RemovedHosts;
     joinLines: JoinLines;
     agentProgram: UpdateAgentsDeps['agentProgram'];
     discover: ClusterDiscovery;
@@ -202,6 +205,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     releaseHostAction(deps),
     forgetHostAction(deps),
     replaceHostAction(deps),
+    removeEphemeralHostAction(deps),
     updateAgentsAction(deps),
     pruneHostsAction(deps),
     removeStaleVolumeAction(deps),

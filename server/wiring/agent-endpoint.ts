@@ -2,11 +2,13 @@
 import type { Clock } from '../../shared/clock.ts';
 import { createSourceAddressReader } from '../api/listen.ts';
 import type { Config } from '../config/config.ts';
+import { createLeaveHandler } from '../features/ephemeral/leave-requests.ts';
 import type { Features } from '../features/open.ts';
 import { createAgentEndpoint } from '../hosts/agents/endpoint.ts';
 import { createIdentityRule } from '../hosts/agents/identity-rule.ts';
 import { createRecordReport } from '../hosts/agents/record-report.ts';
 import { createRestoreDetector } from '../hosts/agents/restore-detector.ts';
+import type { Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { toLegacyCommand } from '../swarm/services/for-older-agents.ts';
@@ -21,9 +23,10 @@ export const wireAgentEndpoint = ({
   storage: { db, events, identity, dataGeneration, generation },
   auditLog: { audit, heads, denials },
   inventory: { hosts, witnesses },
-  agents: { agentConnections, enrolments, rejectedAgents, commands, channels },
+  agents: { agentConnections, enrolments, joinLines, removedHosts, rejectedAgents, commands, channels },
   swarm,
   features,
+  operations,
   telemetry,
   onRestoreDetected,
   clock,
@@ -36,6 +39,7 @@ export const wireAgentEndpoint = ({
   agents: Agents;
   swarm: Swarm;
   features: Features;
+  operations: Operations;
   telemetry: Telemetry;
   onRestoreDetected: () => void;
   clock: Clock;
@@ -46,6 +50,8 @@ export const wireAgentEndpoint = ({
     hosts,
     agentConnections,
     enrolments,
+    removedHosts,
+    requestLeave: createLeaveHandler({ hosts, joinLines, operations, clock }),
     rejectedAgents,
     commands,
     channels,

@@ -12,6 +12,7 @@ import { createEnrolments } from '../hosts/enrolments.ts';
 import { openJoinLines, toLinePrincipal } from '../hosts/join-lines.ts';
 import { createProbePorts } from '../hosts/preflight/probe-ports.ts';
 import type { Hosts } from '../hosts/registry.ts';
+import { createRemovedHosts } from '../hosts/removed-hosts.ts';
 import type { Log } from '../platform/log.ts';
 import type { Storage } from './storage.ts';
 import type { Telemetry } from './telemetry.ts';
@@ -51,10 +52,20 @@ export const wireAgents = async ({
     clock,
     log,
   });
+  const removedHosts = createRemovedHosts({ db, events, audit, hosts, clock, log });
   const rejectedAgents = createRejectedAgents(clock);
   const agentConnections = createAgentConnections();
   const commands = createCommands({ db, agentConnections, onSent: telemetry.onCommandSent, clock });
   const channels = createChannels(agentConnections);
   const probePorts = createProbePorts({ commands, hosts });
-  return { enrolments, joinLines, rejectedAgents, agentConnections, commands, channels, probePorts };
+  return {
+    enrolments,
+    joinLines,
+    removedHosts,
+    rejectedAgents,
+    agentConnections,
+    commands,
+    channels,
+    probePorts,
+  };
 };

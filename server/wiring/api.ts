@@ -104,6 +104,7 @@ export const wireApi = ({
     agentConnections: agents.agentConnections,
     commands: agents.commands,
     enrolments: agents.enrolments,
+    removedHosts: agents.removedHosts,
     rejectedAgents: agents.rejectedAgents,
 
     clusters,

@@ -89,6 +89,7 @@ export const wireOperations = ({
     enrolments: agents.enrolments,
     joinLines: features.joinLines,
     getLineTrust: features.getLineTrust,
+    removedHosts: agents.removedHosts,
     probePorts: agents.probePorts,
     dataPathFaults,
     agentProgram: getAgentProgram,

@@ -14,6 +14,7 @@ import type { PinStore } from '../../swarm/services/pins/store.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
+import type { EphemeralHosts } from '../ephemeral/watch.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { GitSources } from '../git/follow/store.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
@@ -55,6 +56,7 @@ import { addCopyFindings } from './detect-stale-data.ts';
 import type { StandbyDetector } from './detect-standby.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import type { Finding, Problem } from './problem.ts';
+import { refineForEphemeralHosts } from './refine-ephemeral.ts';
 import { refineOutage } from './refine-outages.ts';
 import { refineRollbacks } from './refine-rollbacks.ts';
 
@@ -75,6 +77,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   rejectedAgents: RejectedAgents;
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
+  ephemeralHosts: EphemeralHosts;
   approvals: ApprovalStore;
   pins: PinStore;
   nodeChanges: NodeChangeHistory;
@@ -117,6 +120,7 @@ export const createFindingCollector = (
   clusters.onForgotten(wake);
   clusters.onForgotten(risks.forget);
   dataTracker.onChange(wake);
+  sources.ephemeralHosts.onChange(wake);
   hosts.onChange(wake);
   hosts.onRemove(wake);
   hosts.onRemove(disks.forget);
@@ -217,7 +221,7 @@ export const createFindingCollector = (
     const refined = (await refineRollbacks(sources, linkToPinProblems(findings))).map((finding) =>
       refineOutage(sources, finding),
     );
-    const withReplacements = addReplacementFindings(sources, refined);
+    const withReplacements = refineForEphemeralHosts(sources, addReplacementFindings(sources, refined));
     const withSyncs = addSyncFindings(sources, followed, operations, withReplacements);
     const all = detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
     return refineForRebuilds(sources, operations, addMoveFindings(sources, operations, all));

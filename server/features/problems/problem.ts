@@ -46,6 +46,8 @@ export const problemKinds = {
   NODE_DISCONNECTED: 'The managers do not know the state of a node.',
   NODE_STALE: 'A host joined again as another node, and its old node is still listed.',
   NODE_COPIED: 'Several machines run the same node, because one was copied. Its tasks run on each.',
+  EPHEMERAL_REMOVAL_PAUSED:
+    'Most ephemeral hosts of an install line vanished together with another machine, so Skep keeps them.',
   HOST_REPLACED: 'A new host has the hostname of one that is gone, and seems to be its replacement.',
   REPLACEMENT_WITHOUT_DATA:
     'A replacement takes no tasks, because a service would start there without its data.',

@@ -29,8 +29,9 @@ import { Failure } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
 import { toJoinStatus } from '../auto-join.ts';
 import type { Enrolments } from '../enrolments.ts';
-import { assertReportSize } from '../host.ts';
+import { assertReportSize, type Host } from '../host.ts';
 import type { Hosts } from '../registry.ts';
+import type { RemovedHosts } from '../removed-hosts.ts';
 import type { AgentAdmission } from './admission.ts';
 import {
   type AgentConnection,
@@ -87,11 +88,19 @@ export type OpenAgentSession = (
   onProven: () => void,
 ) => AgentSession;
 
+/** @throws Failure with the reason if the host may not leave. */
+export type RequestLeave = (
+  connection: Pick<AgentConnection, 'hostId' | 'bootId'>,
+  request: ParsedRequest<'leave'>,
+) => Promise<RequestResult<'leave'>>;
+
 export type AgentSessionDeps = {
   identity: ServerIdentity;
   hosts: Hosts;
   agentConnections: AgentConnections;
   enrolments: Enrolments;
+  removedHosts: RemovedHosts;
+  requestLeave: RequestLeave;
   rejectedAgents: RejectedAgents;
   commands: Commands;
   channels: Channels;
@@ -123,6 +132,8 @@ export const createAgentSessionFactory = ({
   hosts,
   agentConnections,
   enrolments,
+  removedHosts,
+  requestLeave,
   rejectedAgents,
   commands,
   channels,
@@ -172,14 +183,19 @@ export const createAgentSessionFactory = ({
       return connection;
     };
 
+    const provesKey = async ({ publicKey }: Pick<Host, 'publicKey'>, claim: ParsedRequest<'attach'>) =>
+      opening !== null && verifyAgentSignature(publicKey, formatAgentProof(opening, claim), claim.signature);
+
+    /** A removed host that has to wait is no intruder, so its refusal is not recorded as a denial. */
+    const readmit = async (hostId: string, claim: ParsedRequest<'attach'>): Promise<void> => {
+      const removed = await removedHosts.find(hostId);
+      if (removed && (await provesKey(removed, claim)))
+        await removedHosts.readmit(hostId, claim.bootId, sourceAddress);
+    };
+
     const attach = async (claim: ParsedRequest<'attach'>): Promise<RequestResult<'attach'>> => {
       const host = opening === null ? null : hosts.find(opening.host);
-      const isProven =
-        opening !== null &&
-        host !== null &&
-        !host.revokedAt &&
-        (await verifyAgentSignature(host.publicKey, formatAgentProof(opening, claim), claim.signature));
-      if (!host || !isProven)
+      if (!host || host.revokedAt || !(await provesKey(host, claim)))
         throw new Failure(
           'UNAUTHENTICATED',
           'the host is unknown or revoked, or the signature is not from its key',
@@ -189,7 +205,12 @@ export const createAgentSessionFactory = ({
       admission.identified(socket);
       onProven();
       const recall = await restoreDetector.compare(host, claim.head);
-      const response = { host: host.id, heartbeatSeconds, recall };
+      const response = {
+        host: host.id,
+        heartbeatSeconds,
+        recall,
+        ...(host.isEphemeral && { isEphemeral: true }),
+      };
       // The agent may have connected again already, and a closed socket must not replace that connection.
       if (socket.readyState !== socket.OPEN) return response;
       const newConnection = createAgentConnection(host.id, claim.bootId, toAgentSocket(socket));
@@ -231,7 +252,8 @@ export const createAgentSessionFactory = ({
             const { id: host, name } = await enrolments.redeem({ ...input, sourceAddress });
             return { host, name };
           }),
-        attach: (input) => {
+        attach: async (input) => {
+          if (opening && !hosts.find(opening.host)) await readmit(opening.host, input);
           const hostname = hosts.find(opening?.host ?? '')?.name ?? '';
           return trackRejection('attachAgent', { hostname, engineId: input.engineId }, () => attach(input));
         },
@@ -262,6 +284,7 @@ export const createAgentSessionFactory = ({
           });
           return {};
         },
+        leave: (input) => requestLeave(requireAttached(), input),
         recall: async ({ commands: reported }) => {
           const recalled = reported.slice(-maxRecalled).map(({ at, args = null, ...command }) => ({
             ...command,

@@ -50,6 +50,7 @@ const nodeRemovingActions: ReadonlySet<string> = new Set([
   ...drainActions,
   'setNodeAvailability',
   'removeNodes',
+  'removeEphemeralHost',
   'leaveSwarm',
 ]);
 

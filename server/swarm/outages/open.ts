@@ -51,7 +51,9 @@ export const openOutages = async ({
   const gaps = await createGapTracker({ ...deps, store, absences, lastAliveAt, isAwaited });
   const leaves = createLeaveConfirmer(deps);
   const { isProbablyShutdown } = leaves;
+  let isAbsenceExpected = (_host: Host): boolean => false;
   const outages = await createOutageTracker({
+    isAbsenceExpected: (host) => isAbsenceExpected(host),
     ...deps,
     store,
     absences,
@@ -90,6 +92,10 @@ export const openOutages = async ({
     noteGapFindings: (findings: GapFindings): Promise<void> =>
       eventRecovery.noteFindings(findings).catch(logError),
     findOngoing: outages.findOngoing,
+    /** Sets the check for hosts that may vanish without an outage. A later slice knows them. */
+    expectAbsences: (check: (host: Host) => boolean): void => {
+      isAbsenceExpected = check;
+    },
     noteTimeout: absences.noteTimeout,
     /** Call it after each report of an agent is stored. */
     noteReport: (hostId: string): void => {

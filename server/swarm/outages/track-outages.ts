@@ -46,6 +46,7 @@ export const createOutageTracker = async ({
   absences,
   gaps,
   isAwaited,
+  isAbsenceExpected,
   isProbablyShutdown,
   openOperations,
   clock,
@@ -54,6 +55,7 @@ export const createOutageTracker = async ({
   absences: AbsenceTracker;
   gaps: GapTracker;
   isAwaited: (host: Host) => boolean;
+  isAbsenceExpected: (host: Host) => boolean;
   isProbablyShutdown: (host: Host, nodeId: string) => boolean;
   openOperations: () => readonly Operation[];
 }) => {
@@ -204,7 +206,8 @@ export const createOutageTracker = async ({
       const isLate = Boolean(isManagerRestarting) && evidence.isHostUp && !evidence.hasRestarted;
       const isPlanned = inMaintenance.has(node.id) || isLate || isLeaving(evidence.host);
       if (isPlanned) suspect.plannedUntil = now;
-      updateNode(dropPlannedAbsence(evidence, suspect), suspect, isPlanned);
+      const isExpected = evidence.host?.autoJoin?.nodeId === node.id && isAbsenceExpected(evidence.host);
+      updateNode(dropPlannedAbsence(evidence, suspect), suspect, isPlanned || isExpected);
     }
   };
 

@@ -252,6 +252,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         'backupStatus',
         // Nobody was turned away here.
         'rejectedAgents',
+        // No host is ephemeral.
+        'removedHosts',
         // No node was down, no cluster was out of sight, and no node has a volume.
         'outages',
         'observationGaps',

@@ -32,6 +32,7 @@ const rescanMs = 600_000;
 /** Background measurements take at most one part in this many of a host's time. */
 const pauseFactor = 100;
 const maxConcurrentScans = 8;
+const scanTimePrecisionMs = 60_000;
 
 export const createHostScanner = (deps: Deps) => {
   const { hosts, commands, state, inventory, update, clock, log } = deps;
@@ -50,13 +51,20 @@ export const createHostScanner = (deps: Deps) => {
     return host?.status === 'CONNECTED' && host.report?.allow.includes(command) ? host : null;
   };
 
+  /** Skep removes an ephemeral host only if it knows its volumes, and must still know that after a restart. */
+  const recordScan = async ({ id, isEphemeral, volumesReadAt }: Host): Promise<void> => {
+    const now = clock.now();
+    if (isEphemeral && now.getTime() - (volumesReadAt?.getTime() ?? 0) >= scanTimePrecisionMs)
+      await hosts.change(id, { volumesReadAt: now });
+  };
+
   /** @returns the records that may be empty, or null if the host cannot be read. */
   const listVolumes = async (clusterId: string, node: NodeObservation): Promise<DataRecord[] | null> => {
     const host = findHost(node.id, 'ReadVolumes');
     if (!host) return null;
     const earlier = inventory.listOnNode(node.id);
     const { volumes } = await commands.read(host.id, { kind: 'ReadVolumes' }, listTimeoutMs);
-    if (volumes.length + earlier.length === 0) return [];
+    if (volumes.length + earlier.length === 0) return recordScan(host).then(() => []);
     const names = volumes.map(({ name }) => name).filter((name) => !isAnonymousVolume(name));
     const paths = earlier.filter(({ kind }) => kind === 'BIND').map(({ source }) => source);
     const resources =
@@ -66,6 +74,7 @@ export const createHostScanner = (deps: Deps) => {
     const earlierIds = new Set(earlier.map(({ id }) => id));
     const scan = { clusterId, node, hostId: host.id, volumes, resources, earlierIds };
     await update(() => mergeScan(state, inventory.listOnNode(node.id), scan));
+    await recordScan(host);
     // A named volume counts as data while it is mounted, because it was declared to be written to.
     const unmounted = new Set(volumes.filter((volume) => !isMounted(volume)).map(({ name }) => name));
     return inventory

@@ -64,6 +64,7 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     nodes: unscoped,
     hosts: unscoped,
     rejectedAgents: unscoped,
+    removedHosts: unscoped,
     outages: unscoped,
     observationGaps: unscoped,
     nodeHistory: unscoped,

@@ -37,6 +37,7 @@ const hostOf = (name: string, addresses: Record<string, string>, hostname = name
   replaces: [],
   retiredAt: null,
   isEphemeral: false,
+  volumesReadAt: null,
   renames: [],
   report: {
     hostname,

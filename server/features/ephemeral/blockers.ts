@@ -1,0 +1,105 @@
+// The reasons for which Skep does not remove an ephemeral host, neither when it vanishes nor when it asks to leave.
+import { getLineNodeId } from '../../hosts/auto-join.ts';
+import { getHostNodeId, type Host } from '../../hosts/host.ts';
+import type { JoinLines } from '../../hosts/join-lines.ts';
+import type { Operation } from '../../operations/operation.ts';
+import type { FailureCode } from '../../platform/failure.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { isUnfinishedJoin } from '../../swarm/clusters/cluster.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import type { Clusters } from '../../swarm/clusters/registry.ts';
+import type { DrainGuards } from '../../swarm/nodes/drain-guards.ts';
+import { formatRecord } from '../../swarm/services/inventory/record.ts';
+import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
+import type { PinStore } from '../../swarm/services/pins/store.ts';
+import type { SwarmState } from '../../swarm/services/state.ts';
+
+export type BlockerDeps = {
+  joinLines: JoinLines;
+  clusters: Clusters;
+  state: SwarmState;
+  pins: PinStore;
+  dataTracker: DataTracker;
+  guards: Pick<DrainGuards, 'hostsServer'>;
+};
+
+/** `reason` continues "Skep keeps it, because". */
+export type Blocker = { code: FailureCode; reason: string };
+
+/** A task that started this long after Skep last heard of its host has never been scanned for volumes. */
+const unscannedAfterMs = 120_000;
+
+/** Returns when a task that is still listed as running last started, by node id. */
+const mapLastTaskStarts = (state: SwarmState, clusterId: string): Map<string, number> => {
+  const starts = new Map<string, number>();
+  for (const { nodeId, state: taskState, stateAt } of state.tasks(clusterId))
+    if (nodeId !== null && taskState === 'RUNNING')
+      starts.set(nodeId, Math.max(starts.get(nodeId) ?? 0, Date.parse(stateAt)));
+  return starts;
+};
+
+/** A maintenance that has yet to reach a node would fail if the node were removed. */
+const listNodesInMaintenance = (operations: readonly Operation[]): Set<string | null> =>
+  new Set(
+    operations
+      .filter(({ action }) => action === 'rollMaintenance')
+      .flatMap(({ targets }) => targets.filter(({ state }) => state === 'PENDING' || state === 'RUNNING'))
+      .map(({ id }) => id),
+  );
+
+/**
+ * Returns a function for one pass over hosts, because it caches what is the same for all of them. Its `node` is the
+ * one that the host's line made, if the cluster lists it.
+ */
+export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Operation[]) => {
+  const { joinLines, clusters, state, pins, dataTracker, guards } = deps;
+  const inMaintenance = listNodesInMaintenance(operations);
+  const taskStarts = new Map<string, Map<string, number>>();
+
+  const isInventoryKnown = (
+    { volumesReadAt, lastSeenAt, status }: Host,
+    clusterId: string,
+    nodeId: string,
+  ) => {
+    if (volumesReadAt === null) return false;
+    if (status === 'CONNECTED') return true;
+    const starts = taskStarts.get(clusterId) ?? mapLastTaskStarts(state, clusterId);
+    taskStarts.set(clusterId, starts);
+    const knownUntilMs = Math.max(volumesReadAt.getTime(), lastSeenAt?.getTime() ?? 0) + unscannedAfterMs;
+    return (starts.get(nodeId) ?? 0) <= knownUntilMs;
+  };
+
+  /** The node that a host had before its removal is in no cluster any more. */
+  const hasForeignNode = (host: Host): boolean => {
+    const id = getHostNodeId(host);
+    if (id === null || id === getLineNodeId(host)) return false;
+    return clusters.findByNode(id) !== null || !host.memberships.some(({ nodeId }) => nodeId === id);
+  };
+
+  const findDataBlocker = (host: Host, clusterId: string, node: NodeObservation | null): Blocker | null => {
+    const pinned = pins.list(clusterId).filter(({ hostIds }) => hostIds.includes(host.id));
+    if (pinned.length > 0) {
+      const names = formatNames(pinned.map(({ serviceName }) => serviceName));
+      return { code: 'LOCAL_DATA', reason: `${names} ${pinned.length === 1 ? 'is' : 'are'} pinned to it` };
+    }
+    const data = dataTracker.listStoredData(node?.id ?? host.memberships[0]?.nodeId ?? '');
+    if (data.length > 0)
+      return { code: 'LOCAL_DATA', reason: `it has data: ${formatNames(data.map(formatRecord))}` };
+    return node && !isUnfinishedJoin(node) && !isInventoryKnown(host, clusterId, node.id)
+      ? { code: 'LOCAL_DATA', reason: 'its volumes are unknown, so it may have data' }
+      : null;
+  };
+
+  return (host: Host, node: NodeObservation | null): Blocker | null => {
+    const cluster = clusters.find(joinLines.findByHost(host)?.clusterId ?? '');
+    if (!cluster || cluster.dissolvedAt)
+      return { code: 'NOT_FOUND', reason: 'the cluster of its install line is gone' };
+    if (hasForeignNode(host))
+      return { code: 'NOT_IN_SWARM', reason: 'its install line did not make its node' };
+    if (node && (node.role === 'MANAGER' || node.managerStatus))
+      return { code: 'NODE_IS_MANAGER', reason: 'it is a manager' };
+    if (node && inMaintenance.has(node.id)) return { code: 'BUSY', reason: 'it is part of a maintenance' };
+    if (node && guards.hostsServer(node.id)) return { code: 'LOCAL_DATA', reason: 'the server runs on it' };
+    return findDataBlocker(host, cluster.id, node);
+  };
+};

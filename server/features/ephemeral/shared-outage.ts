@@ -1,0 +1,57 @@
+// Tells an outage from a scale-in: most hosts of a line vanish together with a machine that is not ephemeral.
+import { groupBy } from '../../../shared/group-by.ts';
+import { getLineNodeId } from '../../hosts/auto-join.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import type { Operation } from '../../operations/operation.ts';
+import { type Cluster, isUnfinishedJoin, type ObservedNode } from '../../swarm/clusters/cluster.ts';
+import { mapNodesInMaintenance } from '../../swarm/nodes/in-maintenance.ts';
+import { findHostOfNode } from '../../swarm/nodes/node-host.ts';
+import { type EphemeralHost, hasVanished } from './absence.ts';
+
+/** `node` is the one that is not ephemeral. */
+export type SharedOutage = { cluster: Cluster; node: ObservedNode; hosts: Host[] };
+
+/** Nodes that went Down at most this far apart have vanished together. */
+const togetherMs = 120_000;
+
+const getDownSinceMs = (node: ObservedNode | null): number => Date.parse(node?.downSince ?? '');
+
+/** A node whose agent answers, whose host has left, or that is being maintained has not vanished. */
+const listLostNodes = (hosts: Hosts, cluster: Cluster, operations: readonly Operation[]): ObservedNode[] => {
+  const inMaintenance = mapNodesInMaintenance(operations);
+  return [...cluster.nodes.values()].filter((node) => {
+    if (node.status.state !== 'DOWN' || isUnfinishedJoin(node) || inMaintenance.has(node.id)) return false;
+    const host = findHostOfNode(hosts, node);
+    if (!host) return true;
+    const hasLeft = host.memberships.some(({ nodeId, leftAt }) => nodeId === node.id && leftAt !== null);
+    const isEphemeral = host.isEphemeral && getLineNodeId(host) === node.id && node.role === 'WORKER';
+    return !isEphemeral && !hasLeft && host.status !== 'CONNECTED';
+  });
+};
+
+/** Returns at most one for each line. */
+export const findSharedOutages = (
+  hosts: Hosts,
+  entries: readonly EphemeralHost[],
+  operations: readonly Operation[],
+): SharedOutage[] =>
+  [...groupBy(entries, ({ line }) => line.id).values()].flatMap((ofLine) => {
+    const vanished = ofLine.filter(hasVanished);
+    const cluster = vanished[0]?.cluster;
+    if (!cluster) return [];
+    for (const node of listLostNodes(hosts, cluster, operations)) {
+      const atMs = getDownSinceMs(node);
+      const together = vanished.filter((entry) => Math.abs(getDownSinceMs(entry.node) - atMs) <= togetherMs);
+      // The machines that a cloud starts in their place must not turn the majority into a minority.
+      const members = ofLine.filter(
+        (entry) =>
+          entry.node !== null &&
+          (together.includes(entry) ||
+            (entry.host.enrolledAt.getTime() <= atMs && !(getDownSinceMs(entry.node) < atMs))),
+      );
+      if (together.length * 2 > members.length)
+        return [{ cluster, node, hosts: together.map(({ host }) => host) }];
+    }
+    return [];
+  });

@@ -1,0 +1,133 @@
+// Watches the ephemeral hosts: removes those that have been gone for their line's time, and prepares those that return.
+import { plural } from '../../../shared/wording.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import type { Operation } from '../../operations/operation.ts';
+import type { Operations } from '../../operations/operations.ts';
+import { createLoop } from '../../platform/loop.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { Cluster } from '../../swarm/clusters/cluster.ts';
+import { type EphemeralHost, hasVanished, isPartlyAbsent, isPresent, toEphemeralHost } from './absence.ts';
+import { type Blocker, type BlockerDeps, createBlockerFinder } from './blockers.ts';
+import { createLineActions } from './line-actions.ts';
+import { removeActionName } from './remove-host.ts';
+import { findSharedOutages, type SharedOutage } from './shared-outage.ts';
+
+export type EphemeralHosts = ReturnType<typeof createEphemeralHosts>;
+
+const intervalMs = 2_000;
+const minIntervalMs = 100;
+/** A longer time between two runs means that the server was frozen, which does not count. */
+const maxStepMs = 10_000;
+/** After this many failed removals, the host's absence is an ordinary problem. */
+const maxQuietFailures = 3;
+
+export const createEphemeralHosts = (
+  deps: BlockerDeps & Pick<Platform, 'clock' | 'log'> & { hosts: Hosts },
+) => {
+  const { hosts, clusters, dataTracker, clock, log } = deps;
+  const onError = (err: unknown): void => log.warn({ err }, 'ephemeral hosts could not be checked');
+  const loop = createLoop({ intervalMs, minIntervalMs, onError, clock });
+  const actions = createLineActions(deps, loop.wake);
+  const listeners: (() => void)[] = [];
+  const startedAt = clock.now();
+  let lastRunMs = clock.monotonicMs();
+  /** These are by host id, and each run replaces them. */
+  let goneForMs = new Map<string, number>();
+  let blockers = new Map<string, Blocker>();
+  let waitingIds = new Set<string>();
+  let sharedOutages: SharedOutage[] = [];
+
+  const isReadable = (cluster: Cluster | null): boolean =>
+    cluster?.readError === null && !cluster.split && (cluster.observedAt ?? startedAt) > startedAt;
+
+  const assess = (entries: readonly EphemeralHost[], operations: readonly Operation[]): void => {
+    const before = [...blockers.keys(), '', ...waitingIds].join();
+    const findBlocker = createBlockerFinder(deps, operations);
+    blockers = new Map();
+    for (const entry of entries) {
+      const blocker = isPresent(entry) ? null : findBlocker(entry.host, entry.node);
+      if (blocker) blockers.set(entry.host.id, blocker);
+    }
+    sharedOutages = findSharedOutages(hosts, entries, operations);
+    waitingIds = new Set(sharedOutages.flatMap((outage) => outage.hosts.map(({ id }) => id)));
+    if ([...blockers.keys(), '', ...waitingIds].join() !== before)
+      for (const listener of listeners) listener();
+  };
+
+  const removeVanished = (entries: readonly EphemeralHost[], operations: Operations): void => {
+    const [previous, nowMs] = [goneForMs, clock.monotonicMs()];
+    const stepMs = Math.min(nowMs - lastRunMs, maxStepMs);
+    [goneForMs, lastRunMs] = [new Map(), nowMs];
+    for (const entry of entries) {
+      const { host, line, cluster } = entry;
+      if (!hasVanished(entry) || blockers.has(host.id) || waitingIds.has(host.id)) continue;
+      const before = previous.get(host.id);
+      const totalMs = before === undefined ? 0 : before + (isReadable(cluster) ? stepMs : 0);
+      goneForMs.set(host.id, totalMs);
+      const minutes = line.ephemeralMinutes ?? Number.POSITIVE_INFINITY;
+      if (totalMs < minutes * 60_000 || !isReadable(cluster)) continue;
+      const reason = `it has been gone for ${plural(minutes, 'minute')}`;
+      actions.start(operations, entry, removeActionName, { host: host.id, reason });
+    }
+  };
+
+  /** A returned engine may still run the tasks of its removed node. Leaving stops them, and its line then joins it. */
+  const runsRemovedNode = ({ status, autoJoin, report, memberships }: Host): boolean => {
+    const swarm = report?.swarm;
+    if (status !== 'CONNECTED' || !autoJoin?.isReturning || autoJoin.state !== 'WAITING') return false;
+    if (autoJoin.operationId || !swarm || swarm.controlAvailable) return false;
+    if (swarm.nodeId === null) return swarm.localState === 'PENDING' || swarm.localState === 'ERROR';
+    return !clusters.findByNode(swarm.nodeId) && memberships.some(({ nodeId }) => nodeId === swarm.nodeId);
+  };
+
+  /** A machine may live for less time than the regular scans need to reach it. */
+  const readNewVolumes = async (entries: readonly EphemeralHost[]): Promise<void> => {
+    const unread = entries.filter((entry) => entry.host.volumesReadAt === null && isPresent(entry));
+    for (const cluster of clusters.list()) {
+      const nodes = unread.flatMap((entry) => (entry.cluster?.id === cluster.id && entry.node) || []);
+      await dataTracker.refresh(cluster.id, nodes, ({ isExempt }) => !isExempt);
+    }
+  };
+
+  const run = async (operations: Operations): Promise<void> => {
+    const entries = hosts.list().flatMap((host) => toEphemeralHost(deps, host) ?? []);
+    assess(entries, operations.listOpen());
+    removeVanished(entries, operations);
+    for (const entry of entries) {
+      const { host } = entry;
+      const input = { hosts: [host.id], reason: 'the host has returned, and its old node was removed' };
+      if (runsRemovedNode(host)) actions.start(operations, entry, 'leaveSwarm', input);
+    }
+    // On a member of a swarm, a line changes only the agent.
+    for (const { host } of entries)
+      if (host.autoJoin?.state === 'SKIPPED' && host.report?.swarm?.nodeId)
+        await hosts.change(host.id, { isEphemeral: false });
+    await readNewVolumes(entries);
+  };
+
+  /** Returns why Skep keeps an ephemeral host that is absent, or null. */
+  const findKeepReason = (hostId: string): string | null => {
+    const failures = goneForMs.has(hostId) ? actions.findFailures(hostId) : null;
+    const hasFailed = failures !== null && failures.count >= maxQuietFailures;
+    return blockers.get(hostId)?.reason ?? (hasFailed ? `its removal fails: ${failures.message}` : null);
+  };
+
+  /** Whether the host is ephemeral, and Skep would remove it if it were gone. Its absence is then no problem. */
+  const isRemovable = (host: Host): boolean => {
+    const entry = toEphemeralHost(deps, host);
+    return entry !== null && findKeepReason(host.id) === null && !isPartlyAbsent(entry, clock.now());
+  };
+
+  return {
+    findKeepReason,
+    isRemovable,
+    /** Whether the host's absence is no outage either. */
+    isAbsenceExpected: (host: Host): boolean => isRemovable(host) && !waitingIds.has(host.id),
+    listSharedOutages: (): readonly SharedOutage[] => sharedOutages,
+    onChange: (listener: () => void): void => void listeners.push(listener),
+    /** Call it before the problems start, so that those of hosts which are kept continue across a restart. */
+    start: (operations: Operations): void => loop.start(() => run(operations)),
+    stop: loop.stop,
+  };
+};

@@ -1,0 +1,68 @@
+// An ephemeral host that vanishes is no problem. If Skep keeps it, its ordinary problems say why.
+import { groupBy } from '../../../shared/group-by.ts';
+import { sh } from '../../../shared/shell-quote.ts';
+import { plural } from '../../../shared/wording.ts';
+import { getLineNodeId } from '../../hosts/auto-join.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
+import { agentDetectionMs } from '../ephemeral/absence.ts';
+import type { SharedOutage } from '../ephemeral/shared-outage.ts';
+import type { EphemeralHosts } from '../ephemeral/watch.ts';
+import type { Finding, ProblemKind } from './problem.ts';
+
+const absenceKinds: ReadonlySet<ProblemKind> = new Set([
+  'NODE_DOWN',
+  'NODE_DISCONNECTED',
+  'NODE_CERTIFICATE_EXPIRES',
+  'AGENT_SILENT',
+  'HOST_REPLACED',
+]);
+
+const describeSharedOutage = ({ cluster, node }: SharedOutage, hosts: readonly Host[]): Finding => ({
+  kind: 'EPHEMERAL_REMOVAL_PAUSED',
+  severity: 'WARNING',
+  clusterId: cluster.id,
+  subject: { kind: 'CLUSTER', id: cluster.id, name: cluster.name },
+  what: `${plural(hosts.length, 'ephemeral host')} vanished together with ${node.hostname}`,
+  since: null,
+  cause: `${node.hostname} is not ephemeral, so this looks like an outage, and Skep does not remove ${formatNames(hosts.map(({ name }) => name).sort())}`,
+  next: nextStep(`Check the power and the network of ${node.hostname}`, 'skep node ls', stepView('NODES')),
+  alternative: nextStep(
+    `If ${node.hostname} is gone for good, remove it. Skep then removes the others`,
+    sh`skep decommission ${node.id}`,
+    stepView('NODE_DECOMMISSION', node.id),
+  ),
+  graceMs: 0,
+});
+
+export const refineForEphemeralHosts = (
+  { hosts, ephemeralHosts }: { hosts: Hosts; ephemeralHosts: EphemeralHosts },
+  findings: Finding[],
+): Finding[] => {
+  // A host that merely reports the id of a node must not hide that node's problems.
+  const bySubjectId = new Map<string | null, Host>();
+  for (const host of hosts.list())
+    if (host.isEphemeral) bySubjectId.set(host.id, host).set(getLineNodeId(host), host);
+  if (bySubjectId.size === 0) return findings;
+  const refined = findings.flatMap((finding): Finding[] => {
+    const host = bySubjectId.get(finding.subject.id);
+    if (!host) return [finding];
+    const isRemovable = ephemeralHosts.isRemovable(host);
+    // A machine that shuts down stops its engine first.
+    if (finding.kind === 'ENGINE_DOWN' && isRemovable)
+      return [{ ...finding, graceMs: Math.max(finding.graceMs, agentDetectionMs) }];
+    if (!absenceKinds.has(finding.kind)) return [finding];
+    if (isRemovable) return [];
+    const reason = ephemeralHosts.findKeepReason(host.id);
+    const cause = `${finding.cause}. It is ephemeral, but Skep keeps it, because ${reason}`;
+    return [reason === null ? finding : { ...finding, cause }];
+  });
+  const byCluster = groupBy(ephemeralHosts.listSharedOutages(), ({ cluster }) => cluster.id);
+  for (const outages of byCluster.values()) {
+    const waiting = outages.flatMap((outage) => outage.hosts);
+    if (outages[0]) refined.push(describeSharedOutage(outages[0], waiting));
+  }
+  return refined;
+};
