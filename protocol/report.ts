@@ -24,6 +24,8 @@ const engineSchema = z.object({
   storageDriver: stringSchema,
   /** Such as `iptables` or `nftables`. Engines before 28.0 and earlier agents leave it out. */
   firewallBackend: z.optional(stringSchema),
+  /** Absent if the engine runs as root, and from agents of earlier versions. */
+  isRootless: z.optional(z.boolean()),
   /** The labels from daemon.json, each as `key=value`. */
   labels: z.array(stringSchema),
 });
@@ -77,6 +79,8 @@ const engineStartSchema = z.object({
 
 export const reportSchema = z.object({
   agentVersion: stringSchema.check(z.maxLength(50)),
+  /** The version of Node.js that runs the agent. Agents of earlier versions leave it out. */
+  runtimeVersion: z.optional(stringSchema.check(z.maxLength(50))),
   hostname: stringSchema.check(z.maxLength(255)),
   /** Changes when the machine reboots. */
   bootId: stringSchema.check(z.maxLength(100)),

@@ -73,6 +73,7 @@ export function createHostObserver({
   return async () => {
     const host = {
       agentVersion,
+      runtimeVersion: process.versions.node,
       bootId,
       allow,
       capabilities: capabilityNames,
@@ -126,6 +127,7 @@ function toEngineReport(
     memoryBytes: info.MemTotal,
     storageDriver: info.Driver,
     ...(info.FirewallBackend?.Driver && { firewallBackend: info.FirewallBackend.Driver }),
+    ...(info.SecurityOptions?.includes('name=rootless') && { isRootless: true }),
     labels: info.Labels ?? [],
   };
 }

@@ -103,7 +103,10 @@ export const getInfoJson = async (world: World, engine: Engine): Promise<JsonObj
   ExperimentalBuild: false,
   ServerVersion: engine.profile.version,
   Swarm: await getSwarmInfo(world, engine),
-  SecurityOptions: engine.daemonSetting === 'userns-remap' ? ['name=userns'] : [],
+  SecurityOptions: [
+    ...(engine.daemonSetting === 'userns-remap' ? ['name=userns'] : []),
+    ...(engine.daemonSetting === 'rootless' ? ['name=rootless'] : []),
+  ],
   LiveRestoreEnabled: engine.daemonSetting === 'live-restore',
   ...(engine.daemonSetting?.endsWith('nftables') ? { FirewallBackend: { Driver: 'nftables' } } : {}),
   Warnings: null,

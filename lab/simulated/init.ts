@@ -70,7 +70,7 @@ const parseAddressPool = (body: JsonObject): string[] => {
  * feature swarm-nftables since 29.6.
  */
 export const assertSwarmCompatible = ({ daemonSetting }: Engine): void => {
-  if (daemonSetting === undefined || daemonSetting === 'swarm-nftables') return;
+  if (daemonSetting !== 'nftables' && daemonSetting !== 'live-restore') return;
   const option =
     daemonSetting === 'nftables' ? '--firewall-backend=nftables' : '--live-restore daemon configuration';
   throw new ApiError(500, `${option} is incompatible with swarm mode`);

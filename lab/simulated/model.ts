@@ -262,7 +262,7 @@ export type Engine = {
   startError: string;
   readonly feed: EventFeed;
   /** A daemon setting that affects compatibility with swarm mode. */
-  daemonSetting: 'live-restore' | 'nftables' | 'swarm-nftables' | 'userns-remap' | undefined;
+  daemonSetting: 'live-restore' | 'nftables' | 'swarm-nftables' | 'userns-remap' | 'rootless' | undefined;
   /** The containers that belong to no task, by name. */
   readonly containers: Map<string, PlainContainer>;
   /** The contents of the machine's disk. */

@@ -318,6 +318,23 @@ export const checkFirewallBackends = (hosts: readonly Host[]): Finding[] =>
       ),
     );
 
+/** A rootless engine can join a swarm, but has no overlay networks (Docker's manual, "Rootless mode"). */
+export const checkRootless = (hosts: readonly Host[]): Finding[] =>
+  hosts
+    .filter(({ report }) => report?.engine?.isRootless)
+    .map(({ id, name }) =>
+      warningFinding(
+        id,
+        'ENGINE_ROOTLESS',
+        aboutHost(
+          name,
+          (subject) =>
+            `the engine of ${subject} is rootless, so it cannot run services with overlay networks or the routing mesh`,
+        ),
+        'run Docker as root on that host',
+      ),
+    );
+
 /** Warns about missing kernel features that service networks need. A join needs none of them. */
 export const checkKernels = (hosts: readonly Host[]): Finding[] =>
   hosts.flatMap((host) =>

@@ -23,6 +23,7 @@ import {
   checkHostnames,
   checkHosts,
   checkKernels,
+  checkRootless,
 } from './check-hosts.ts';
 import { checkGuessedAddresses, listDataPathFindings, toLinkResult } from './data-path-findings.ts';
 import {
@@ -197,6 +198,7 @@ const runPreflight = async (
         )),
     ...checkEngineSettings(participants.map(({ host }) => host)),
     ...checkFirewallBackends(participants.map(({ host }) => host)),
+    ...checkRootless(participants.map(({ host }) => host)),
     ...checkKernels(participants.map(({ host }) => host)),
     ...checkHostnames(participants.map(({ host }) => host)),
     ...(leftOut === 0

@@ -173,6 +173,11 @@ export const HostRef = builder.objectRef<Host>('Host').implement({
       description: 'When the agent last reported a change or disconnected.',
     }),
     agentVersion: t.string({ nullable: true, resolve: ({ report }) => report?.agentVersion ?? null }),
+    runtimeVersion: t.string({
+      nullable: true,
+      description: 'The version of Node.js that runs the agent. Null for agents up to 0.3.0.',
+      resolve: ({ report }) => report?.runtimeVersion ?? null,
+    }),
     allow: t.stringList({
       description: 'Commands that the agent allows.',
       resolve: ({ report }) => report?.allow ?? [],

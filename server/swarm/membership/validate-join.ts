@@ -4,7 +4,7 @@ import { findHost } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
 import { toHostReference } from '../../hosts/host-reference.ts';
 import { checkNetworkSubnets } from '../../hosts/preflight/address-pool.ts';
-import { checkFirewallBackends } from '../../hosts/preflight/check-hosts.ts';
+import { checkFirewallBackends, checkRootless } from '../../hosts/preflight/check-hosts.ts';
 import type { ValidationWithEffect } from '../../operations/action.ts';
 import type { Guard, Operation, Warning } from '../../operations/operation.ts';
 import { predictUnchanged } from '../../operations/unchanged.ts';
@@ -121,7 +121,7 @@ const validateNewNodes = async (
     warnings: [
       ...addressWarnings,
       ...ports.warnings,
-      ...[...networkIssues, ...checkFirewallBackends(hosts)].map(toWarning),
+      ...[...networkIssues, ...checkFirewallBackends(hosts), ...checkRootless(hosts)].map(toWarning),
     ],
   };
 };

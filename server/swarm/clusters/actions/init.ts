@@ -10,7 +10,7 @@ import { insertExpectations } from '../../../hosts/agents/expectations.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import { checkAddressPool } from '../../../hosts/preflight/address-pool.ts';
-import { checkFirewallBackends } from '../../../hosts/preflight/check-hosts.ts';
+import { checkFirewallBackends, checkRootless } from '../../../hosts/preflight/check-hosts.ts';
 import { formatSettingRemedy, getSwarmIncompatibility } from '../../../hosts/preflight/engine-faults.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { defineAction, type ResolvedAction } from '../../../operations/action.ts';
@@ -199,13 +199,15 @@ export const initClusterAction = (
       return {
         guards: checkAddressIsLocal(host, plan.advertiseAddr),
         warnings: [
-          ...[...checkAddressPool([host], plan), ...checkFirewallBackends([host])].map(
-            ({ code, message, remedy }) => ({
-              code,
-              message: `${message}; ${remedy}`,
-              target: host.id,
-            }),
-          ),
+          ...[
+            ...checkAddressPool([host], plan),
+            ...checkFirewallBackends([host]),
+            ...checkRootless([host]),
+          ].map(({ code, message, remedy }) => ({
+            code,
+            message: `${message}; ${remedy}`,
+            target: host.id,
+          })),
           {
             code: 'SINGLE_MANAGER',
             message: 'the cluster has only one manager; if you lose it, you lose the cluster. Use three',

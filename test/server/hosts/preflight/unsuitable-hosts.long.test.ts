@@ -201,3 +201,12 @@ it('an engine with nftables gets a warning, and decides itself whether it takes 
   });
   expect(host.swarm.error).toBeNull();
 });
+
+it('a rootless engine gets a warning in a preflight and before a join', async () => {
+  const host = await system.machines.addHost();
+  engine((system.machines.world?.engines().length ?? 0) - 1).setDaemonSetting('rootless');
+  const hosts = [{ host: (await system.enrol(host)).hostId }];
+  const warning = expect.objectContaining({ code: 'ENGINE_ROOTLESS' });
+  expect((await perform('preflight', { hosts })).payload.readiness.findings).toContainEqual(warning);
+  expect((await perform('joinHosts', { cluster, hosts, dryRun: true })).warnings).toContainEqual(warning);
+});
