@@ -46,6 +46,7 @@ const programs = [
       'schema.graphql',
       'agent.cjs',
       'install-agent.sh',
+      'install-node.sh',
       'skep-agent.service',
     ],
     notices: [

@@ -168,6 +168,8 @@ export const createApp = async ({
     agentUrl: () => urls().agent,
     agentUrls: config.agentUrls,
     behindProxy: config.behindProxy,
+    nodeMirror: config.nodeMirror,
+    nodeChecksums: config.nodeChecksums,
     getCertificate: tls.certificate,
     identity,
     log,

@@ -5,6 +5,7 @@
 # SKEP_ALLOW_ADD         rights to add to what the agent may do (SKEP_AGENT_ALLOW)
 # SKEP_ALLOW             all that the agent may do; replaces what it may do now
 # SKEP_RUN               systemd, container, or foreground for a supervisor of your own; default: what the host has
+# SKEP_WAIT_SECONDS      how long to wait for each of Docker, the server and the join; default 300
 # SKEP_AGENT_STATE       folder of the agent; default /var/lib/skep-agent
 # SKEP_AGENT_SETTINGS    its settings; default /etc/skep/agent.env
 # SKEP_AGENT_CA_FILE     CA of a proxy in front of the server; default: what curl trusts
@@ -19,7 +20,7 @@ fail() {
 # The pin decides whom curl trusts, so a self-signed certificate is fine.
 download() {
   # Without these options, curl treats a redirect as a successful download of an empty file.
-  set -- --location --max-redirs 0 "$@"
+  set -- --location --max-redirs 0 --connect-timeout 20 "$@"
   if [ -n "$tls_pin" ]; then
     curl -fsSk --pinnedpubkey "$tls_pin" "$@"
   elif [ -n "${SKEP_AGENT_CA_FILE:-}" ]; then
@@ -29,37 +30,33 @@ download() {
   fi
 }
 
-# download_program NAME SHA256: into the agent's folder, checked
-download_program() {
+# has_sha256 FILE SHA256
+has_sha256() { [ "$(sha256sum "$1" | cut -d ' ' -f 1)" = "$2" ]; }
+
+# start_timer, then pause between attempts: it fails once SKEP_WAIT_SECONDS have passed
+start_timer() { deadline=$(($(get_uptime) + wait_seconds)); }
+pause() { [ "$(get_uptime)" -lt "$deadline" ] && sleep "${1:-1}"; }
+# The date is of no use for timeouts, because it can jump at first boot.
+get_uptime() { cut -d . -f 1 /proc/uptime; }
+
+# download_from_server NAME SHA256: saves it as NAME.new in the agent's folder, checked
+download_from_server() {
+  start_timer
   # The server answers 503 while many other hosts are downloading.
-  download --retry 120 --retry-delay 5 --retry-max-time 600 -o "$programs/$1.new" "$install_url/$1" ||
-    fail "Could not download $install_url/$1. Run the line again."
-  [ "$(sha256sum "$programs/$1.new" | cut -d ' ' -f 1)" = "$2" ] ||
-    fail "$install_url/$1 arrived damaged. Run the line again."
-  chmod 755 "$programs/$1.new"
-  mv -f "$programs/$1.new" "$programs/$1"
+  until download --retry 120 --retry-delay 5 --retry-max-time 600 -o "$programs/$1.new" "$install_url/$1"; do
+    case $? in
+      # curl does not retry a connection that was refused or broke, as it is while the server restarts.
+      7 | 18 | 35 | 52 | 55 | 56) pause 3 ;;
+      *) false ;;
+    esac || fail "Could not download $install_url/$1. Run the line again."
+  done
+  has_sha256 "$programs/$1.new" "$2" || fail "$install_url/$1 arrived damaged. Run the line again."
 }
 
-is_new_enough() {
-  "$1" -e 'const [a, b] = process.versions.node.split("."); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)' \
-    2> /dev/null
-}
-
-# Sets $node. One in a home folder is of no use to a service.
-find_node() {
-  node=$(command -v node) && node=$(readlink -f "$node") || node=
-  case $node in
-    /usr/*) if is_new_enough "$node"; then return; fi ;;
-  esac
-  node=$programs/node
-  if [ -e "$node" ] && is_new_enough "$node"; then return; fi
-  if [ -n "$node_sha256" ] && [ "$(uname -m)" = "$node_machine" ]; then
-    say "downloading Node.js"
-    download_program node "$node_sha256"
-    if is_new_enough "$node"; then return; fi
-    rm -f "$node"
-  fi
-  fail "This host needs Node.js 20.19 or newer. Install it (https://nodejs.org/en/download), then run the line again."
+install_agent() {
+  download_from_server agent.cjs "$agent_sha256"
+  chmod 755 "$programs/agent.cjs.new"
+  mv -f "$programs/agent.cjs.new" "$programs/agent.cjs"
 }
 
 # Prints the pin of the server key that this host trusts.
@@ -212,13 +209,45 @@ write_settings() {
   write_proxy_setting NO_PROXY no_proxy
 }
 
+# request_engine PATH
+request_engine() { curl -fs --max-time 5 --noproxy '*' --unix-socket "$socket" "http://localhost$1"; }
+
 # Sets $socket.
 find_socket() {
-  socket=$(get_setting SKEP_AGENT_DOCKER_SOCKET)
+  socket=${SKEP_AGENT_DOCKER_SOCKET:-$(get_setting SKEP_AGENT_DOCKER_SOCKET)}
   socket=${socket:-/var/run/docker.sock}
   socket=${socket#unix://}
+}
+
+# An engine that stays silent is no error here, so that the agent of a broken host can be repaired.
+wait_for_engine() {
+  find_socket
+  if ! request_engine /_ping > /dev/null; then
+    [ -S "$socket" ] || command -v dockerd > /dev/null || command -v docker > /dev/null ||
+      fail "There is no Docker socket at $socket. Install Docker, or set SKEP_AGENT_DOCKER_SOCKET before 'sh', and run the line again."
+    say "waiting up to $wait_seconds seconds for Docker at $socket"
+    start_timer
+    while pause && ! request_engine /_ping > /dev/null; do :; done
+  fi
   [ -S "$socket" ] ||
-    fail "There is no Docker socket at $socket. Start Docker, or set SKEP_AGENT_DOCKER_SOCKET before 'sh', and run the line again."
+    fail "There is no Docker socket at $socket. Start Docker as root, or set SKEP_AGENT_DOCKER_SOCKET before 'sh', and run the line again."
+  case $(request_engine /info) in
+    *name=rootless*) say "Warning: Docker runs rootless here, so it cannot run services with overlay networks or the routing mesh." ;;
+  esac
+}
+
+# systemd keeps the folder of a dynamic user in /var/lib/private. It would move one there, but SELinux forbids that.
+create_private_state() {
+  private=/var/lib/private/skep-agent
+  [ ! -e "$state/membership.json" ] || return 0
+  [ -d /var/lib/private ] || mkdir -m 700 /var/lib/private
+  if [ -d "$state" ] && [ ! -L "$state" ]; then
+    # An earlier attempt has left the folder.
+    if [ -e "$private" ] || mountpoint -q "$state"; then return 0; fi
+    mv "$state" "$private"
+  fi
+  mkdir -p "$private"
+  [ -L "$state" ] || ln -s private/skep-agent "$state"
 }
 
 # The enrolment secret is in a file of the agent's until it has used it.
@@ -234,7 +263,8 @@ write_secret() {
 
 # wait_until_connected IS_RUNNING LOG: two commands; LOG prints the agent's log
 wait_until_connected() {
-  seconds=0
+  start_timer
+  last_reason=
   until grep -Eqs '^(connected|no-engine) ' "$status"; do
     if ! $1; then
       $2 2>&1 | tail -n 5 >&2
@@ -250,12 +280,12 @@ wait_until_connected() {
       *certificate*) fail "Not connected: $reason. If the certificate is from your own CA, run the line again with SKEP_AGENT_CA_FILE=FILE before 'sh'." ;;
       *WebSockets*) fail "Not connected: $reason." ;;
     esac
-    if [ "$seconds" -ge 60 ]; then
+    if [ -n "$reason" ] && [ "$reason" != "$last_reason" ]; then say "waiting for the server: $reason"; fi
+    last_reason=$reason
+    if ! pause; then
       sed -n 's/^failed \([^ ]*\) /skep: \1: /p' "$status" >&2 2> /dev/null || true
-      fail "The agent runs, but did not connect within a minute. It keeps trying. See its log: $2"
+      fail "The agent runs, but did not connect within $wait_seconds seconds. It keeps trying. See its log: $2"
     fi
-    sleep 1
-    seconds=$((seconds + 1))
   done
   rm -f "$state/enrolment"
 }
@@ -271,7 +301,6 @@ is_unit_running() {
 }
 
 run_by_systemd() {
-  [ "$state" = /var/lib/skep-agent ] || fail "With systemd the agent's folder is /var/lib/skep-agent."
   group=$(stat -L -c %g "$socket")
   {
     printf '%s\n' "$unit" |
@@ -341,11 +370,11 @@ export_line() {
 # sudo clears the environment, and all users can read its arguments, so the settings go through standard input.
 run_as_root() {
   command -v sudo > /dev/null || fail "Run the line as root."
-  script=$(download "$install_url") || fail "Could not download $install_url. Run the line again."
+  script=$(download --retry 8 --retry-connrefused "$install_url") || fail "Could not download $install_url. Run the line again."
   {
     export_line SKEP_ENROL "$secret"
-    for name in SKEP_ALLOW SKEP_ALLOW_ADD SKEP_RUN SKEP_AGENT_STATE SKEP_AGENT_SETTINGS SKEP_AGENT_DOCKER_SOCKET \
-      SKEP_AGENT_CA_FILE CURL_CA_BUNDLE SSL_CERT_FILE HTTPS_PROXY https_proxy NO_PROXY no_proxy; do
+    for name in SKEP_ALLOW SKEP_ALLOW_ADD SKEP_RUN SKEP_WAIT_SECONDS SKEP_AGENT_STATE SKEP_AGENT_SETTINGS \
+      SKEP_AGENT_DOCKER_SOCKET SKEP_AGENT_CA_FILE CURL_CA_BUNDLE SSL_CERT_FILE HTTPS_PROXY https_proxy NO_PROXY no_proxy; do
       if value=$(printenv "$name"); then export_line "$name" "$value"; fi
     done
     # The script exits by itself, so only an empty download reaches the last command.
@@ -364,6 +393,10 @@ main() {
   programs=$state/bin
   # The agent writes it (agent/link/connection-status.ts).
   status=$state/connection-status
+  wait_seconds=${SKEP_WAIT_SECONDS:-300}
+  case $wait_seconds in
+    *[!0-9]* | 0?*) fail "SKEP_WAIT_SECONDS is a number of seconds, such as 600." ;;
+  esac
   how=${SKEP_RUN:-container}
   if [ -z "${SKEP_RUN:-}" ] && [ -d /run/systemd/system ]; then how=systemd; fi
 
@@ -377,9 +410,14 @@ main() {
   fi
 
   umask 077
+  if [ "$how" = systemd ]; then
+    [ "$state" = /var/lib/skep-agent ] || fail "With systemd the agent's folder is /var/lib/skep-agent."
+    create_private_state
+  fi
   mkdir -p "$programs"
   find_node
-  download_program agent.cjs "$agent_sha256"
+  install_agent
+  [ "$how" = foreground ] || wait_for_engine
   if [ "$how" != foreground ] && command -v docker > /dev/null; then take_over_container; fi
   if [ -e "$state/membership.json" ]; then
     check_server_key
@@ -390,6 +428,7 @@ main() {
   if [ "$how" = foreground ]; then
     SKEP_AGENT_ENROLMENT=$secret exec "$node" --env-file="$settings" "$programs/agent.cjs"
   fi
+  # An agent that was moved out of its container may have brought another socket.
   find_socket
   write_secret
   case $how in

@@ -8,6 +8,7 @@ import { recipientListSchema } from '../features/backup/recipients.ts';
 import { validateAddress } from '../platform/database/postgres/addresses.ts';
 import { parseOutboundUrl } from '../platform/outbound-url.ts';
 import { agentUrlListSchema, findOwnAgentUrl } from './agent-urls.ts';
+import { nodeChecksumsSchema } from './node-checksums.ts';
 import { describeSettingIssue, findMistypedSettings } from './setting-problems.ts';
 
 /** Where the TLS certificate comes from. Null turns TLS off. */
@@ -115,6 +116,14 @@ const environment = z.object({
   SKEP_BACKUP_RECIPIENT: recipientListSchema.optional(),
   /** Address for agents, `wss://…/agent`; default: its own or the proxy’s. For two servers, list both with a comma; each takes the one with the host of its `SKEP_CONSOLE_URL`, or the first. */
   SKEP_AGENT_URL: agentUrlListSchema.optional(),
+  /** [Mirror of nodejs.org/dist](hosts.md#nodejs-on-a-host) for hosts that download Node; needs `SKEP_NODE_CHECKSUMS`. */
+  SKEP_NODE_MIRROR: z
+    .string()
+    .refine((url) => parseOutboundUrl(url) !== null, 'use https://…, without a user in the address')
+    .overwrite((url) => url.trim().replace(/\/+$/, ''))
+    .optional(),
+  /** The file `SHASUMS256.txt` of the Node release that hosts download; default: that of nodejs.org. */
+  SKEP_NODE_CHECKSUMS: nodeChecksumsSchema.optional(),
   /** Address of the console; default: the address it listens on. */
   SKEP_CONSOLE_URL: z
     .url({ protocol: /^https?$/, error: 'use an address such as https://skep.example.org:4000' })
@@ -276,6 +285,11 @@ export const readConfig = (env: NodeJS.ProcessEnv): Config => {
   if (!isLoopbackHost(data.SKEP_HOST) && !data.SKEP_BEHIND_PROXY && tls === null)
     throw new Error(
       'SKEP_HOST: without TLS, the server listens only on a loopback address, such as 127.0.0.1 or ::1. Set SKEP_TLS=self-signed, or SKEP_TLS_CERT and SKEP_TLS_KEY, or SKEP_BEHIND_PROXY=yes if a proxy terminates TLS',
+    );
+  // A mirror that also supplied the checksums could run anything on the hosts.
+  if (data.SKEP_NODE_MIRROR !== undefined && data.SKEP_NODE_CHECKSUMS === undefined)
+    throw new Error(
+      'SKEP_NODE_MIRROR: also set SKEP_NODE_CHECKSUMS to a file with the checksums of the release, such as a copy of https://nodejs.org/dist/latest-v24.x/SHASUMS256.txt',
     );
   // The OpenID provider redirects browsers to the console's address, which must match exactly.
   const isReachedElsewhere =

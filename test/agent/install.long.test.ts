@@ -141,12 +141,38 @@ test('fails on a truncated script, and leaves the shell open', async () => {
   const { port } = proxy.address() as AddressInfo;
 
   for (const name of Object.keys(responses)) {
-    const broken = line.replace(/https:\S+/, `http://127.0.0.1:${port}/${name}`);
+    const broken = line
+      .replace('--retry 8', '--retry 0')
+      .replace(/https:\S+/, `http://127.0.0.1:${port}/${name}`);
     const shell = paste(`${broken}; echo "status $?"; bash -ec '${broken}'; echo "status $?"`, 'broken');
     await shell.ended;
     expect(shell.said().match(/^status [1-9]/gm), `${name}: ${shell.said()}`).toHaveLength(2);
   }
   expect(existsSync(join(folder, 'broken'))).toBe(false);
+});
+
+test('waits for a server that refuses connections, for the script and again for the agent', async () => {
+  const line = await add();
+  const download = paste(/curl [^|]*/.exec(line)?.[0] ?? '', 'download');
+  await download.ended;
+  const [scriptPort, agentPort] = [await reservePort(), await reservePort()];
+  const script = download.said().replace(/^install_url=.*/m, `install_url=http://127.0.0.1:${agentPort}`);
+  const serve = (port: number, body: string | Buffer): void => {
+    const late = createServer((_, response) => response.end(body)).listen(port, '127.0.0.1');
+    onTestFinished(() => void late.close());
+  };
+  // Without a secret, the line ends after its downloads.
+  const shell = paste(
+    line.replace(/https:\S+/, `http://127.0.0.1:${scriptPort}`).replace(/SKEP_ENROL=\S+/, ''),
+    'patient',
+  );
+  await until(() => shell.said().includes(`port ${scriptPort}`), 'the script was refused');
+  serve(scriptPort, script);
+  await until(() => shell.said().includes(`port ${agentPort}`), 'the agent was refused', 60_000);
+  serve(agentPort, readFileSync(new URL('../../dist/agent.cjs', import.meta.url)));
+  await shell.ended;
+  expect(shell.said()).toContain('This host is not enrolled yet');
+  expect(existsSync(join(folder, 'patient/bin/agent.cjs'))).toBe(true);
 });
 
 test('reports a missing Docker CLI before any download', async () => {

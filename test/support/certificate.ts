@@ -3,8 +3,15 @@ import { webcrypto } from 'node:crypto';
 
 const dayMs = 86_400_000;
 
-/** Returns a key and its certificate in one PEM text. */
-export const createCertificate = async (ageDays: number, remainingDays: number): Promise<string> => {
+/**
+ * Returns a key and its certificate in one PEM text.
+ * @param hostnames further names for which it is valid.
+ */
+export const createCertificate = async (
+  ageDays: number,
+  remainingDays: number,
+  hostnames: readonly string[] = [],
+): Promise<string> => {
   await import('reflect-metadata');
   const x509 = await import('@peculiar/x509');
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
@@ -15,7 +22,12 @@ export const createCertificate = async (ageDays: number, remainingDays: number):
     notAfter: new Date(Date.now() + remainingDays * dayMs),
     signingAlgorithm: algorithm,
     keys,
-    extensions: [new x509.SubjectAlternativeNameExtension([{ type: 'ip', value: '127.0.0.1' }])],
+    extensions: [
+      new x509.SubjectAlternativeNameExtension([
+        { type: 'ip', value: '127.0.0.1' },
+        ...hostnames.map((value) => ({ type: 'dns' as const, value })),
+      ]),
+    ],
   });
   const key = x509.PemConverter.encode(
     await webcrypto.subtle.exportKey('pkcs8', keys.privateKey),

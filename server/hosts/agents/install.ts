@@ -16,8 +16,10 @@ export type AgentInstall = ReturnType<typeof createAgentInstall>;
 
 /** The running Node binary. This path works even if the installed one was replaced after the start. */
 const runningNode = '/proc/self/exe';
-/** Maps `process.arch` to the output of `uname -m`. */
-const unameMachines: Partial<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
+/** The values of `process.arch` for which hosts can get the server's own Node. */
+const sharedArchitectures: readonly string[] = ['x64', 'arm64'];
+/** With curl's growing pauses, the line waits about four minutes for a server that is starting. */
+const retryOptions = '--retry 8 --retry-connrefused';
 /** Limits concurrent downloads of Node, which is 100 MB and needs no authentication. The script retries. */
 const maxNodeDownloads = 20;
 /** A client that reads nothing for this long is disconnected. */
@@ -34,10 +36,18 @@ const hashNodeBinary = async (): Promise<string | null> => {
   const isSelfContained = Object.entries(process.config.variables).every(
     ([name, value]) => !name.startsWith('node_shared') || String(value) !== 'true',
   );
-  if (!isSelfContained || !(process.arch in unameMachines) || !existsSync(runningNode)) return null;
+  if (!isSelfContained || !sharedArchitectures.includes(process.arch) || !existsSync(runningNode))
+    return null;
   const hash = createHash('sha256');
   for await (const chunk of createReadStream(runningNode)) hash.update(chunk);
   return hash.digest('hex');
+};
+
+/** Returns the platform of the running Node as packages/install/node.sh names it. */
+const getNodePlatform = (): string => {
+  const usesMusl =
+    existsSync('/proc/self/maps') && readFileSync('/proc/self/maps', 'utf8').includes('/ld-musl-');
+  return `linux-${process.arch}${usesMusl ? '-musl' : ''}`;
 };
 
 const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
@@ -55,6 +65,8 @@ export const createFailingScript = (message: string): string =>
  * @param getCertificate returns the server's TLS certificate, or null if it has none.
  * @param behindProxy a proxy presents another certificate, which curl must verify and which agents cannot
  * bind their proof to.
+ * @param nodeMirror replaces https://nodejs.org/dist for hosts that cannot run the server's Node.
+ * @param nodeChecksums the entries of SHASUMS256.txt that hosts use instead of downloading that file.
  */
 export const createAgentInstall = ({
   agentUrl,
@@ -62,6 +74,8 @@ export const createAgentInstall = ({
   getCertificate,
   identity,
   behindProxy,
+  nodeMirror,
+  nodeChecksums,
   log,
 }: {
   agentUrl: () => string;
@@ -69,6 +83,8 @@ export const createAgentInstall = ({
   getCertificate: () => { cert: string } | null;
   identity: ServerIdentity;
   behindProxy: boolean;
+  nodeMirror: string | null;
+  nodeChecksums: readonly string[] | null;
   log: Log;
 }) => {
   const installUrl = (): string => `${agentUrl().replace(/^ws/, 'http').replace(/\/$/, '')}/install`;
@@ -87,6 +103,7 @@ export const createAgentInstall = ({
     return agent;
   };
   let nodeHash: Promise<string | null> | null = null;
+  const nodePlatform = getNodePlatform();
   let activeNodeDownloads = 0;
 
   const buildScript = async (): Promise<string> => {
@@ -102,14 +119,18 @@ export const createAgentInstall = ({
       binding: behindProxy ? 'none' : 'required',
       agent_sha256: readAgent().sha256,
       node_sha256: (await nodeHash) ?? '',
-      node_machine: unameMachines[process.arch] ?? '',
+      node_platform: nodePlatform,
+      node_mirror: nodeMirror ?? '',
+      node_checksums: nodeChecksums?.join('\n') ?? '',
     };
     const lines = Object.entries(settings).map(([name, value]) => `${name}=${shellQuote(value)}\n`);
     const unit = readFirstExisting(
       './skep-agent.service',
       '../../../packages/systemd/skep-agent.service',
     ).toString();
-    const text = readFirstExisting('./install-agent.sh', '../../../packages/install/agent.sh').toString();
+    const text = ['node.sh', 'agent.sh']
+      .map((name) => readFirstExisting(`./install-${name}`, `../../../packages/install/${name}`).toString())
+      .join('');
     // The braces make a download that is truncated at any byte a syntax error, so nothing may precede them.
     return `{\n${lines.join('')}unit=${shellQuote(unit)}\n${text}exit\n}\n`;
   };
@@ -150,8 +171,9 @@ export const createAgentInstall = ({
       const pin = tlsPin();
       const curl = pin === null ? 'curl -fsS' : `curl -fsSk --pinnedpubkey ${pin}`;
       const url = quoteUrl(installUrl());
+      const pinned = `${curl} ${retryOptions} ${url}`;
       const isRenewable = isLongLived && pin !== null && toLineTrust(getCertificate()).isFromCa;
-      const download = isRenewable ? `${curl} ${url} || curl -fsS ${url}` : `${curl} ${url}`;
+      const download = isRenewable ? `${pinned} || curl -fsS ${url}` : pinned;
       const variables = [...toAllowVariables(allow), `SKEP_ENROL=${secret}`];
       // sh succeeds on empty input, which it gets from a failed curl, a redirect or an empty response. The script exits
       // before the appended `exit 1`, and `|| true` keeps a shell with `set -e` from skipping the echo.

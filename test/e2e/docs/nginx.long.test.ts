@@ -113,7 +113,9 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
   });
 
   it('the install line has the address of the proxy', async () => {
-    expect((await skep('host add')).out).toContain(`(curl -fsS ${origin}/agent/install ||`);
+    expect((await skep('host add')).out).toContain(
+      `(curl -fsS --retry 8 --retry-connrefused ${origin}/agent/install ||`,
+    );
   });
 
   it('a change goes through an agent, and arrives over a WebSocket and as a server-sent event', async () => {
