@@ -2,6 +2,7 @@
 # The server writes its address and keys above this line (server/hosts/agents/install.ts).
 #
 # SKEP_ENROL             enrolment secret; an enrolled host needs it only after the server's key was rotated
+# SKEP_JOIN              set by a line that joins: succeed only after the join, which the server alone decides on
 # SKEP_ALLOW_ADD         rights to add to what the agent may do (SKEP_AGENT_ALLOW)
 # SKEP_ALLOW             all that the agent may do; replaces what it may do now
 # SKEP_RUN               systemd, container, or foreground for a supervisor of your own; default: what the host has
@@ -250,44 +251,107 @@ create_private_state() {
   [ -L "$state" ] || ln -s private/skep-agent "$state"
 }
 
+# The part before the first dot is no secret.
+get_line_id() { printf '%s' "${secret%%.*}"; }
+
 # The enrolment secret is in a file of the agent's until it has used it.
 write_secret() {
   sed -i '/^SKEP_AGENT_ENROLMENT/d' "$settings"
   if [ ! -e "$state/membership.json" ]; then
     printf '%s\n' "$secret" > "$state/enrolment"
+    get_line_id > "$state/install-line"
     set_setting SKEP_AGENT_ENROLMENT_FILE "$state/enrolment"
   fi
   # systemd gives the folder to the agent's user once, not at each start.
   chown -R "$(stat -L -c %u:%g "$state")" "$state/"
 }
 
-# wait_until_connected IS_RUNNING LOG: two commands; LOG prints the agent's log
+is_connected() { grep -Eqs '^(connected|no-engine) ' "$status"; }
+
+# Fails if waiting cannot help. Otherwise sets $reason to why the agent is not connected, if that is known.
+# $is_running and $show_log are commands.
+check_agent() {
+  if ! $is_running; then
+    $show_log 2>&1 | tail -n 5 >&2
+    fail "The agent does not run. The end of its log is above; see all of it with: $show_log"
+  fi
+  # The first line is about the server that sent this script.
+  reason=$(sed -n '1s/^failed [^ ]* //p' "$status" 2> /dev/null || true)
+  case $reason in
+    *'enrolment secret is revoked'*) fail "Not enrolled: this install line was revoked. Print a new one with 'skep host add'." ;;
+    *'enrolment secret is'*) fail "Not enrolled: $reason. Print a new line with 'skep host add'; for several hosts, add --hosts 5." ;;
+    *'unknown or revoked'*) fail "Not connected: $reason. To add this host again, uninstall its agent and run a new line." ;;
+    *quarantine*) fail "Not connected: $reason. 'skep host ls' says what to do." ;;
+    *certificate*) fail "Not connected: $reason. If the certificate is from your own CA, run the line again with SKEP_AGENT_CA_FILE=FILE before 'sh'." ;;
+    *WebSockets*) fail "Not connected: $reason." ;;
+  esac
+}
+
+# say_once TEXT: prints it unless it is the same as before
+say_once() {
+  [ "$1" = "${last_progress:-}" ] || say "$1"
+  last_progress=$1
+}
+
 wait_until_connected() {
   start_timer
-  last_reason=
-  until grep -Eqs '^(connected|no-engine) ' "$status"; do
-    if ! $1; then
-      $2 2>&1 | tail -n 5 >&2
-      fail "The agent does not run. The end of its log is above; see all of it with: $2"
-    fi
-    # The first line is about the server that sent this script. Waiting does not help against these causes.
-    reason=$(sed -n '1s/^failed [^ ]* //p' "$status" 2> /dev/null || true)
-    case $reason in
-      *'enrolment secret is revoked'*) fail "Not enrolled: this install line was revoked. Print a new one with 'skep host add'." ;;
-      *'enrolment secret is'*) fail "Not enrolled: $reason. Print a new line with 'skep host add'; for several hosts, add --hosts 5." ;;
-      *'unknown or revoked'*) fail "Not connected: $reason. To add this host again, uninstall its agent and run a new line." ;;
-      *quarantine*) fail "Not connected: $reason. 'skep host ls' says what to do." ;;
-      *certificate*) fail "Not connected: $reason. If the certificate is from your own CA, run the line again with SKEP_AGENT_CA_FILE=FILE before 'sh'." ;;
-      *WebSockets*) fail "Not connected: $reason." ;;
-    esac
-    if [ -n "$reason" ] && [ "$reason" != "$last_reason" ]; then say "waiting for the server: $reason"; fi
-    last_reason=$reason
+  until is_connected; do
+    check_agent
+    [ -z "$reason" ] || say_once "waiting for the server: $reason"
     if ! pause; then
       sed -n 's/^failed \([^ ]*\) /skep: \1: /p' "$status" >&2 2> /dev/null || true
-      fail "The agent runs, but did not connect within $wait_seconds seconds. It keeps trying. See its log: $2"
+      fail "The agent runs, but did not connect within $wait_seconds seconds. It keeps trying. See its log: $show_log"
     fi
   done
   rm -f "$state/enrolment"
+}
+
+# Succeeds only if this very line has made the host a node.
+wait_until_joined() {
+  [ "$(cat "$state/install-line" 2> /dev/null)" = "$(get_line_id)" ] ||
+    fail "Not joined: another line added this host, so this one only updated its agent. To join it or to set its labels, use 'skep swarm join'."
+  start_timer
+  while :; do
+    if is_connected; then
+      join=$(sed -n 's/^join //p' "$status")
+      case $join in
+        *' '*) cause=${join#* } ;;
+        *) cause= ;;
+      esac
+      case $join in
+        joined*)
+          if request_engine /info | grep -Eq '"LocalNodeState": ?"active"'; then return; fi
+          cause="it has joined, but Docker does not report an active swarm"
+          ;;
+        waiting*) ;;
+        failed*) fail "The join did not succeed: $cause" ;;
+        *) fail "Not joined: ${cause:-this line does not join hosts}. The agent runs and is connected." ;;
+      esac
+    else
+      check_agent
+      cause="the agent is not connected${reason:+: $reason}"
+    fi
+    say_once "waiting for the join${cause:+: $cause}"
+    pause || fail "Not joined within $wait_seconds seconds${cause:+: $cause}. Skep keeps trying; run the line again to wait longer."
+  done
+}
+
+# An ephemeral host needs the command `skep-agent leave`. One that npm has installed is left alone.
+write_command() {
+  grep -Eqs '"isEphemeral": ?true' "$state/membership.json" || return 0
+  file=/usr/local/bin/skep-agent
+  if [ -e "$file" ] || [ -L "$file" ]; then
+    grep -qs '^# Written by the install line' "$file" || return 0
+  fi
+  if {
+    printf '#!/bin/sh\n# Written by the install line of Skep.\n'
+    export_line SKEP_AGENT_STATE "$state"
+    printf 'exec "%s" "%s" "$@"\n' "$node" "$programs/agent.cjs"
+  } 2> /dev/null > "$file"; then
+    chmod 755 "$file"
+  else
+    say "Warning: cannot write $file. Instead of 'skep-agent leave', run: $node $programs/agent.cjs leave --state $state"
+  fi
 }
 
 is_unit_running() {
@@ -319,7 +383,7 @@ ExecPaths=-/var/lib/private/skep-agent/bin'
   systemctl stop skep-agent
   rm -f "$status"
   systemctl start skep-agent || fail "The agent does not run. See its log: journalctl --unit skep-agent"
-  wait_until_connected is_unit_running 'journalctl --unit skep-agent --output cat'
+  is_running=is_unit_running show_log='journalctl --unit skep-agent --output cat'
 }
 
 # An agent in a container of an earlier version: its identity and its settings move to this host's folders.
@@ -359,7 +423,7 @@ run_in_container() {
   docker run --detach --name skep-agent --restart always --network host --cap-drop ALL \
     --volume "$socket:$socket" "$@" \
     skep-agent-host "$node" --env-file="$settings" "$programs/agent.cjs" > /dev/null
-  wait_until_connected is_container_running "docker logs skep-agent"
+  is_running=is_container_running show_log='docker logs skep-agent'
 }
 
 # export_line NAME VALUE: prints it as shell code
@@ -373,7 +437,7 @@ run_as_root() {
   script=$(download --retry 8 --retry-connrefused "$install_url") || fail "Could not download $install_url. Run the line again."
   {
     export_line SKEP_ENROL "$secret"
-    for name in SKEP_ALLOW SKEP_ALLOW_ADD SKEP_RUN SKEP_WAIT_SECONDS SKEP_AGENT_STATE SKEP_AGENT_SETTINGS \
+    for name in SKEP_JOIN SKEP_ALLOW SKEP_ALLOW_ADD SKEP_RUN SKEP_WAIT_SECONDS SKEP_AGENT_STATE SKEP_AGENT_SETTINGS \
       SKEP_AGENT_DOCKER_SOCKET SKEP_AGENT_CA_FILE CURL_CA_BUNDLE SSL_CERT_FILE HTTPS_PROXY https_proxy NO_PROXY no_proxy; do
       if value=$(printenv "$name"); then export_line "$name" "$value"; fi
     done
@@ -436,6 +500,13 @@ main() {
     container) run_in_container ;;
     *) fail "SKEP_RUN is systemd, container or foreground." ;;
   esac
+  wait_until_connected
+  write_command
+  if [ -n "${SKEP_JOIN:-}" ]; then
+    wait_until_joined
+    say "This host has joined its cluster."
+    return
+  fi
   if grep -q '^no-engine ' "$status"; then
     say "Warning: Docker does not answer the agent at $socket. Check that Docker runs, and that the socket's group may use it."
   fi

@@ -165,16 +165,21 @@ export const createAgentInstall = ({
     /**
      * Builds the command to run on a host.
      * @param allow a preset, permissions to add, or both.
-     * @param isLongLived lets the line outlast a certificate from a CA, whose renewal may change the pin.
+     * @param isJoining makes the line wait for its join, and lets it outlast a certificate from a CA, whose renewal may
+     * change the pin.
      */
-    buildCommand: (secret: string, allow: readonly string[], isLongLived = false): string => {
+    buildCommand: (secret: string, allow: readonly string[], isJoining = false): string => {
       const pin = tlsPin();
       const curl = pin === null ? 'curl -fsS' : `curl -fsSk --pinnedpubkey ${pin}`;
       const url = quoteUrl(installUrl());
       const pinned = `${curl} ${retryOptions} ${url}`;
-      const isRenewable = isLongLived && pin !== null && toLineTrust(getCertificate()).isFromCa;
+      const isRenewable = isJoining && pin !== null && toLineTrust(getCertificate()).isFromCa;
       const download = isRenewable ? `${pinned} || curl -fsS ${url}` : pinned;
-      const variables = [...toAllowVariables(allow), `SKEP_ENROL=${secret}`];
+      const variables = [
+        ...toAllowVariables(allow),
+        ...(isJoining ? ['SKEP_JOIN=yes'] : []),
+        `SKEP_ENROL=${secret}`,
+      ];
       // sh succeeds on empty input, which it gets from a failed curl, a redirect or an empty response. The script exits
       // before the appended `exit 1`, and `|| true` keeps a shell with `set -e` from skipping the echo.
       return `(${download} || true; echo exit 1) | ${variables.join(' ')} sh`;
