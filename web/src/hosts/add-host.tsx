@@ -3,8 +3,10 @@
 import '../style/guide.css';
 import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
+import { FindingList } from '../actions/finding-list.tsx';
 import { AdoptButton } from '../clusters/adopt-dialog.tsx';
 import { useCluster } from '../frame/cluster.ts';
+import { useSituation } from '../frame/situation.tsx';
 import { nodesBreadcrumbs } from '../nodes/machine.ts';
 import { FirstStackBanner } from '../overview/first-start.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
@@ -12,15 +14,18 @@ import { formatBytes, formatList, plural } from '../ui/format.ts';
 import { Page } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
+import { AutoJoinCause } from './auto-join.tsx';
 import { JoinButton } from './buttons.tsx';
 import { HostChecks } from './host-checks.tsx';
 import { type InstallCommand, InstallCommandForm } from './install-command-form.tsx';
 import { RejectedAgents } from './rejected.tsx';
-import { type HostSummary, isAvailableToJoin } from './state.ts';
+import { getAutoJoinState, type HostSummary, isAvailableToJoin } from './state.ts';
 import { useHosts } from './use-hosts.ts';
 
 /** A host stays in the guide for this long after its enrolment, even if the page is reloaded. */
 const recentMs = 3_600_000;
+
+const isJoining = ({ autoJoin }: HostSummary): boolean => autoJoin?.state === 'WAITING';
 
 const Step = ({
   number,
@@ -55,6 +60,20 @@ const HostStatus = ({ host: { name, engine, node } }: { host: HostSummary }) => 
   </p>
 );
 
+const AddedHost = ({ host }: { host: HostSummary }) => {
+  const joinState = getAutoJoinState(host);
+  if (!joinState) return <HostStatus host={host} />;
+  return (
+    <p>
+      <State is={joinState[0]}>
+        <span>
+          <Link href={`/nodes/${host.id}`}>{host.name}</Link>: {joinState[1]}. <AutoJoinCause host={host} />
+        </span>
+      </State>
+    </p>
+  );
+};
+
 const WaitingNotice = ({ command, count }: { command: InstallCommand; count: number }) => (
   <>
     <p>
@@ -76,15 +95,19 @@ export default () => {
   /** A host stays in the guide after it has joined, so that the last step can show the result. */
   const [shownIds] = useState(() => new Set<string>());
   const { hosts } = useHosts();
-  const cluster = useCluster();
+  const currentCluster = useCluster();
+  const cluster = useSituation().clusters.find(({ id }) => id === command?.clusterId) ?? currentCluster;
   const isNew = ({ enrolledAt }: HostSummary): boolean => command !== null && enrolledAt >= command.createdAt;
   const addedHosts = hosts.filter(
     (host) =>
       isNew(host) || shownIds.has(host.id) || (host.enrolledAt >= recentSince && isAvailableToJoin(host)),
   );
   for (const { id } of addedHosts) shownIds.add(id);
-  const freeHosts = addedHosts.filter((host) => isAvailableToJoin(host) && host.engine !== null);
-  const hasJoined = addedHosts.some(({ node }) => node);
+  const freeHosts = addedHosts.filter(
+    (host) => isAvailableToJoin(host) && host.engine !== null && !isJoining(host),
+  );
+  const hasJoined = addedHosts.some(({ node }) => node) && !addedHosts.some(getAutoJoinState);
+  const isAutomatic = command?.clusterId != null || addedHosts.some(isJoining);
   const missingCount = command === null ? 0 : command.hosts - addedHosts.filter(isNew).length;
   return (
     <Page
@@ -104,6 +127,7 @@ export default () => {
                 <Timestamp at={command.expiresAt} />. It installs the agent, which connects to Skep and opens
                 no port.
               </p>
+              <FindingList findings={command.warnings} clusterId={command.clusterId ?? undefined} />
             </>
           )}
         </Step>
@@ -117,7 +141,7 @@ export default () => {
           isLater={command === null && addedHosts.length === 0}
         >
           {addedHosts.map((host) => (
-            <HostStatus key={host.id} host={host} />
+            <AddedHost key={host.id} host={host} />
           ))}
           {command !== null && missingCount > 0 && <WaitingNotice command={command} count={missingCount} />}
           {freeHosts.length > 0 && <HostChecks hosts={freeHosts} cluster={cluster?.id ?? null} />}
@@ -142,7 +166,9 @@ export default () => {
             {freeHosts.length > 0 ? (
               <JoinButton hosts={freeHosts} />
             ) : (
-              <p>{hasJoined ? 'Done.' : 'When it is here.'}</p>
+              <p>
+                {hasJoined ? 'Done.' : isAutomatic ? 'The line does this by itself.' : 'When it is here.'}
+              </p>
             )}
             {cluster && hasJoined && freeHosts.length === 0 && <FirstStackBanner cluster={cluster} />}
           </Step>

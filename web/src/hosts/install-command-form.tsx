@@ -1,5 +1,6 @@
-// A form that creates the install line for new hosts: their number, their name, and what Skep may do on
-// them.
+// A form that creates the install line for new hosts: their number and name, whether they join a cluster,
+// and what Skep may do on them.
+import '../style/form.css';
 import { useState } from 'react';
 import {
   type AllowPreset,
@@ -8,14 +9,37 @@ import {
   restrictedRefusals,
 } from '../../../shared/allow-presets.ts';
 import { CreateEnrolmentDocument } from '../../generated/documents.ts';
+import { type CodedFinding, listFindings } from '../actions/group-findings.ts';
+import { useCluster } from '../frame/cluster.ts';
+import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
-import { TextField } from '../ui/field.tsx';
+import { Checkbox, Field, TextField } from '../ui/field.tsx';
 import { ErrorList } from '../ui/notice.tsx';
+import { createLineJoin, type LineJoin, LineJoinFields, toJoinInput } from './line-join-fields.tsx';
 
-export type InstallCommand = { text: string; createdAt: string; expiresAt: string; hosts: number };
+export type InstallCommand = {
+  text: string;
+  createdAt: string;
+  expiresAt: string;
+  hosts: number;
+  /** The cluster that the line joins its hosts to. */
+  clusterId: string | null;
+  warnings: readonly CodedFinding[];
+};
+
+const dayMinutes = 24 * 60;
+/** Only a line that joins its hosts may be valid for longer. */
+const maxPlainMinutes = 7 * dayMinutes;
+const validities = [
+  [15, '15 minutes'],
+  [8 * 60, '8 hours'],
+  [maxPlainMinutes, '7 days'],
+  [30 * dayMinutes, '30 days'],
+  [365 * dayMinutes, '1 year'],
+] as const;
 
 const presetLabels: Record<AllowPreset, { title: string; text: string }> = {
   full: { title: 'Full', text: `Deploy any service, open shells and update agents. ${fullAccessNotice}` },
@@ -25,7 +49,17 @@ const presetLabels: Record<AllowPreset, { title: string; text: string }> = {
 
 export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallCommand) => void }) => {
   const request = useRequest();
-  const permissionError = usePermission()('host:enrol');
+  const checkPermission = usePermission();
+  const clusters = useSituation().clusters.filter(
+    ({ state }) => state !== 'DISCOVERED' && state !== 'DISSOLVED',
+  );
+  const currentId = useCluster()?.id;
+  const defaultCluster = clusters.find(({ id }) => id === currentId) ?? clusters[0];
+  const [join, setJoin] = useState<LineJoin | null>(null);
+  const permissionError = checkPermission('host:enrol') ?? (join && checkPermission('host:join'));
+  const [chosenMinutes, setMinutes] = useState(15);
+  const maxMinutes = join ? Number.POSITIVE_INFINITY : maxPlainMinutes;
+  const minutes = Math.min(chosenMinutes, maxMinutes);
   const [count, setCount] = useState('1');
   const [name, setName] = useState('');
   const [preset, setPreset] = useState<AllowPreset>('full');
@@ -35,11 +69,24 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
     setBusy(true);
     try {
       const { createEnrolment } = await request(CreateEnrolmentDocument, {
-        input: { hosts: Number(count), name: name.trim() || null, allow: [preset] },
+        input: {
+          hosts: Number(count),
+          name: name.trim() || null,
+          allow: [preset],
+          minutes,
+          join: join && toJoinInput(join),
+        },
       });
       const { installCommand: text, enrolment, operation } = createEnrolment;
       setErrors(operation.failure ? [operation.failure] : []);
-      if (text && enrolment) onCreate({ text, ...enrolment, hosts: Number(count) });
+      if (text && enrolment)
+        onCreate({
+          text,
+          ...enrolment,
+          hosts: Number(count),
+          clusterId: join?.cluster ?? null,
+          warnings: listFindings({ guards: [], warnings: operation.warnings }),
+        });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       setErrors(error.errors);
@@ -57,7 +104,11 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
     >
       <TextField
         label="Number of machines"
-        hint="The same line works on all of them."
+        hint={
+          join?.isEphemeral
+            ? 'At a time. A machine that is removed frees its place.'
+            : 'The same line works on all of them.'
+        }
         type="number"
         min={1}
         max={1_000}
@@ -65,6 +116,26 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
         onChange={setCount}
         required
       />
+      {defaultCluster && (
+        <Checkbox
+          label={clusters.length > 1 ? 'Join a cluster' : `Join the cluster ${defaultCluster.name}`}
+          text="Each machine becomes a worker by itself. Anyone who has the line can add one, and read the secrets of its tasks."
+          isOn={join !== null}
+          onChange={(isOn) => setJoin(isOn ? createLineJoin(defaultCluster.id) : null)}
+        />
+      )}
+      {join && <LineJoinFields clusters={clusters} value={join} onChange={setJoin} />}
+      <Field label="Valid for">
+        <select value={minutes} onChange={({ currentTarget }) => setMinutes(Number(currentTarget.value))}>
+          {validities
+            .filter(([value]) => value <= maxMinutes)
+            .map(([value, text]) => (
+              <option key={value} value={value}>
+                {text}
+              </option>
+            ))}
+        </select>
+      </Field>
       <fieldset>
         <legend>Access</legend>
         <div className="choices">

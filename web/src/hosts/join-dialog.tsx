@@ -12,29 +12,14 @@ import { useRequest } from '../live/live.tsx';
 import { Choice, Field, TextField } from '../ui/field.tsx';
 import { formatNames } from '../ui/format.ts';
 import { AddressField } from './address-field.tsx';
+import { availabilityChoices, type JoinAvailability, parseLabels } from './join-options.ts';
 import type { HostSummary } from './state.ts';
-
-const availabilityChoices = [
-  ['ACTIVE', 'Takes tasks'],
-  ['PAUSE', 'Paused'],
-  ['DRAIN', 'Drained'],
-] as const;
-
-/** Parses labels in Docker's notation, such as `zone=a, ssd`. */
-const parseLabels = (text: string): { key: string; value: string }[] =>
-  text
-    .split(/[\s,]+/)
-    .filter(Boolean)
-    .map((label) => {
-      const [key = '', ...value] = label.split('=');
-      return { key, value: value.join('=') };
-    });
 
 export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; onClose: () => void }) => {
   const { clusters } = useSituation();
   const [cluster, setCluster] = useState(useCluster()?.id ?? '');
   const [role, setRole] = useState<Role>('WORKER');
-  const [availability, setAvailability] = useState<(typeof availabilityChoices)[number][0]>('ACTIVE');
+  const [availability, setAvailability] = useState<JoinAvailability>('ACTIVE');
   const [labels, setLabels] = useState('');
   const [addresses, setAddresses] = useState<Readonly<Record<string, string>>>({});
   const isSingleHost = hosts.length === 1;

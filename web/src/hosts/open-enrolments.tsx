@@ -1,5 +1,6 @@
 // Lists the install lines that can still add hosts, each with a button that revokes it.
 import { mayManageEnrolments } from '../../../shared/enrolment-access.ts';
+import { formatTimeSpan } from '../../../shared/time-span.ts';
 import {
   OpenEnrolmentsDocument,
   type OpenEnrolmentsQuery,
@@ -8,6 +9,7 @@ import {
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { formatLabel, inactiveLabels } from '../nodes/state.ts';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -43,13 +45,25 @@ const RevokeButton = ({ enrolment: { id, hostName } }: { enrolment: Enrolment })
   );
 };
 
+const JoinSettings = ({ join }: { join: NonNullable<Enrolment['join']> }) => {
+  const { cluster, labels, availability, ephemeralMinutes } = join;
+  const facts = [
+    `Joins ${cluster?.name ?? 'a forgotten cluster'}`,
+    availability !== 'ACTIVE' && inactiveLabels[availability].toLowerCase(),
+    ephemeralMinutes !== null && `ephemeral (${formatTimeSpan(ephemeralMinutes * 60_000)})`,
+    labels.length > 0 && `with ${labels.map(formatLabel).join(' ')}`,
+  ];
+  return <div className="line-settings small quiet">{facts.filter(Boolean).join(', ')}</div>;
+};
+
 const columns: readonly Column<Enrolment>[] = [
   {
     title: 'Command',
-    cell: ({ id, hostName }) => (
+    cell: ({ id, hostName, join }) => (
       <>
         {hostName && <b>{hostName} </b>}
         <code>{id}</code>
+        {join && <JoinSettings join={join} />}
       </>
     ),
   },

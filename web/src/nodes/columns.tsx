@@ -46,7 +46,8 @@ export const columns: readonly Column<MachineRow>[] = [
         <Link href={`/nodes/${id}`} title={name}>
           {name}
         </Link>{' '}
-        {host && host.name !== name && <span className="quiet w">{host.name}</span>}
+        {host && host.name !== name && <span className="quiet w">{host.name}</span>}{' '}
+        {host?.isEphemeral && <span className="tag">ephemeral</span>}
       </>
     ),
     sortValue: ({ name }) => name,
@@ -134,7 +135,16 @@ export const columns: readonly Column<MachineRow>[] = [
 export const getSearchText = (row: MachineRow): string => {
   const { id, name, address, state, node, host } = row;
   return [
-    ...[id, name, address, state[1], getRole(row), getEngineVersion(row), host?.name],
+    ...[
+      id,
+      name,
+      address,
+      state[1],
+      getRole(row),
+      getEngineVersion(row),
+      host?.name,
+      host?.isEphemeral ? 'ephemeral' : '',
+    ],
     ...(node?.labels.map(formatLabel) ?? []),
   ].join(' ');
 };

@@ -113,6 +113,7 @@ export const AgentSection = ({ host }: { host: HostDetails }) => {
           'Last seen': status !== 'CONNECTED' && lastSeenAt && <Timestamp at={lastSeenAt} />,
           'Name in Skep': host.name,
           Version: host.agentVersion,
+          'Node.js': host.runtimeVersion,
           Added: <Timestamp at={host.enrolledAt} />,
           Retired: host.retiredAt && <Timestamp at={host.retiredAt} />,
           'Audit log': auditWitness?.contradiction ? (

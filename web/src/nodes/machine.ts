@@ -1,6 +1,12 @@
 // A machine is a node, a host, or both: a node may have no agent, and a host may be in no swarm.
 import { getNodeAddress } from '../../../shared/node-address.ts';
-import { getHostState, getReachableAddresses, type HostSummary } from '../hosts/state.ts';
+import {
+  getAutoJoinState,
+  getHostState,
+  getReachableAddresses,
+  type HostSummary,
+  hasVanished,
+} from '../hosts/state.ts';
 import type { StateName } from '../ui/state.tsx';
 import { getNodeState, isSilentManager, type NodeResourceUsage, type NodeSummary } from './state.ts';
 
@@ -21,13 +27,23 @@ export const nodesBreadcrumbs = [{ title: 'Nodes', href: '/nodes' }];
 /** @param id the id of a node or host. */
 export const getDiskUsageHref = (id: string): string => `/nodes/${id}?do=disk`;
 
+const getMachineState = (
+  node: NodeSummary & { usage?: NodeResourceUsage | null },
+  host: HostSummary | null,
+): Machine['state'] => {
+  const nodeState = getNodeState(node);
+  if (!host) return nodeState;
+  if (hasVanished(host) && node.status.state === 'DOWN' && node.role === 'WORKER')
+    return ['off', nodeState[1]];
+  if (nodeState[0] === 'bad') return nodeState;
+  const hostState = getHostState(host);
+  return hostState[0] === 'bad' ? hostState : (getAutoJoinState(host) ?? nodeState);
+};
+
 export const toNodeMachine = (
   node: NodeSummary & { usage?: NodeResourceUsage | null },
   host: HostSummary | null,
 ): Machine => {
-  const nodeState = getNodeState(node);
-  const hostState = host && getHostState(host);
-  const hasAgentProblem = hostState?.[0] === 'bad' && nodeState[0] !== 'bad';
   return {
     id: node.id,
     name: node.hostname,
@@ -35,7 +51,7 @@ export const toNodeMachine = (
     node,
     host,
     usage: node.status.state === 'READY' && !isSilentManager(node) ? (node.usage ?? null) : null,
-    state: hasAgentProblem ? hostState : nodeState,
+    state: getMachineState(node, host),
   };
 };
 

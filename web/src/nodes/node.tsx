@@ -9,6 +9,7 @@ import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import { DiskUsage } from '../disk/disk-usage.tsx';
 import { useSituation } from '../frame/situation.tsx';
 import { StaleBanner, StalenessProvider } from '../frame/staleness.tsx';
+import { AutoJoinBanner, useAutoJoinPolling } from '../hosts/auto-join.tsx';
 import { JoinButton } from '../hosts/buttons.tsx';
 import { isAvailableToJoin } from '../hosts/state.ts';
 import { useLiveQuery } from '../live/live.tsx';
@@ -111,6 +112,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
               {describeNodeRole(node)}, in the swarm for <TimeSpan at={node.joinedAt} />.
             </>
           )}
+          {host?.isEphemeral && ' Ephemeral: Skep removes it when it has vanished, unless it has data.'}
         </>
       }
       actions={
@@ -124,6 +126,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
     >
       {node && <StaleBanner />}
       <NodeMaintenanceBanner key={machine.id} maintenance={maintenance} />
+      {host && problems.length === 0 && <AutoJoinBanner host={host} />}
       <ProblemsSection problems={problems} isOnSubjectPage />
       {host?.quarantine && problems.length === 0 && (
         <div className="warning bad" role="alert">
@@ -133,7 +136,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       )}
       <div className="split">
         <div>
-          {isDown && !isBeingPatched && !node.isSuperseded && (
+          {isDown && stateName !== 'off' && !isBeingPatched && !node.isSuperseded && (
             <NodeRecoveryGuide address={getNodeAddress(node)} hasAgent={host?.status === 'CONNECTED'} />
           )}
           {node ? (
@@ -172,16 +175,19 @@ export default ({ id }: { id: string }) => {
   const node = nodeQuery.data?.node ?? null;
   if (node?.host) lastHostId.current = node.host.id;
   const hostId = node ? node.host?.id : (lastHostId.current ?? id);
+  const [polling, observeHosts] = useAutoJoinPolling();
   const hostQuery = useLiveQuery(
     HostPageDocument,
     { id: hostId ?? '' },
     {
+      ...polling,
       topics: ['host', 'node'],
       onlyIds: node ? onlyIds : undefined,
       pause: nodeQuery.loading || hostId === undefined || !canReadHosts,
     },
   );
   const host = hostQuery.data?.host ?? null;
+  observeHosts(host ? [host] : []);
   // The URL does not name the cluster, so the node may belong to another one than the selected.
   if (node)
     return (
