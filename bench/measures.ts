@@ -2,6 +2,7 @@
 import type { Measure } from './measure.ts';
 import { agentTraffic } from './measures/agent-traffic.ts';
 import { agentUsage } from './measures/agent-usage.ts';
+import { bootStorm } from './measures/boot-storm.ts';
 import { concurrentDeployments } from './measures/concurrent-deployments.ts';
 import { consoleFilter } from './measures/console-filter.ts';
 import { deathToProblem } from './measures/death-to-problem.ts';
@@ -31,7 +32,7 @@ export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
   Deployments: [stackDeploy, pipelineWait, gitSync],
   Patching: [patching],
   Monitoring: [serviceLogs, deathToProblem, usageHistory],
-  'Many hosts': [largeFleet, storm, hostLimit, history, usageFleet, whatIf],
+  'Many hosts': [largeFleet, storm, bootStorm, hostLimit, history, usageFleet, whatIf],
   'Many services and large stacks': [services, stackLimits, concurrentDeployments],
   Console: [consoleFilter],
 };
