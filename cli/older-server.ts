@@ -51,6 +51,7 @@ export const fieldsAfter030 = [
   'servicesStaleSince',
   'currentHostname',
   'isMovable',
+  'join',
 ];
 
 /** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */
@@ -65,11 +66,12 @@ export const fragmentsAfter030 = [
   'SubjectDetails',
   'StepDetails',
   'WebhookChanges',
+  'EnrolmentJoinFields',
 ];
 
 /** Matches each error that a server can report first about those fragments. */
 const missingDetailsPattern =
-  /^(?:Cannot query field "(?:title|subjects|ask|flags)" on type "(?:GuardResult|Warning|Failure|NextStep)"|Cannot query field "changes" on type "Webhook"|Unknown type "(?:Subject|NextStep)")/;
+  /^(?:Cannot query field "(?:title|subjects|ask|flags)" on type "(?:GuardResult|Warning|Failure|NextStep)"|Cannot query field "changes" on type "Webhook"|Unknown type "(?:Subject|NextStep|EnrolmentJoin)")/;
 
 /** 0: the server has all fields. 1: it is 0.3.0. 2: it is 0.2.0. 3: it is older. */
 export type ServerAge = 0 | 1 | 2 | 3;

@@ -5,22 +5,36 @@ import { isatty } from 'node:tty';
 import { decodeText } from '../stack-file/decode-text.ts';
 import { usageError } from './cli-error.ts';
 
-const secondsPerUnit: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_400 };
+const secondsPerUnit: readonly [unit: RegExp, seconds: number][] = [
+  [/^ms$/, 0.001],
+  [/^(s|secs?|seconds?)$/, 1],
+  [/^(m|mins?|minutes?)$/, 60],
+  [/^(h|hrs?|hours?)$/, 3_600],
+  [/^(d|days?)$/, 86_400],
+  [/^(w|weeks?)$/, 7 * 86_400],
+  [/^(y|years?)$/, 365 * 86_400],
+];
 
 /**
- * Parses a Go duration (`10m`, `1h30m`, `2160h0m0s`), with `d` for days, or a bare number of seconds.
+ * Parses a Go duration (`10m`, `1h30m`, `2160h0m0s`) or a bare number of seconds. It also takes days, weeks and years,
+ * and units as words (`90 days`).
  *
  * @returns seconds
  * @throws CliError BAD_USAGE
  */
 export const parseDuration = (text: string): number => {
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
-  if (!/^(\d+(\.\d+)?(ms|[smhd]))+$/.test(text))
-    throw usageError(`'${text}' is not a duration.`, 'Examples: 90s, 10m, 1h30m, 7d');
-  return [...text.matchAll(/(\d+(?:\.\d+)?)(ms|[smhd])/g)].reduce(
-    (sum, [, amount, unit]) => sum + Number(amount) * (secondsPerUnit[unit ?? 's'] ?? 1),
+  // `6M` could mean months.
+  const normalized = /\dM$/.test(text) && !/\d[HD]/.test(text) ? '' : text.trim().toLowerCase();
+  const parts = [...normalized.matchAll(/(\d+(?:\.\d+)?) *([a-z]+) */g)];
+  const seconds = parts.reduce(
+    (sum, [, amount, unit = '']) =>
+      sum + Number(amount) * (secondsPerUnit.find(([pattern]) => pattern.test(unit))?.[1] ?? Number.NaN),
     0,
   );
+  if (parts.length === 0 || Number.isNaN(seconds) || parts.map(([part]) => part).join('') !== normalized)
+    throw usageError(`'${text}' is not a duration.`, 'Examples: 90s, 10m, 1h30m, 7d');
+  return seconds;
 };
 
 /**

@@ -1,4 +1,5 @@
 // `skep enrolment`: lists and revokes the install lines and secrets that `skep host add` and `enrol` create.
+
 import type { Command } from 'commander';
 import { mayManageEnrolments } from '../../shared/enrolment-access.ts';
 import { formatNames } from '../../shared/wording.ts';
@@ -14,6 +15,7 @@ import { type Column, capitalize, formatTimeAgo, printList } from '../output/pri
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
 import { readSecret } from '../values.ts';
+import { formatJoinSettings } from './host-join-line.ts';
 
 /** The limit of the query `enrolments`. */
 const maxListed = 1_000;
@@ -26,6 +28,7 @@ const columns: Column<EnrolmentsQuery['enrolments'][number]>[] = [
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
   ['EXPIRES', ({ expiresAt }) => expiresAt],
   ['USES LEFT', ({ state, hostsLeft }) => String(state === 'OPEN' ? hostsLeft : 0)],
+  ['JOINS', ({ join }) => (join ? formatJoinSettings(join) : '')],
   [
     'HOSTS',
     ({ hosts }) =>
@@ -75,7 +78,12 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
           'Listing install lines requires the permission host:enrol for all clusters.',
           'Use a key or an account that is not limited to clusters',
         );
-      printList(session, enrolments, columns);
+      const hasJoins = enrolments.some(({ join }) => join);
+      printList(
+        session,
+        enrolments,
+        columns.filter(([title]) => hasJoins || title !== 'JOINS'),
+      );
       if (enrolments.length === maxListed)
         session.err(`Only the newest ${maxListed} install lines are listed.`);
       if (enrolments.length === 0 && !all)

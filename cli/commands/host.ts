@@ -24,6 +24,13 @@ import type { Session } from '../session.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
 import { addHostInspect, formatHostStatus } from './host-inspect.ts';
+import {
+  addJoinLineOptions,
+  formatJoinSettings,
+  type JoinLineOptions,
+  toJoinInput,
+  toWholeMinutes,
+} from './host-join-line.ts';
 import { printRemovedHosts, resolveHostToRevoke } from './host-removed.ts';
 import { addHostReplace } from './host-replace.ts';
 
@@ -106,7 +113,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
 
   addHostInspect(runtime, host);
 
-  addSubcommand<{ hosts?: number; for?: number; allow?: string[]; output?: string }>(
+  addSubcommand<JoinLineOptions & { hosts?: number; for?: number; allow?: string[]; output?: string }>(
     runtime,
     host,
     'add [name]',
@@ -116,12 +123,17 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       examples: [
         'host add --allow full',
         'host add --allow full --hosts 20 --for 8h',
+        'host add --join --label-add pool=web --ephemeral 10m --for 365d',
         'host add cloud04 --allow services:privileged --output line.sh',
       ],
     },
     (command) =>
-      command
-        .option('--hosts <number>', 'how many hosts can use the line (default 1)', parsePositiveCount)
+      addJoinLineOptions(command)
+        .option(
+          '--hosts <number>',
+          'how many hosts can use the line (default 1, or 100 with --join)',
+          parsePositiveCount,
+        )
         .option('--for <duration>', 'how long the line is valid, such as 8h (default 15m)', parseDuration)
         .addOption(
           repeatableOption(
@@ -132,12 +144,19 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
         .option('-o, --output <file>', 'write the line to a file that only you can read'),
     async (session, [name], { hosts, for: seconds, allow, ...options }) => {
       checkSecretOutput(session, options.output);
-      const minutes = seconds === undefined ? undefined : Math.ceil(seconds / 60);
-      const input = { name, hosts, minutes, allow };
+      const maxDays = options.join ? 366 : 7;
+      const minutes = seconds === undefined ? undefined : toWholeMinutes(session, '--for', seconds, maxDays);
+      const input = { name, hosts, minutes, allow, join: await toJoinInput(session, options) };
       const result = await performAction(session, AddHostsDocument, input, options, { secret: true });
       return reportResult(session, result, (_, { installCommand, enrolment }) =>
         outputSecret(session, installCommand ?? null, options.output, [
-          `Run this as root on ${hosts === undefined ? 'the host' : `each host, at most ${hosts}`}. Valid until ${enrolment?.expiresAt}.`,
+          `Run this as root on ${hosts === undefined && !options.join ? 'the host' : `each host, at most ${hosts ?? enrolment?.hostsLeft}`}. Valid until ${enrolment?.expiresAt}.`,
+          ...(enrolment?.join
+            ? [
+                `Each host joins ${formatJoinSettings(enrolment.join)} as a worker.`,
+                'Whoever has the line gets the worker token, and the secrets of the tasks on such a node.',
+              ]
+            : []),
           `To revoke the install line: skep enrolment revoke ${enrolment?.id}`,
           ...(allow?.length
             ? []

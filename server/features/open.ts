@@ -16,6 +16,8 @@ import { createSeal } from '../platform/seal.ts';
 import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import { startCleanUp } from '../swarm/drain/clean-up.ts';
 import type { Swarm } from '../swarm/open.ts';
+import { startAutoJoin } from './auto-join/join-loop.ts';
+import { preserveRevocations } from './auto-join/revocation-file.ts';
 import { openBackupHistory } from './backup/history.ts';
 import { type BackupSettings, createBackupSchedule } from './backup/schedule.ts';
 import { createEphemeralHosts } from './ephemeral/watch.ts';
@@ -84,6 +86,7 @@ export const openFeatures = async ({
       NotificationSettings & {
         maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
         maintenanceHookSeconds: number;
+        dataDir: string;
         driftIntervalMs: number;
         expectStandby: 'auto' | 'no';
         usageHistory: 'yes' | 'no';
@@ -223,6 +226,8 @@ export const openFeatures = async ({
     backups,
     rebuilds,
     moves,
+    joinLines,
+    getLineTrust,
     keyRotatedAt: await readKeyRotatedAt(db),
     standby,
     webhooks: webhooks.webhooks,
@@ -317,6 +322,11 @@ export const openFeatures = async ({
         log,
       });
       const stopReleases = watchReleases({ ...swarm, commands, clock, log }, operations.listOpen);
+      await preserveRevocations({ dataDir: config.dataDir, joinLines, log }, operations);
+      const stopAutoJoin = startAutoJoin(
+        { ...swarm, hosts, agentConnections, joinLines, clock, log },
+        operations,
+      );
       const stopUsageHistory = usageHistory.start();
       swarm.dataTracker.start();
       following.start(operations);
@@ -353,6 +363,7 @@ export const openFeatures = async ({
           stopCleanUp(),
           stopMoves(),
           stopReleases(),
+          stopAutoJoin(),
           swarm.dataTracker.stop(),
           notifier.stop(),
           stopAlarms(),

@@ -1,6 +1,8 @@
 // The state of the join that an install line makes for a host, and what the host's agent learns of it.
+
 import type { JoinStatus } from '../../protocol/messages.ts';
 import type { AutoJoin, Host } from './host.ts';
+import type { Hosts } from './registry.ts';
 
 /** After this many failed attempts, the join is a problem and the pasted line stops waiting. Skep keeps trying. */
 export const maxQuietFailures = 3;
@@ -14,6 +16,19 @@ export const createAutoJoin = (
   now: Date,
   options: Pick<AutoJoin, 'isReturning' | 'isDrained'> = {},
 ): AutoJoin => ({ state: 'WAITING', since: now.toISOString(), failures: 0, ...options });
+
+/** Only the operation that joins the host may call this, or else the loop that starts such operations. */
+export const updateAutoJoin = async (
+  hosts: Hosts,
+  hostId: string,
+  change: Partial<AutoJoin>,
+  hostChange: Partial<Pick<Host, 'membership'>> = {},
+  operationId: string | null = null,
+): Promise<void> => {
+  const autoJoin = hosts.find(hostId)?.autoJoin;
+  if (autoJoin)
+    await hosts.change(hostId, { ...hostChange, autoJoin: { ...autoJoin, ...change } }, operationId);
+};
 
 /** Returns the node that appeared in the host's join by its line. A line acts on no other, whatever the host reports. */
 export const getLineNodeId = ({ autoJoin }: Host): string | null => autoJoin?.nodeId ?? null;

@@ -243,6 +243,7 @@ export const createEnrolments = ({
       const existing = await findEnrolledHost(id, sha256(token), publicKey, now);
       if (existing) return existing;
       await failpoint('enrolment.beforeSpend');
+      let usedUp: Enrolment | undefined;
       const enrolled = await events.transact(
         async (tx, emit): Promise<Host | null> => {
           // The update itself spends the secret, so only one of several concurrent attempts finds it unused,
@@ -267,10 +268,11 @@ export const createEnrolments = ({
             ...(join && { autoJoin: createAutoJoin(now) }),
           };
           const isSpent = enrolment.hostsLeft <= 0;
-          await tx.enrolment.update({
+          const updated = await tx.enrolment.update({
             where: { id },
             data: { hostId: host.id, ...(isSpent ? { usedAt: now } : {}) },
           });
+          if (isSpent) usedUp = updated;
           const added = await hosts.add(tx, emit, host);
           await audit.append(tx, emit, {
             phase: 'OBSERVED',
@@ -285,7 +287,10 @@ export const createEnrolments = ({
           await failpoint('enrolment.spent');
           return added;
         },
-        (host) => host && hosts.markAdded(host),
+        (host) => {
+          if (usedUp) joinLines.cache(usedUp);
+          if (host) hosts.markAdded(host);
+        },
       );
       if (!enrolled) {
         await assertNotRevoked(id, sha256(token));

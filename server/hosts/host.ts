@@ -2,7 +2,6 @@
 
 import type { HostAddress, HostReport } from '../../protocol/report.ts';
 import { Failure } from '../platform/failure.ts';
-import type { NextStep } from '../platform/next-step.ts';
 
 /** The size limit for a report as JSON. A host with a hundred addresses needs 10,000 characters. */
 const maxReportCharacters = 262_144;
@@ -73,8 +72,10 @@ export type AutoJoin = {
   /** How many attempts have failed. */
   failures: number;
   /** Why it has this state. `code` is that of a failure, if there was one. */
-  cause?: { code: string; message: string; next?: NextStep | undefined } | undefined;
-  /** The last operation that sent the join token to the host. */
+  cause?: { code: string; message: string; operationId?: string } | undefined;
+  /** If it is HELD: the ids of the waiting services, or that of the node with the same hostname. */
+  heldFor?: string[] | undefined;
+  /** The first operation that sent the join token to the host. */
   operationId?: string | undefined;
   /** The node that appeared in this join. */
   nodeId?: string | undefined;

@@ -18,7 +18,10 @@ export type JoinLineSettings = {
 };
 
 export type JoinLine = JoinLineSettings &
-  Pick<Row, 'id' | 'hostName' | 'createdAt' | 'expiresAt' | 'revokedAt'>;
+  Pick<Row, 'id' | 'hostName' | 'createdAt' | 'expiresAt' | 'revokedAt'> & {
+    /** Its hosts are not ephemeral, and it has added all that it may. */
+    isUsedUp: boolean;
+  };
 
 type LineRow = Omit<Row, 'hash'>;
 
@@ -60,7 +63,8 @@ export const openJoinLines = async (db: Database) => {
     const settings = parseJoinSettings(row);
     if (!settings) return;
     const { id, hostName, createdAt, expiresAt, revokedAt } = row;
-    lines.set(id, { ...settings, id, hostName, createdAt, expiresAt, revokedAt });
+    const isUsedUp = row.usedAt !== null && settings.ephemeralMinutes === null;
+    lines.set(id, { ...settings, id, hostName, createdAt, expiresAt, revokedAt, isUsedUp });
     for (const listener of listeners) listener();
   };
   for (const row of await db.read.enrolment.findMany({ where: { joinJson: { not: null } } })) cache(row);
@@ -74,7 +78,7 @@ export const openJoinLines = async (db: Database) => {
     findByActor: ({ id }: Pick<Actor, 'id'>): JoinLine | null =>
       (id.startsWith(installLineIdPrefix) && lines.get(id.slice(installLineIdPrefix.length))) || null,
     list: (): JoinLine[] => [...lines.values()],
-    /** Call it with each enrolment that was created or revoked, once that is committed. */
+    /** Call it with each enrolment that was created, used up or revoked, once that is committed. */
     cache,
     /** Makes the lines of a lost cluster join the one that it was rebuilt into. */
     moveToCluster: async (from: string, into: string): Promise<void> => {

@@ -17,6 +17,7 @@ import type { ApiKeys } from '../access/api-keys.ts';
 import { revokeSessionAction } from '../access/revoke-session.ts';
 import type { AuditSealer } from '../audit/sealer.ts';
 import { type CreateEnrolmentDeps, createEnrolmentAction } from '../features/auto-join/create-enrolment.ts';
+import { findJoinHold } from '../features/auto-join/holds.ts';
 import { removeEphemeralHostAction } from '../features/ephemeral/remove-host.ts';
 import { applyFleetAction } from '../features/fleet/apply.ts';
 import type { ApplyFleetDeps } from '../features/fleet/execute-step.ts';
@@ -230,6 +231,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
       joinHostsAction({
         ...deps,
         warnAboutJoinData: warnAboutJoinData.bind(null, deps),
+        findJoinHold: findJoinHold.bind(null, deps),
         listPinLabels: listPinLabelsOfHost.bind(null, deps.pins),
       }),
     ),

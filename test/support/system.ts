@@ -59,6 +59,7 @@ const isInProcessServer = (server: ServerProcess): server is InProcessServer => 
 
 /**
  * @param engines see engines.ts for those of the current run.
+ * @param enrolledHosts how many of the hosts get an agent; by default all.
  * @param launch starts the server; by default the built one.
  * @param launchAgent starts each agent, for example `startUnitAgent`.
  * @param processes what runs as a separate process, which a test can kill and give failpoints; slower by
@@ -76,6 +77,7 @@ const isInProcessServer = (server: ServerProcess): server is InProcessServer => 
 export const startSystem = async ({
   engines,
   hosts = 3,
+  enrolledHosts = hosts,
   processes,
   canFreezeClock = false,
   env = {},
@@ -90,6 +92,7 @@ export const startSystem = async ({
 }: {
   engines: EngineKind;
   hosts?: number;
+  enrolledHosts?: number;
   processes?: 'server' | 'all';
   canFreezeClock?: boolean;
   env?: NodeJS.ProcessEnv;
@@ -245,7 +248,9 @@ export const startSystem = async ({
     },
   };
   try {
-    members.push(...(await Promise.all(machines.hosts.map((host) => startMember(host)))));
+    members.push(
+      ...(await Promise.all(machines.hosts.slice(0, enrolledHosts).map((host) => startMember(host)))),
+    );
   } catch (error) {
     await system.stop();
     throw error;

@@ -2,7 +2,6 @@
 import * as z from 'zod';
 import { wholeCluster } from '../../../shared/grants.ts';
 import type { Permission } from '../../../shared/permissions.ts';
-import { isPinLabel } from '../../../shared/service-pins.ts';
 import type { Principals } from '../../access/principals.ts';
 import type { Actor } from '../../audit/actor.ts';
 import { type GetClusterScope, hostNameSchema } from '../../hosts/actions.ts';
@@ -16,7 +15,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
 import { checkWritable, findCluster, requireCluster } from '../../swarm/clusters/find.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
-import { labelsInputSchema } from '../../swarm/nodes/labels.ts';
+import { nodeLabelsInputSchema } from '../../swarm/nodes/labels.ts';
 import { type UnpinnedDataDeps, warnAboutUnpinnedData } from './unpinned-data.ts';
 
 const minutesPerDay = 24 * 60;
@@ -25,10 +24,7 @@ const defaultJoiningHosts = 100;
 
 const joinSchema = z.object({
   cluster: z.string().min(1),
-  labels: labelsInputSchema.refine(
-    (labels) => !labels.some(({ key }) => isPinLabel(key)),
-    'must not start with skep.pin., because only a pin sets such labels',
-  ),
+  labels: nodeLabelsInputSchema,
   availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']), 'ACTIVE'),
   ephemeralMinutes: optional(
     z

@@ -23,8 +23,10 @@ export const matchesPattern = (pattern: string, text: string): boolean => {
   return text.length - last.length >= offset && text.endsWith(last);
 };
 
-const matchesHost = ({ match }: NodeEntry, { name, report }: Host): boolean =>
+/** The host of an install line that joins chooses its own name and engine labels, so no pattern makes it a manager. */
+const matchesHost = ({ match, role }: NodeEntry, { name, report, autoJoin }: Host): boolean =>
   match !== null &&
+  !(autoJoin && role === 'MANAGER') &&
   (match.name === null || matchesPattern(match.name, name)) &&
   Object.entries(match.engineLabels).every(([key, value]) =>
     report?.engine?.labels.includes(`${key}=${value}`),

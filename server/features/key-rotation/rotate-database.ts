@@ -67,9 +67,9 @@ export const rotateDatabase = async ({
     const now = clock.now();
     const sessions = await tx.session.count({ where: { endedAt: null, expiresAt: { gt: now } } });
     await tx.session.deleteMany();
-    // The secret of an enrolment contains the pin of the old key.
+    // The secret of an enrolment contains the pin of the old key. A line with ephemeral hosts gets its uses back.
     await tx.enrolment.updateMany({
-      where: { usedAt: null, expiresAt: { gt: now } },
+      where: { OR: [{ usedAt: null }, { joinJson: { not: null } }], expiresAt: { gt: now } },
       data: { expiresAt: now },
     });
 

@@ -40,6 +40,8 @@ import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { createFlappingDetector } from './detect-flapping.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
+import { detectJoinLineProblems, type JoinLineSources } from './detect-join-lines.ts';
+import { addJoinFindings } from './detect-joins.ts';
 import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
 import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
 import { addMoveFindings } from './detect-moves.ts';
@@ -88,7 +90,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   agentUrls: readonly string[];
   serverVersion: string;
   keyRotatedAt: Date | null;
-};
+} & JoinLineSources;
 
 /** Agents need this long to reconnect after a start. Until then, earlier problems are assumed to persist. */
 const settleMs = 30_000;
@@ -130,6 +132,7 @@ export const createFindingCollector = (
   sources.gitSources.onChange(wake);
   sources.webhooks.onChange(wake);
   sources.rebuilds.onChange(wake);
+  sources.joinLines.onChange(wake);
   sources.moves.onChange(wake);
   sources.approvals.onChange(wake);
   sources.pins.onChange(wake);
@@ -141,6 +144,7 @@ export const createFindingCollector = (
       ...detectServerCertificate(now),
       ...detectBackupProblems(sources.backups, now),
       ...detectExpiringKeys(sources.apiKeys.list(), now),
+      ...detectJoinLineProblems(sources, now),
       ...detectFailingDeliveries(sources.webhooks.list()),
       ...sources.standby.detect(),
       ...(await detectUnfinishedRebuilds(sources, operations)),
@@ -221,7 +225,10 @@ export const createFindingCollector = (
     const refined = (await refineRollbacks(sources, linkToPinProblems(findings))).map((finding) =>
       refineOutage(sources, finding),
     );
-    const withReplacements = refineForEphemeralHosts(sources, addReplacementFindings(sources, refined));
+    const withReplacements = refineForEphemeralHosts(
+      sources,
+      addReplacementFindings(sources, addJoinFindings(sources, refined)),
+    );
     const withSyncs = addSyncFindings(sources, followed, operations, withReplacements);
     const all = detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
     return refineForRebuilds(sources, operations, addMoveFindings(sources, operations, all));

@@ -51,6 +51,12 @@ export const problemKinds = {
   HOST_REPLACED: 'A new host has the hostname of one that is gone, and seems to be its replacement.',
   REPLACEMENT_WITHOUT_DATA:
     'A replacement takes no tasks, because a service would start there without its data.',
+  JOIN_FAILED: 'An install line cannot join one of its hosts.',
+  JOIN_HELD:
+    'A node that an install line has joined stays drained, so that no service starts there without its data.',
+  INSTALL_LINE_EXPIRES: 'An install line that joins hosts expires soon or has just expired.',
+  INSTALL_LINE_BROKEN:
+    'An install line that joins hosts no longer works, for example because a pin has changed.',
   MANAGER_ADDRESS_CHANGED: 'The only manager has a new address, so the other nodes do not reach it.',
   GOSSIP_BROKEN: 'Nodes do not exchange the state of overlay networks (port 7946).',
   DATA_PATH_BLOCKED: 'A preflight found the port of overlay networks blocked between nodes.',

@@ -1,8 +1,10 @@
 // What a rebuild depends on.
+
 import type { Accounts } from '../../access/accounts.ts';
 import type { ApiKeys } from '../../access/api-keys.ts';
 import type { Principals } from '../../access/principals.ts';
 import type { Users } from '../../access/users.ts';
+import type { JoinLines } from '../../hosts/join-lines.ts';
 import type { Operations } from '../../operations/operations.ts';
 import type { ApprovalStore } from '../../swarm/approvals/store.ts';
 import type { MembershipDeps } from '../../swarm/membership/deps.ts';
@@ -21,6 +23,7 @@ export type RebuildDeps = MembershipDeps &
     /** A getter, because the operations are created from their actions, including this one. */
     operations: () => Operations;
     rebuilds: RebuildRecords;
+    joinLines: JoinLines;
     principals: Principals;
     apiKeys: ApiKeys;
     accounts: Accounts;

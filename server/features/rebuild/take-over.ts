@@ -136,6 +136,7 @@ export const takeOver = async (deps: RebuildDeps, run: Run, context: RebuildCont
   await extendWebhooks(deps, run, context);
   await moveGrants(deps, run, context);
   await moveRepositories(deps, run, context);
+  await deps.joinLines.moveToCluster(from.id, into.id);
   await takeName(deps, run, context);
   await deps.rebuilds.update(
     from.id,

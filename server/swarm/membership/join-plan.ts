@@ -36,6 +36,8 @@ export type JoinPlan = Omit<JoinInput, 'hosts' | 'role'> & {
   role: NodeRole;
   /** Set if the input restores settings and names no role. A member may then have either. */
   isAnyRole?: true;
+  /** Set when the join of an install line is validated: the nodes that cannot have come from it. */
+  knownNodeIds?: string[];
 };
 
 /** Returns the host's node id if it is already a member of the cluster. */

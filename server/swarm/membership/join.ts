@@ -23,6 +23,7 @@ import { confirmWrites } from '../nodes/confirm-writes.ts';
 import { updateLabels } from '../nodes/labels.ts';
 import { awaitWrites, orderPromotions, sortTargets } from '../nodes/roles.ts';
 import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
+import { findAttemptedNodeId, isInstallLine, joinByLine } from './line-join.ts';
 import { listMembers, updateMember } from './repeated-join.ts';
 import { resolveJoin } from './resolve-join.ts';
 import { listUnfinishedJoins, warnAboutUnfinishedJoins } from './unfinished-joins.ts';
@@ -81,8 +82,10 @@ export const joinHostsAction = (deps: JoinDeps) => {
     requested: PlannedHost,
     availability: Availability,
     setDetail: UpdateStep,
+    beforeSend?: () => Promise<void>,
   ): Promise<string> => {
     const { host: hostId, labels } = requested;
+    const startsDrained = labels.length > 0 || isInstallLine(run.operation.actor);
     const details: ExpectationDetails = {
       availability,
       labels: toLabelMap(labels),
@@ -95,6 +98,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
     const remoteAddrs = reachable
       .sort((a, b) => Number(b.managerStatus?.leader) - Number(a.managerStatus?.leader))
       .flatMap(({ managerStatus }) => (managerStatus ? [managerStatus.address] : []));
+    await beforeSend?.();
     const { outcome, result } = await changeHost(commands, {
       run,
       hostId,
@@ -106,7 +110,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
         advertiseAddr: requested.advertiseAddr,
         listenAddr: requested.listenAddr ?? defaultListenAddr,
         dataPathAddr: requested.dataPathAddr,
-        availability: toEngineAvailability(labels.length > 0 ? 'DRAIN' : availability),
+        availability: toEngineAvailability(startsDrained ? 'DRAIN' : availability),
         cluster: plan.cluster,
       },
       expectations: [
@@ -205,6 +209,41 @@ export const joinHostsAction = (deps: JoinDeps) => {
     }
   };
 
+  const joinForLine = async (
+    run: Run,
+    plan: JoinPlan,
+    requested: PlannedHost,
+    hasStarted: boolean,
+  ): Promise<void> => {
+    const { host: hostId } = requested;
+    const availability = plan.availability ?? 'ACTIVE';
+    // The history already has the join of an earlier attempt, and gets the remaining changes one by one.
+    const isNew = hasStarted || findAttemptedNodeId(findHost(hosts, hostId, null)) === null;
+    try {
+      const nodeId = await joinByLine(deps, run, plan, requested, {
+        isNew,
+        join: (beforeSend) =>
+          run.step(
+            'join',
+            hostId,
+            (setDetail) => join(run, plan, requested, availability, setDetail, beforeSend),
+            (id) => `node ${id}`,
+          ),
+        waitUntilReady: (id) => run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, id)),
+      });
+      const isHeld = hosts.find(hostId)?.autoJoin?.state === 'HELD';
+      if (isNew && isHeld) await recordUnfinishedJoin(plan.cluster, nodeId);
+      const labels = toLabelMap(requested.labels);
+      if (isNew)
+        recordJoined(run, nodeId, { labels, role: plan.role, availability: isHeld ? 'DRAIN' : availability });
+    } catch (error) {
+      const nodeId = hosts.find(hostId)?.report?.swarm?.nodeId;
+      const isOwn = nodeId && clusters.find(plan.cluster)?.nodes.get(nodeId)?.hostId === hostId;
+      if (isNew && isOwn && error instanceof Failure) await recordUnfinishedJoin(plan.cluster, nodeId);
+      throw error;
+    }
+  };
+
   const joinTarget = async (run: Run, plan: JoinPlan, target: Target): Promise<void> => {
     const requested = plan.hosts.find(({ host }) => host === target.id);
     const host = requested && hosts.find(requested.host);
@@ -212,6 +251,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
     const nodeId = findMemberNodeId(host, clusters, plan.cluster);
     // After a restart, only the stored command tells a node of this operation from one that was there before.
     const hasStarted = await commands.hasPrevious(run, toJoinStep(host.id));
+    if (isInstallLine(run.operation.actor)) return joinForLine(run, plan, requested, hasStarted);
     if (nodeId === null || hasStarted) {
       // The host may have been a member during validation.
       if (!hasStarted) authorizeJoinRole(deps, run.operation.actor, plan);

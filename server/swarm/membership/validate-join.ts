@@ -30,6 +30,7 @@ import type { MembershipDeps } from './deps.ts';
 import { predictNode } from './future-node.ts';
 import { findMemberNode, type JoinPlan } from './join-plan.ts';
 import { type JoiningHost, type JoinPortsResult, toWarning, validateJoinPorts } from './join-ports.ts';
+import { findAttemptedNodeId, isInstallLine, type LineJoinDeps } from './line-join.ts';
 import { findPreviousNode, warnAboutLostSettings, warnIfNothingToRestore } from './previous-node.ts';
 import {
   authorizeMemberChanges,
@@ -41,7 +42,7 @@ import {
   warnAboutMember,
 } from './repeated-join.ts';
 
-export type JoinDeps = MembershipDeps &
+export type JoinDeps = LineJoinDeps &
   NodeEffectDeps & {
     /** Returns the labels of the pins that name the host. */
     listPinLabels(clusterId: string, hostId: string): { key: string; value: string }[];
@@ -155,8 +156,16 @@ export const validateJoin = async (
   const warnings: Warning[] = [];
   const joining: JoiningHost[] = [];
   const members: RepeatedJoin[] = [];
+  const isByLine = isInstallLine(actor);
+  if (isByLine) plan.knownNodeIds = nodes.map((node) => node.id);
   for (const requested of plan.hosts) {
     const host = findHost(deps.hosts, requested.host, null);
+    if (isByLine) {
+      if (findAttemptedNodeId(host) !== null) continue;
+      checkCanJoin(deps, host);
+      joining.push({ ...requested, host });
+      continue;
+    }
     if (restore) warnings.push(...warnIfNothingToRestore(deps.clusters.find(id) ?? cluster, host));
     const node = findMemberNode(host, deps.clusters, id);
     if (node) {
@@ -182,7 +191,9 @@ export const validateJoin = async (
   guards.push(...(await validateMemberPromotions(deps, id, promoted)));
   const newNodes = await validateNewNodes(deps, plan, operation, state, joining);
   guards.push(...newNodes.guards);
-  warnings.push(...newNodes.warnings, ...(await deps.warnAboutJoinData(plan, joining)));
+  warnings.push(...newNodes.warnings);
+  // A line leaves such a node drained instead.
+  if (!isByLine) warnings.push(...(await deps.warnAboutJoinData(plan, joining)));
   predictUnchanged(
     operation,
     members.filter((member) => !needsChange(member)).map(({ host }) => host),

@@ -118,7 +118,9 @@ export const withCopyCheck = (deps: CopyCheckDeps, action: AnyAction): AnyAction
   const getNodeId = ({ kind, id }: Target): string | null | undefined =>
     kind === 'NODE' ? id : deps.hosts.find(id ?? '')?.report?.swarm?.nodeId;
   const validate: AnyAction['validate'] = async (plan, operation, transient) => {
-    const nodeIds = operation.targets.flatMap((target) => getNodeId(target) ?? []);
+    // An install line acts only on a node from its own join, so a later claim by another host must not stop it.
+    const targets = operation.actor.kind === 'INSTALL_LINE' ? [] : operation.targets;
+    const nodeIds = targets.flatMap((target) => getNodeId(target) ?? []);
     // An operation that a restart has interrupted is validated as soon as a manager's agent is back.
     if (nodeIds.some((id) => deps.hosts.listByNode(id).length > 1)) await deps.waitForAgents(operation);
     for (const nodeId of nodeIds) assertNotCopied(deps, nodeId);

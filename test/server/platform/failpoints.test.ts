@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import * as agent from '../../../agent/failpoints.ts';
-import { readLog } from '../../../lab/processes.ts';
+import { readLog, startAgent } from '../../../lab/processes.ts';
 import * as server from '../../../server/platform/failpoints.ts';
 import { at } from '../../support/at.ts';
 import { postgresLacks } from '../../support/database.ts';
@@ -99,7 +99,8 @@ describe('failpoints, on SIMULATED engines', () => {
       const system = await startSystem({
         processes: 'all',
         engines: { kind: 'simulated', version: '20.10', speed: 10 },
-        hosts: 2,
+        hosts: 3,
+        enrolledHosts: 2,
         env: { SKEP_FAILPOINTS: '*=note', SKEP_WEBHOOK_GRACE_SECONDS: '0' },
         // Slow enough for progress to be saved before the result comes.
         agentEnv: () => ({ SKEP_AGENT_FAILPOINTS: '*=note; command.started=sleep(300)' }),
@@ -113,6 +114,14 @@ describe('failpoints, on SIMULATED engines', () => {
           set: [{ key: 'l', value: '1' }],
         });
         const perform = createPerform(system.server.url, system.server.adminKey);
+        const { payload } = await perform('createEnrolment', { join: { cluster } });
+        await system.enrol(at(system.machines.hosts, 2), (options) =>
+          startAgent({ ...options, enrolment: payload.secret }),
+        );
+        await until(
+          () => readLog(system.server.logPath).includes('autoJoin.configured'),
+          'the install line has joined its host',
+        );
         await perform('revealJoinToken', { cluster, role: 'WORKER', reason: 'test' });
         await perform('createWebhook', {
           name: 'w',

@@ -27,6 +27,8 @@ export type EntryDetails = JoinSettings & {
   /** The node was already a member when Skep first read its cluster, and has the settings of that time. */
   isDiscovered?: true;
   isForced?: boolean;
+  /** The change ends a drain that an earlier join has left. */
+  isDeferred?: true;
   /** The machine had joined again as another node. */
   isSuperseded?: true;
   /** The action of the operation whose change a cancellation reverted. */
@@ -85,7 +87,7 @@ const toChangeColumns = ({ change, cause, details = {} }: NewEntry) => {
     field,
     changeJson: JSON.stringify(redacted),
     // A join changes the availability only to end its own temporary drain.
-    isInternal: field === 'AVAILABILITY' && cause.action === 'joinHosts',
+    isInternal: field === 'AVAILABILITY' && cause.action === 'joinHosts' && !details.isDeferred,
     labelKey: field === 'LABELS' ? toIndexedText(redacted.path.slice('labels.'.length)) : null,
     newValue: typeof redacted.new === 'string' ? toIndexedValue(redacted.new) : null,
   };

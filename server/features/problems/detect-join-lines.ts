@@ -1,0 +1,68 @@
+// Detects the install lines that join hosts and are about to stop working. Such a line sits in a launch template, where
+// nobody sees it fail.
+import { formatTime } from '../../../shared/format-time.ts';
+import type { LineTrust } from '../../hosts/agents/line-trust.ts';
+import type { JoinLine, JoinLines } from '../../hosts/join-lines.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
+import type { Clusters } from '../../swarm/clusters/registry.ts';
+import type { Finding } from './problem.ts';
+
+export type JoinLineSources = {
+  joinLines: JoinLines;
+  clusters: Clusters;
+  getLineTrust: () => LineTrust;
+  keyRotatedAt: Date | null;
+};
+
+const dayMs = 86_400_000;
+const noticeMs = 14 * dayMs;
+/** The warning outlasts the line, because its end would tell the channels that all is well. */
+const afterExpiryMs = 7 * dayMs;
+/** A line for one day's work is meant to expire. */
+const minLifetimeMs = dayMs;
+
+const toFinding = (
+  { id, hostName }: JoinLine,
+  kind: Finding['kind'],
+  state: string,
+  cause: string,
+): Finding => ({
+  kind,
+  severity: 'WARNING',
+  clusterId: null,
+  subject: { kind: 'SERVER', id: `line-${id}`, name: hostName ?? id },
+  what: `the install line ${hostName ?? id} ${state}`,
+  since: null,
+  cause,
+  next: nextStep(
+    'Create a new line, put it wherever this one is used, then revoke this one',
+    `skep enrolment revoke ${id}`,
+    stepView('ADD_HOST'),
+  ),
+  graceMs: 0,
+});
+
+const findBreakage = ({ clusters, getLineTrust }: JoinLineSources, line: JoinLine): string | null => {
+  if (!clusters.find(line.clusterId)) return 'its cluster was forgotten';
+  if (line.requiredPin === null || line.requiredPin === getLineTrust().pin) return null;
+  return 'it accepts only the certificate that the server had when the line was created';
+};
+
+const detectLineProblem = (sources: JoinLineSources, line: JoinLine, now: Date): Finding[] => {
+  const { createdAt, expiresAt, revokedAt } = line;
+  const remainingMs = expiresAt.getTime() - now.getTime();
+  if (revokedAt || line.isUsedUp || remainingMs <= -afterExpiryMs) return [];
+  const broken = (cause: string) => [toFinding(line, 'INSTALL_LINE_BROKEN', 'no longer works', cause)];
+  // A rotation of the server's key lets every open line expire.
+  if (Math.abs(expiresAt.getTime() - (sources.keyRotatedAt?.getTime() ?? 0)) < 60_000)
+    return broken('it contains the pin of the server’s key, which was rotated');
+  const breakage = remainingMs > 0 && findBreakage(sources, line);
+  if (breakage) return broken(breakage);
+  const lifetimeMs = expiresAt.getTime() - createdAt.getTime();
+  if (lifetimeMs <= minLifetimeMs || remainingMs > Math.min(noticeMs, lifetimeMs / 4)) return [];
+  const state = `${remainingMs > 0 ? 'expires' : 'expired'} on ${formatTime(expiresAt)}`;
+  return [toFinding(line, 'INSTALL_LINE_EXPIRES', state, 'new machines cannot join with an expired line')];
+};
+
+export const detectJoinLineProblems = (sources: JoinLineSources, now: Date): Finding[] =>
+  sources.joinLines.list().flatMap((line) => detectLineProblem(sources, line, now));

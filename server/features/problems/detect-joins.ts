@@ -1,0 +1,130 @@
+// Detects the joins of install lines that keep failing, and the nodes that such a join has left drained.
+import { sh } from '../../../shared/shell-quote.ts';
+import { maxQuietFailures } from '../../hosts/auto-join.ts';
+import { type AutoJoin, getHostClusterId, getHostNodeId, type Host } from '../../hosts/host.ts';
+import { formatReplaceCommand, toHostReference } from '../../hosts/host-reference.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { nextStep, stepView } from '../../platform/next-step.ts';
+import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
+import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
+import type { HoldDeps } from '../auto-join/holds.ts';
+import { type Explanation, type Finding, getProblemId } from './problem.ts';
+
+/** An engine or a cluster that is still starting takes less than this. */
+const waitingGraceMs = 600_000;
+
+const detectFailedJoin = ({ hosts, clusters }: HoldDeps, host: Host, autoJoin: AutoJoin): Finding[] => {
+  const { state, failures, cause, since } = autoJoin;
+  const nodeId = getHostNodeId(host) ?? '';
+  const node = clusters.findByNode(nodeId)?.nodes.get(nodeId);
+  // Skep has stopped trying, and a person has dealt with the host.
+  if (state === 'FAILED' && (host.retiredAt || (node && node.availability !== 'DRAIN'))) return [];
+  if (!cause || host.status !== 'CONNECTED') return [];
+  const reference = toHostReference(host, hosts.list());
+  const revoke = nextStep('If you do not know this host, revoke it', sh`skep host revoke ${reference}`);
+  const finish = node
+    ? nextStep(
+        'Check its labels, then activate it',
+        sh`skep node inspect ${node.id}`,
+        stepView('NODE', node.id),
+      )
+    : nextStep('Join it yourself', sh`skep swarm join --host ${reference}`);
+  const retry = cause.operationId
+    ? nextStep(
+        'Remove the cause, and Skep joins it within 5 minutes. See the last attempt',
+        `skep op show ${cause.operationId}`,
+        stepView('OPERATION', cause.operationId),
+      )
+    : nextStep('Remove the cause, and Skep joins it by itself');
+  return [
+    {
+      kind: 'JOIN_FAILED',
+      severity: 'WARNING',
+      clusterId: getHostClusterId(host),
+      subject: { kind: 'HOST', id: host.id, name: host.name },
+      what: `the install line ${state === 'FAILED' ? 'did not' : 'cannot'} join ${host.name}`,
+      since: new Date(since),
+      cause: cause.message,
+      next: state === 'FAILED' ? finish : retry,
+      alternative: revoke,
+      graceMs: state === 'WAITING' && failures < maxQuietFailures ? waitingGraceMs : 0,
+    },
+  ];
+};
+
+const explainHold = (
+  { hosts, state }: HoldDeps,
+  cluster: Cluster,
+  host: Host,
+  node: ObservedNode,
+  { cause, heldFor = [] }: AutoJoin,
+): Explanation => {
+  const activate = (text: string) =>
+    nextStep(
+      text,
+      sh`skep node update --availability active ${node.id}`,
+      stepView('NODE_ACTIVATION', node.id),
+    );
+  const names = heldFor.flatMap((id) => state.service(cluster.id, id)?.name ?? []);
+  if (cause?.code === 'LOCAL_DATA' && names[0])
+    return {
+      cause: `${formatNames(names, 3)} would start there without ${names.length === 1 ? 'its' : 'their'} data`,
+      next: suggestPin(`Pin ${names[0]} to its data. Skep then activates the node`, names[0], [], cluster.id),
+      alternative: activate('Activate the node, and let it start empty'),
+    };
+  const namesake = cause?.code === 'NAME_TAKEN' ? cluster.nodes.get(heldFor[0] ?? '') : undefined;
+  const old = hosts.find(namesake?.hostId ?? '');
+  const explanation = { cause: cause?.message ?? 'its install line has not activated it' };
+  if (!old || namesake?.status.state !== 'DOWN')
+    return {
+      ...explanation,
+      next: activate('If no service with data can start there by mistake, activate it'),
+    };
+  return {
+    ...explanation,
+    next: nextStep(
+      `If it replaces ${old.name}, say so. That starts no service without its data`,
+      formatReplaceCommand(old, host, hosts.list()),
+      { name: 'replaceHost', input: { hostId: old.id, replacementId: host.id } },
+    ),
+    alternative: activate(`Activate it, although the services of ${old.name} may start empty`),
+  };
+};
+
+const detectHeldJoin = (deps: HoldDeps, host: Host, autoJoin: AutoJoin): Finding[] => {
+  const cluster = deps.clusters.findByNode(autoJoin.nodeId ?? '');
+  const node = cluster?.nodes.get(autoJoin.nodeId ?? '');
+  if (!cluster || cluster.readError || node?.availability !== 'DRAIN' || node.status.state !== 'READY')
+    return [];
+  return [
+    {
+      kind: 'JOIN_HELD',
+      severity: 'WARNING',
+      clusterId: cluster.id,
+      subject: { kind: 'NODE', id: node.id, name: host.name },
+      what: `${host.name} has joined, but stays drained`,
+      since: null,
+      ...explainHold(deps, cluster, host, node, autoJoin),
+      graceMs: 0,
+    },
+  ];
+};
+
+/** Returns all findings with those about joins. The note about a drained node would only advise to activate it. */
+export const addJoinFindings = (deps: HoldDeps, findings: Finding[]): Finding[] => {
+  const added = deps.hosts.list().flatMap((host) => {
+    const { autoJoin } = host;
+    if (autoJoin?.state === 'HELD') return detectHeldJoin(deps, host, autoJoin);
+    const isOpen = autoJoin?.state === 'WAITING' || autoJoin?.state === 'FAILED';
+    return isOpen ? detectFailedJoin(deps, host, autoJoin) : [];
+  });
+  if (added.length === 0) return findings;
+  const problemIds = new Map(added.map((finding) => [finding.subject.id, getProblemId(finding)]));
+  return [
+    ...added,
+    ...findings.map((finding) => {
+      const coveredBy = finding.kind === 'NODE_DRAINED' && problemIds.get(finding.subject.id);
+      return coveredBy ? { ...finding, coveredBy } : finding;
+    }),
+  ];
+};

@@ -1,0 +1,167 @@
+// What joinHosts does differently for an install line. Its host is not trusted, so the line changes only a node that
+// appeared in its own join. That node joins drained, and a later attempt finishes what an earlier one began.
+import type { Actor } from '../../audit/actor.ts';
+import { findHost } from '../../hosts/actions.ts';
+import { updateAutoJoin } from '../../hosts/auto-join.ts';
+import type { AutoJoin, Host } from '../../hosts/host.ts';
+import type { JoinLines } from '../../hosts/join-lines.ts';
+import type { Run } from '../../operations/action.ts';
+import type { Operations } from '../../operations/operations.ts';
+import { failpoint } from '../../platform/failpoints.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { ObservedNode } from '../clusters/cluster.ts';
+import { requireCluster } from '../clusters/find.ts';
+import { toEngineAvailability } from '../nodes/availability.ts';
+import { hasLabels } from '../nodes/labels.ts';
+import type { MembershipDeps } from './deps.ts';
+import type { JoinPlan, PlannedHost } from './join-plan.ts';
+
+/** Why a node that has joined must stay drained. */
+export type JoinHold = Required<Pick<AutoJoin, 'cause' | 'heldFor'>>;
+
+export type LineJoinDeps = MembershipDeps & {
+  joinLines: JoinLines;
+  operations: () => Pick<Operations, 'find'>;
+  /** @param node with the labels that it is about to get. */
+  findJoinHold(run: Run, clusterId: string, host: Host, node: ObservedNode): Promise<JoinHold | null>;
+};
+
+/** The steps that a line shares with any other join. */
+type JoinSteps = {
+  /** Whether this operation makes the engine join. Otherwise an earlier one did. */
+  isNew: boolean;
+  join(beforeSend: () => Promise<void>): Promise<string>;
+  waitUntilReady(nodeId: string): Promise<unknown>;
+};
+
+const lockTimeoutMs = 10_000;
+
+export const isInstallLine = ({ kind }: Actor): boolean => kind === 'INSTALL_LINE';
+
+/** Returns the node that an earlier attempt has joined, or that the host says it has. */
+export const findAttemptedNodeId = ({ autoJoin, report }: Host): string | null =>
+  autoJoin?.nodeId ??
+  (autoJoin?.operationId && report?.swarm?.localState === 'ACTIVE' ? report.swarm.nodeId : null);
+
+/** @throws Failure FORBIDDEN, HOST_REVOKED */
+const assertMayJoin = ({ joinLines, hosts }: LineJoinDeps, { operation }: Run, hostId: string): void => {
+  const host = findHost(hosts, hostId, null);
+  if (host.revokedAt) throw new Failure('HOST_REVOKED', `host ${host.name} was revoked`);
+  if (joinLines.findByActor(operation.actor)?.revokedAt !== null)
+    throw new Failure('FORBIDDEN', 'the install line was revoked');
+};
+
+const requireNode = ({ clusters }: LineJoinDeps, clusterId: string, nodeId: string): ObservedNode => {
+  const node = requireCluster(clusters, clusterId).nodes.get(nodeId);
+  if (!node) throw new Failure('NODE_NOT_FOUND', `the node ${nodeId} was removed`);
+  return node;
+};
+
+/** Ends the join for good. @throws Failure FORBIDDEN */
+const rejectNode = async ({ hosts }: LineJoinDeps, hostId: string, nodeId: string): Promise<never> => {
+  const message = `the host reports the node ${nodeId}, which did not come from its install line, so Skep leaves that node as it is`;
+  await updateAutoJoin(hosts, hostId, { state: 'FAILED', cause: { code: 'FORBIDDEN', message } });
+  throw new Failure('FORBIDDEN', message);
+};
+
+/** Joins the host unless an earlier attempt has, and checks that the node is its own. @returns the node's id. */
+const claimNode = async (
+  deps: LineJoinDeps,
+  run: Run,
+  plan: JoinPlan,
+  host: Host,
+  steps: JoinSteps,
+): Promise<string> => {
+  const { hosts } = deps;
+  const firstId = host.autoJoin?.operationId;
+  const attemptedId = findAttemptedNodeId(host);
+  const nodeId =
+    attemptedId ??
+    (await steps.join(async () => {
+      if (!firstId) await updateAutoJoin(hosts, host.id, { operationId: run.operation.id });
+      await failpoint('autoJoin.beforeToken');
+      assertMayJoin(deps, run, host.id);
+    }));
+  await failpoint('autoJoin.joined');
+  const first = firstId && attemptedId ? await deps.operations().find(firstId) : null;
+  const { knownNodeIds } = (first?.plan as JoinPlan | undefined) ?? plan;
+  if (knownNodeIds?.includes(nodeId) ?? true) return rejectNode(deps, host.id, nodeId);
+  await steps.waitUntilReady(nodeId);
+  const { hostId, role, availability, labels } = requireNode(deps, plan.cluster, nodeId);
+  // A node stays with the host that reported it first.
+  const isOwn = (hostId ?? hosts.findByMember(nodeId)?.id ?? host.id) === host.id;
+  if (!isOwn || role !== 'WORKER' || availability !== 'DRAIN' || Object.keys(labels).length > 0)
+    return rejectNode(deps, host.id, nodeId);
+  const membership = { nodeId, clusterId: plan.cluster };
+  await updateAutoJoin(hosts, host.id, { nodeId }, { membership }, run.operation.id);
+  await failpoint('autoJoin.claimed');
+  return nodeId;
+};
+
+/** One write sets the labels and the availability, so no task can start in between. */
+const configureNode = async (
+  deps: LineJoinDeps,
+  run: Run,
+  plan: JoinPlan,
+  { host: hostId, labels }: PlannedHost,
+  nodeId: string,
+  isNew: boolean,
+): Promise<void> => {
+  const node = requireNode(deps, plan.cluster, nodeId);
+  const newLabels = { ...node.labels, ...Object.fromEntries(labels.map(({ key, value }) => [key, value])) };
+  // If the node is no longer drained, an earlier attempt or a person has set its availability.
+  const requested = node.availability === 'DRAIN' ? (plan.availability ?? 'ACTIVE') : 'DRAIN';
+  const host = findHost(deps.hosts, hostId, null);
+  const hold =
+    requested === 'ACTIVE'
+      ? await deps.findJoinHold(run, plan.cluster, host, { ...node, labels: newLabels })
+      : null;
+  const availability = hold || requested === 'DRAIN' ? null : requested;
+  const labelChange = { set: labels, remove: [] };
+  assertMayJoin(deps, run, hostId);
+  if (availability || !hasLabels(node.labels, labelChange))
+    await deps.change.apply(
+      run,
+      plan.cluster,
+      nodeId,
+      {
+        setLabels: labels,
+        details: isNew ? undefined : { isDeferred: true },
+        ...(availability && { availability: toEngineAvailability(availability) }),
+      },
+      (after) =>
+        hasLabels(after.labels, labelChange) && (!availability || after.availability === availability),
+    );
+  await failpoint('autoJoin.configured');
+  if (hold?.cause) {
+    const message = `${host.name} stays drained: ${hold.cause.message}`;
+    run.warn({ code: 'JOIN_HELD', message, target: hostId });
+  }
+  await updateAutoJoin(deps.hosts, hostId, {
+    state: hold ? 'HELD' : 'JOINED',
+    cause: hold?.cause,
+    heldFor: hold?.heldFor,
+  });
+};
+
+/** @returns the id of the host's node. */
+export const joinByLine = async (
+  deps: LineJoinDeps,
+  run: Run,
+  plan: JoinPlan,
+  requested: PlannedHost,
+  steps: JoinSteps,
+): Promise<string> => {
+  const host = findHost(deps.hosts, requested.host, null);
+  const { state, nodeId: claimedId, cause } = host.autoJoin ?? {};
+  // The server was restarted just before this operation ended.
+  if (state === 'JOINED' && claimedId) return claimedId;
+  if (state !== 'WAITING' && state !== 'HELD')
+    throw new Failure('FORBIDDEN', cause?.message ?? `the install line does not join ${host.name}`);
+  assertMayJoin(deps, run, host.id);
+  if (claimedId) await steps.waitUntilReady(claimedId);
+  const nodeId = claimedId ?? (await claimNode(deps, run, plan, host, steps));
+  const release = await run.acquireLocks([`node:${nodeId}`], lockTimeoutMs);
+  await configureNode(deps, run, plan, requested, nodeId, steps.isNew).finally(release);
+  return nodeId;
+};
