@@ -9,11 +9,18 @@ export const dialogViewport = { width: 1360, height: 900 };
 /** The title of each dialog, and what it says about the database. */
 export const databaseRisks = [
   ['Drain', 'shop_db_data'],
-  ['Patch', 'down until its node is back'],
   ['Decommission', 'shop_db_data'],
 ] as const;
 
 export const countOccurrences = (text: string, part: string): number => text.split(part).length - 1;
+
+/** Every task with data waits for the node, so there is nothing to confirm. */
+export const expectPatchWithoutRisk = async (dialog: Locator): Promise<void> => {
+  await dialog.getByRole('row', { name: /^shop_db .*down until its node is back/ }).waitFor();
+  await dialog.getByRole('row', { name: /^shop_app .*waits with its data/ }).waitFor();
+  expect(await dialog.getByRole('checkbox').count()).toBe(0);
+  expect(await findViolations(dialog.page())).toEqual([]);
+};
 
 /** Expects a dialog that needs no scrolling, and has one checkbox, one row for each service, and each risk once. */
 export const expectConciseDialog = async (

@@ -3,13 +3,14 @@ import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { at } from '../support/at.ts';
 import { getConsoleUrl, openBrowserSession, signIn } from '../support/browser.ts';
-import { confirmAction, getConsent } from '../support/console-actions.ts';
+import { confirmAction } from '../support/console-actions.ts';
 import type { ConsoleFixture } from '../support/console-fixture.ts';
 import {
   countOccurrences,
   databaseRisks,
   dialogViewport,
   expectConciseDialog,
+  expectPatchWithoutRisk,
 } from '../support/node-dialog-checks.ts';
 import { reword, startRewordingProxy } from '../support/rewording-proxy.ts';
 import { gracefulCommand, writingCommand } from '../support/services.ts';
@@ -54,7 +55,7 @@ export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
       );
       if (isPatch) await on.getByRole('button', { name: 'Patch this node' }).click();
       const dialog = on.getByRole('dialog', { name: `${title} ${node.hostname}?` });
-      await getConsent(dialog).waitFor();
+      await dialog.getByRole('table').waitFor();
       return dialog;
     };
     const openSession = async (url: string, key: string): Promise<Page> => {
@@ -89,8 +90,10 @@ export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
       );
     });
 
+    it('Patch has no risk to confirm', async () => expectPatchWithoutRisk(await openDialog('Patch')));
+
     it('returns from the remedy of a service, and checks again', async () => {
-      const dialog = await openDialog('Drain');
+      const dialog = await openDialog('Decommission');
       await dialog.getByRole('textbox', { name: 'Reason' }).fill('new disks');
       await dialog.getByRole('button', { name: 'How to fix: shop_app' }).click();
       const remedy = page.getByRole('dialog');

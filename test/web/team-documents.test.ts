@@ -15,9 +15,11 @@ const sharedDocuments = ['CreateSilence', 'CreateSignInLink', 'Permissions', 'Se
 /** The console sends these only with a grant for a whole cluster. */
 const clusterDocuments = [
   'ClusterTick',
+  'DecommissionNodes',
   'DriftTick',
   'FollowSetup',
   'HostTick',
+  'MoveService',
   'NetworkMissing',
   'NodeTick',
   'Outages',

@@ -14,7 +14,12 @@ import {
 import { chooseAction, confirmAction, getConsent } from '../../support/console-actions.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
-import { databaseRisks, dialogViewport, expectConciseDialog } from '../../support/node-dialog-checks.ts';
+import {
+  databaseRisks,
+  dialogViewport,
+  expectConciseDialog,
+  expectPatchWithoutRisk,
+} from '../../support/node-dialog-checks.ts';
 import { adoptWithCli, type Installation, startInstallation, startTimeoutMs } from './installation.ts';
 
 describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
@@ -82,12 +87,9 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
 
     it.each(databaseRisks)('%s fits into the window, and states each risk once', async (title, risk) => {
       await openNode(databaseHost);
-      if (title === 'Patch') await page.getByRole('button', { name: 'Patch this node' }).click();
-      else await page.goto(`${page.url()}?do=${title.toLowerCase()}`);
+      await page.goto(`${page.url()}?do=${title.toLowerCase()}`);
       const dialog = page.getByRole('dialog', { name: `${title} ${databaseHost.hostname}?` });
-      // Only the database lacks a health check, and a patch does not move it.
-      const risks = title === 'Patch' ? [risk] : [risk, 'health check'];
-      await expectConciseDialog(dialog, ['ops_monitor', 'shop_app', 'shop_db'], risks);
+      await expectConciseDialog(dialog, ['ops_monitor', 'shop_app', 'shop_db'], [risk, 'health check']);
     });
 
     it('names the data that stays on a lost or decommissioned node', async () => {
@@ -124,11 +126,7 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
     it('leads from a drain of the database’s node to a patch that keeps every row', async () => {
       const dialog = await openAction('Drain');
       await dialog.getByRole('button', { name: 'Patch this node' }).click();
-      await page
-        .getByRole('dialog', { name: /^Patch/ })
-        .getByRole('table')
-        .waitFor();
-      expect(await getConsent(page.getByRole('dialog')).count()).toBe(0);
+      await expectPatchWithoutRisk(page.getByRole('dialog', { name: /^Patch/ }));
       await patch(databaseHost);
       const hosts = (await installation.swarm.listContainers('shop_app')).map(({ host }) => host.hostname);
       expect(hosts.sort()).toEqual(['worker1', 'worker2']);

@@ -42,6 +42,7 @@ export const ActionDialog = ({
   consentTexts,
   getAlternative,
   renderNotice,
+  renderResult,
   onStart,
   onClose,
 }: {
@@ -65,6 +66,8 @@ export const ActionDialog = ({
   getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
   /** Renders what the user has to know first about the dry run's result. */
   renderNotice?: (dryRun: LiveOperation) => ReactNode;
+  /** Replaces the usual view of the dry run's result, unless it returns null. */
+  renderResult?: ((dryRun: LiveOperation) => ReactNode) | undefined;
   /** Called after the operation has started and the dialog has closed. */
   onStart?: (operation: LiveOperation) => void;
   onClose: () => void;
@@ -169,16 +172,17 @@ export const ActionDialog = ({
     <>
       {permissionError && <div className="warning">{permissionError}.</div>}
       {displayedDryRun && renderNotice?.(displayedDryRun)}
-      {displayedDryRun && (
-        <DryRunResult
-          dryRun={displayedDryRun}
-          alternative={alternative}
-          remedyProps={{
-            openDialog: (render) => setRemedyDialog(render(() => setRemedyDialog(null))),
-            onStart: remedy.watch,
-          }}
-        />
-      )}
+      {displayedDryRun &&
+        (renderResult?.(displayedDryRun) ?? (
+          <DryRunResult
+            dryRun={displayedDryRun}
+            alternative={alternative}
+            remedyProps={{
+              openDialog: (render) => setRemedyDialog(render(() => setRemedyDialog(null))),
+              onStart: remedy.watch,
+            }}
+          />
+        ))}
       {remedy.isRunning && (
         <p role="status">
           <State is="busy">Applying the change. Skep then checks again.</State>

@@ -1,13 +1,15 @@
 // Shows the result of an action's dry run: the safe way, a summary, one row for each service, and other warnings.
+import { listPlannedMoves } from '../data/planned-moves.ts';
 import { ImpactTable } from '../impact/impact-table.tsx';
 import { summarizeImpact } from '../impact/summarize-impact.ts';
 import type { LiveOperation } from '../live/store.ts';
 import { Button } from '../ui/button.tsx';
 import { FailureText } from '../ui/failure-text.tsx';
+import type { FindingStep } from '../ui/finding.ts';
 import { NextStepRow } from '../ui/next-steps.tsx';
 import { listOtherFailedTargets } from './failed-targets.ts';
 import { FindingList } from './finding-list.tsx';
-import { groupFindings, listFindings, losesFaultTolerance } from './group-findings.ts';
+import { type CodedFinding, groupFindings, listFindings, losesFaultTolerance } from './group-findings.ts';
 import { RemedyButton, type RemedyProps } from './remedy-button.tsx';
 
 /** A safer alternative that achieves the same goal. */
@@ -18,18 +20,19 @@ export type SaferAlternative = {
   onChoose: () => void;
   /** Makes it the main button. */
   isPreferred?: boolean;
-  /** Takes the place of the server's suggestion of this mutation, with this label in the row of a service. */
-  replaces?: { mutation: string; label: string };
+  disabledReason?: string | null;
+  /** Takes the place of the server's matching suggestion, with this label in the row of a service. */
+  replaces?: { matches: (step: FindingStep) => boolean; label: string };
 };
 
-const Alternative = ({ title, text, button, onChoose, isPreferred }: SaferAlternative) => (
+const Alternative = ({ title, text, button, onChoose, isPreferred, disabledReason }: SaferAlternative) => (
   <div className="next-step">
     <span>
       <b>{title}</b>
       <br />
       <span className="quiet">{text}</span>
     </span>
-    <Button variant={isPreferred ? 'main' : undefined} onClick={onChoose}>
+    <Button variant={isPreferred ? 'main' : undefined} disabledReason={disabledReason} onClick={onChoose}>
       {button}
     </Button>
   </div>
@@ -50,7 +53,19 @@ export const DryRunResult = ({
   const allFindings = listFindings(dryRun);
   const { services, general, safeSteps } = groupFindings(allFindings);
   const otherSteps = alternative?.replaces ? [] : safeSteps;
-  const summary = impact && summarizeImpact(impact, { showsTolerance: !losesFaultTolerance(allFindings) });
+  const moves = listPlannedMoves(dryRun);
+  const summary =
+    impact &&
+    dryRun.action !== 'moveService' &&
+    summarizeImpact(impact, {
+      movedServices: moves.flatMap((move) => move.services),
+      showsTolerance: !losesFaultTolerance(allFindings),
+    });
+  // The row of a service whose data is left on purpose has no warning, but names that data.
+  const foldRepeated = (finding: CodedFinding): CodedFinding =>
+    finding.code === 'DATA_STAYS' && impact?.services?.some(({ fate }) => fate === 'LEAVES_DATA')
+      ? { ...finding, isFolded: true }
+      : finding;
   return (
     <>
       {state !== 'SUCCEEDED' && guards.length === 0 && (
@@ -79,15 +94,18 @@ export const DryRunResult = ({
       <ImpactTable
         impact={impact}
         findings={services}
+        moves={moves}
         renderRemedy={(findings) =>
-          alternative?.replaces && findings.remedies[0]?.mutation?.name === alternative.replaces.mutation ? (
-            <Button onClick={alternative.onChoose}>{alternative.replaces.label}</Button>
+          findings.remedies[0] && alternative?.replaces?.matches(findings.remedies[0]) ? (
+            <Button disabledReason={alternative.disabledReason} onClick={alternative.onChoose}>
+              {alternative.replaces.label}
+            </Button>
           ) : (
             <RemedyButton findings={findings} clusterId={cluster?.id} {...remedyProps} />
           )
         }
       />
-      <FindingList findings={general} clusterId={cluster?.id} />
+      <FindingList findings={general.map(foldRepeated)} clusterId={cluster?.id} />
     </>
   );
 };

@@ -44,6 +44,7 @@ const riskByCode: Readonly<Record<string, string>> = {
   DATA_STAYS: 'data',
   WORKLOAD_INCOMPLETE: 'outage',
   SERVICE_STOPS: 'outage',
+  PINNED_SERVICE: 'outage',
   UNPLACEABLE: 'outage',
   SERVICE_GAP: 'outage',
   GLOBAL_STOPS: 'outage',
@@ -54,7 +55,7 @@ const getRisk = (code: string): string => riskByCode[code] ?? code;
 const repeats = (note: ServiceNote, earlier: ServiceNote): boolean =>
   note.text === earlier.text ||
   (getRisk(note.code) === getRisk(earlier.code) &&
-    (note.code !== earlier.code || note.isGuard !== earlier.isGuard));
+    (getRisk(note.code) === 'outage' || note.code !== earlier.code || note.isGuard !== earlier.isGuard));
 
 /** Lists the safety checks first, then the warnings to confirm, then the rest. */
 export const listFindings = ({ guards, warnings }: OperationFindings): CodedFinding[] =>

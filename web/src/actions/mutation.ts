@@ -17,10 +17,13 @@ const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permis
   forgetCluster: { title: 'Forget', permission: 'cluster:update' },
   forgetHost: { title: 'Forget the host', permission: 'host:update' },
   leaveSwarm: { title: 'Leave swarm', permission: 'host:leave' },
+  moveService: { title: 'Move', permission: 'volume:move' },
+  pinService: { title: 'Pin', permission: 'service:write' },
   promoteNodes: { title: 'Promote', permission: 'node:promote' },
   rebalanceCluster: { title: 'Rebalance', permission: 'service:write' },
   releaseHost: { title: 'Release', permission: 'host:enrol' },
   removeNodes: { title: 'Remove node', permission: 'node:remove' },
+  removeStaleVolume: { title: 'Remove the stale copy', permission: 'host:prune' },
   rollbackService: { title: 'Roll back', permission: 'service:write' },
   rollMaintenance: { title: 'Start maintenance', permission: 'maintenance:run' },
   rotateCA: { title: 'Rotate the root CA', permission: 'secret:rotate' },
@@ -28,6 +31,7 @@ const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permis
   setNodeAvailability: { title: 'Change availability', permission: 'node:availability' },
   syncRepository: { title: 'Sync now', permission: 'service:write' },
   unlockHosts: { title: 'Unlock', permission: 'cluster:update' },
+  unpinService: { title: 'Unpin', permission: 'service:write' },
   updateAgents: { title: 'Update agents', permission: 'host:update' },
   updateCluster: { title: 'Update swarm', permission: 'cluster:update' },
   updateNodeLabels: { title: 'Add the label', permission: 'node:label' },
@@ -47,5 +51,8 @@ export const createMutationAction = (
   const source = `mutation($input: ${inputType}!) { act: ${name}(input: $input) { ...OperationParts } } ${OperationPartsFragmentDoc}`;
   const document = source as unknown as ActionMutation<object>;
   const defaults = suggestedMutations[name] ?? { title: 'Apply', permission: null };
-  return createAction(request, document, input as object, { ...defaults, ...details, subject: '' });
+  const { service } = input as { service?: string };
+  // These titles are a bare verb, and their steps name the service.
+  const subject = !details.title && /^(pin|unpin|move)Service$/.test(name) ? (service ?? '') : '';
+  return createAction(request, document, input as object, { ...defaults, ...details, subject });
 };

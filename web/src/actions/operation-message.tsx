@@ -10,6 +10,7 @@ import { LinkButton } from '../ui/button.tsx';
 import { capitalize } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { showMessage } from '../ui/message.tsx';
+import { formatProgress } from '../ui/progress.tsx';
 import { State } from '../ui/state.tsx';
 import type { Action } from './action.ts';
 
@@ -49,9 +50,7 @@ export const OperationMessage = ({
         ? failure?.code === 'UPDATE_PAUSED'
           ? `${labelMessage('Error', summary)}.`
           : `Could not ${describe('base')}: ${summary}.`
-        : `${capitalize(describe('doing'))}${
-            progress ? `: ${progress.done} of ${progress.total} ${progress.unit}` : ' …'
-          }`;
+        : `${capitalize(describe('doing'))}${progress ? `: ${formatProgress(progress)}` : ' …'}`;
   return (
     <span data-operation={state}>
       <span className="outcome">

@@ -123,7 +123,11 @@ export const ActiveOperationRow = ({ running }: { running: RunningOperationParts
       summary={capitalize(describeAction(action, targets, 'doing'))}
       reason={getOwnReason(running)}
       actorLabel={formatActor(actor)}
-      state={<State is="busy">{progress ? `${progress.done} of ${progress.total}` : 'In progress'}</State>}
+      state={
+        <State is="busy">
+          {progress && progress.totalBytes === null ? `${progress.done} of ${progress.total}` : 'In progress'}
+        </State>
+      }
     >
       <div className="acts">
         <LinkButton href={`/activity/${id}`}>Show progress</LinkButton>

@@ -7,7 +7,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { capitalize } from '../ui/format.ts';
 import { Banner } from '../ui/notice.tsx';
-import { Progress } from '../ui/progress.tsx';
+import { formatProgress, Progress } from '../ui/progress.tsx';
 import { StopButton } from './stop.tsx';
 
 type Target = RunningOperationPartsFragment['targets'][number];
@@ -33,7 +33,7 @@ export const ActiveOperationBanner = ({ operation }: { operation: RunningOperati
   const summary = capitalize(describeAction(action, targets, 'doing'));
   return (
     <Banner
-      title={progress ? `${summary}: ${progress.done} of ${progress.total} ${progress.unit}` : summary}
+      title={progress ? `${summary}: ${formatProgress(progress)}` : summary}
       actions={
         <>
           <LinkButton href={`/activity/${id}`}>Details</LinkButton>

@@ -22,7 +22,7 @@ import { FailureText } from '../ui/failure-text.tsx';
 import { capitalize, formatDuration, formatEnum, parseTargetName, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import { Progress } from '../ui/progress.tsx';
+import { formatProgress, Progress } from '../ui/progress.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import { RecordChanges } from './record-changes.tsx';
@@ -215,7 +215,7 @@ export const OperationPage = ({ id }: { id: string }) => {
           {operation.unchanged && ', nothing changed'}
           {progress &&
             !isProgressMisleading(state, progress) &&
-            `, ${progress.done} of ${progress.total} ${progress.unit}`}
+            `, ${formatProgress(isFinal(state) ? { ...progress, secondsLeft: null } : progress)}`}
           . By {formatActor(actor)}, <Timestamp at={startedAt} />
           {durationMs !== null && `, took ${formatDuration(durationMs)}`}
           {reason && `: “${reason}”`}

@@ -2,6 +2,7 @@
 import { type ReactNode, useState } from 'react';
 import type { ServiceFate } from '../../generated/documents.ts';
 import type { ServiceFindings } from '../actions/group-findings.ts';
+import { describeCopy, formatDowntime, type PlannedMove } from '../data/planned-moves.ts';
 import { Button } from '../ui/button.tsx';
 import { capitalize } from '../ui/format.ts';
 import { State, type StateName } from '../ui/state.tsx';
@@ -25,9 +26,31 @@ const fates: Record<ServiceFate, { state: StateName; label: string; uncertainLab
 
 const collapsedRows = 8;
 
-type Row = { name: string; impact: ServiceImpact | undefined; findings: ServiceFindings | undefined };
+type Row = {
+  name: string;
+  impact: ServiceImpact | undefined;
+  findings: ServiceFindings | undefined;
+  move: PlannedMove | undefined;
+};
 
 const hasRisk = ({ findings }: Row): boolean => findings?.notes.some(({ isRisk }) => isRisk) ?? false;
+
+/** The plan says more briefly what the warning MOVE_DOWNTIME says. */
+const MoveImpact = ({ row: { findings }, move }: { row: Row; move: PlannedMove }) => (
+  <>
+    <div data-code="MOVE_DOWNTIME">
+      <State is="warn">Down for {formatDowntime(move)}</State>
+    </div>
+    <small>{describeCopy(move)}</small>
+    {findings?.notes
+      .filter(({ code }) => code !== 'MOVE_DOWNTIME')
+      .map(({ code, text, isRisk }) => (
+        <div key={text} data-code={code}>
+          {isRisk ? <State is="bad">{capitalize(text)}</State> : <small>{capitalize(text)}</small>}
+        </div>
+      ))}
+  </>
+);
 
 /** The first line has the state. It is the fate, unless a warning explains that in more detail. */
 const Impact = ({ row }: { row: Row }) => {
@@ -64,16 +87,25 @@ const Impact = ({ row }: { row: Row }) => {
 export const ImpactTable = ({
   impact,
   findings = new Map(),
+  moves = [],
   renderRemedy,
 }: {
   impact: { services: readonly ServiceImpact[] | null } | null;
   findings?: ReadonlyMap<string, ServiceFindings>;
+  moves?: readonly PlannedMove[];
   renderRemedy?: (findings: ServiceFindings) => ReactNode;
 }) => {
   const [isExpanded, setExpanded] = useState(false);
   const impacts = new Map(impact?.services?.map((service) => [service.name, service]));
   const rows = [...new Set([...impacts.keys(), ...findings.keys()])]
-    .map((name): Row => ({ name, impact: impacts.get(name), findings: findings.get(name) }))
+    .map(
+      (name): Row => ({
+        name,
+        impact: impacts.get(name),
+        findings: findings.get(name),
+        move: moves.find(({ services }) => services.includes(name)),
+      }),
+    )
     .sort((a, b) => Number(hasRisk(b)) - Number(hasRisk(a)));
   if (rows.length === 0) return null;
   // A risk that the user confirms is never hidden.
@@ -99,9 +131,7 @@ export const ImpactTable = ({
               <td>
                 <b>{row.name}</b>
               </td>
-              <td>
-                <Impact row={row} />
-              </td>
+              <td>{row.move ? <MoveImpact row={row} move={row.move} /> : <Impact row={row} />}</td>
               {hasRemedies && <td className="remedies">{row.findings && renderRemedy?.(row.findings)}</td>}
             </tr>
           ))}

@@ -5,6 +5,7 @@ import { PromotionCandidatesDocument } from '../../generated/documents.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import type { SaferAlternative } from '../actions/dry-run-result.tsx';
 import { listFindings } from '../actions/group-findings.ts';
+import { useDataChoice } from '../data/use-data-choice.tsx';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
@@ -21,11 +22,14 @@ const defaultMinutes = '10';
 export const NodeActionDialog = ({
   name,
   nodes,
+  movesData = false,
   onStart,
   onClose,
 }: {
   name: NodeActionName;
   nodes: readonly NodeSummary[];
+  /** Whether a decommission starts with the choice to move the data. */
+  movesData?: boolean;
   onStart?: () => void;
   onClose: () => void;
 }) => {
@@ -45,6 +49,7 @@ export const NodeActionDialog = ({
   const [graceful, setGraceful] = useState(true);
   const [force, setForce] = useState(false);
   const [forget, setForget] = useState(false);
+  const dataChoice = useDataChoice(nodes[0]?.cluster.id, movesData);
   const hasDeadline = name === 'drain' || name === 'decommission';
   const hasForce = name === 'remove' || name === 'decommission';
   const isValid = !hasDeadline || (Number(minutes) > 0 && Number(minutes) <= 1_440);
@@ -54,6 +59,7 @@ export const NodeActionDialog = ({
     ...(name === 'drain' && nodes.length > 1 && { parallel }),
     ...(hasForce && { force }),
     ...(forget && { forget }),
+    ...dataChoice.input,
   };
   const switchTo = (otherAction: NodeActionName, targets: readonly NodeSummary[]) => () =>
     openDialog((close) => <NodeActionDialog name={otherAction} nodes={targets} onClose={close} />);
@@ -64,7 +70,7 @@ export const NodeActionDialog = ({
         title: `Better: promote ${candidate.hostname} first`,
         text: 'Then one manager can still fail.',
         button: `Promote ${candidate.hostname}`,
-        replaces: { mutation: 'promoteNodes', label: 'Promote' },
+        replaces: { matches: ({ mutation }) => mutation?.name === 'promoteNodes', label: 'Promote' },
         onChoose: switchTo('promote', [candidate]),
       };
     const canKeepData = listFindings({ guards, warnings }).some(
@@ -75,10 +81,10 @@ export const NodeActionDialog = ({
     if (name === 'drain' && canKeepData && cluster)
       return {
         title: 'Only updating or rebooting?',
-        text: 'A service that has its data on one node can wait for that node.',
+        text: 'Tasks with local data can wait for their node.',
         button: onlyNode ? 'Patch this node' : 'Start maintenance',
         isPreferred: true,
-        replaces: { mutation: 'rollMaintenance', label: 'Keep the data' },
+        replaces: { matches: ({ mutation }) => mutation?.name === 'rollMaintenance', label: 'Keep the data' },
         onChoose: () =>
           openDialog((close) =>
             onlyNode ? (
@@ -148,7 +154,8 @@ export const NodeActionDialog = ({
   return (
     <ActionDialog
       action={createNodeAction(name, { request, nodes, options })}
-      getAlternative={getAlternative}
+      getAlternative={name === 'decommission' ? dataChoice.getAlternative : getAlternative}
+      renderResult={dataChoice.renderResult}
       options={hasDeadline ? drainOptions : undefined}
       isComplete={isValid}
       onStart={() => {
@@ -158,6 +165,7 @@ export const NodeActionDialog = ({
       onClose={onClose}
     >
       {!hasDeadline && forceField}
+      {dataChoice.fields}
     </ActionDialog>
   );
 };

@@ -29,6 +29,8 @@ export type NodeActionOptions = {
   force?: boolean;
   forget?: boolean;
   graceful?: boolean;
+  moveData?: boolean;
+  leaveData?: string[];
 };
 
 /** The menu title, description and required permission of each action. */

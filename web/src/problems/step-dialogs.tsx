@@ -6,6 +6,7 @@ import { lazyComponent } from '../frame/lazy-component.tsx';
 import type { ProblemStep, StepOrigin } from './step-link.ts';
 
 const AcceptDataDialog = lazyComponent(() => import('../hosts/accept-data-dialog.tsx'));
+const MoveDataDialog = lazyComponent(() => import('../nodes/move-data-dialog.tsx'));
 const RecoveryDialog = lazyComponent(() => import('../clusters/recovery-dialog.tsx'));
 const ReplaceDialog = lazyComponent(() => import('../hosts/replace-dialog.tsx'));
 const RollbackStackDialog = lazyComponent(() => import('../stacks/rollback-dialog.tsx'));
@@ -35,6 +36,14 @@ export const findStepDialog = (
       render: (close) => (
         <AcceptDataDialog cluster={clusterId} nodeId={nodeId} serviceIds={serviceIds} onClose={close} />
       ),
+    };
+  }
+  if (mutation?.name === 'decommissionNodes' && (mutation.input as { moveData?: boolean }).moveData) {
+    const { nodes } = mutation.input as { nodes: string[] };
+    return {
+      label: 'Move the data',
+      permission: 'volume:move',
+      render: (close) => <MoveDataDialog cluster={clusterId} nodeIds={nodes} onClose={close} />,
     };
   }
   if (mutation?.name === 'unlockHosts') {

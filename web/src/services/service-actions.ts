@@ -23,6 +23,14 @@ export const serviceActions: Record<ServiceActionName, { title: string; text?: s
     remove: { title: 'Remove', isRisky: true },
   };
 
+/** @returns null unless the service is pinned. */
+export const formatPinnedHosts = ({ pin }: ServiceSummary): string | null =>
+  pin &&
+  formatNames(
+    pin.hosts.map(({ name }) => name),
+    'host',
+  );
+
 /** The selection is limited because each service needs its own request. */
 const maxSelectedServices = 20;
 

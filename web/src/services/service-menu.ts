@@ -1,6 +1,7 @@
 // The menu of actions on services. Disabled items show the reason.
 import { createElement } from 'react';
 import { findActionRefusal } from '../actions/find-action-refusal.ts';
+import { useDataActions } from '../data/data-actions.tsx';
 import { useRequest } from '../live/live.tsx';
 import { toServicePlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -29,6 +30,7 @@ export const useServiceMenu = (services: readonly ServiceSummary[]): (MenuItem |
     onChoose: () => openDialog((onClose) => createElement(ServiceActionDialog, { name, services, onClose })),
   });
   const [service] = services;
+  const listDataActions = useDataActions();
   const editSpecItem: MenuItem = {
     title: 'Edit the specification',
     text: 'Every option that Docker has, as JSON',
@@ -39,7 +41,7 @@ export const useServiceMenu = (services: readonly ServiceSummary[]): (MenuItem |
     createItem('scale'),
     createItem('restart'),
     createItem('rollBack'),
-    ...(services.length === 1 ? [editSpecItem] : []),
+    ...(service && services.length === 1 ? [editSpecItem, null, ...listDataActions(service)] : []),
     null,
     createItem('remove'),
   ];

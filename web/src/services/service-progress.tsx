@@ -4,6 +4,7 @@
 import { describeAction } from '../../../shared/activity/verbs.ts';
 import { ServiceProgressDocument } from '../../generated/documents.ts';
 import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx';
+import { MoveBanner } from '../data/move-banner.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { toServicePlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -13,7 +14,7 @@ import { useDialog } from '../ui/dialog.tsx';
 import { capitalize } from '../ui/format.ts';
 import { labelMessage } from '../ui/label-message.ts';
 import { Banner } from '../ui/notice.tsx';
-import { Progress } from '../ui/progress.tsx';
+import { formatProgress, Progress } from '../ui/progress.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceSummary } from './service-actions.ts';
 import { isCurrentTask } from './task-state.ts';
@@ -71,6 +72,7 @@ export const ServiceProgress = ({
   const rollbackDisabledReason =
     usePermission()('service:write', toServicePlace(service)) ??
     findServiceActionBlocker('rollBack', [service]);
+  if (operation?.action === 'moveService') return <MoveBanner operation={operation} />;
   if ((!title && !operation) || (isStopped && hasProblems)) return null;
   const displayedProgress = title ? progress : (operation?.progress ?? null);
   const summary = title
@@ -79,11 +81,7 @@ export const ServiceProgress = ({
   return (
     <Banner
       is={isStopped ? 'bad' : 'busy'}
-      title={
-        displayedProgress
-          ? `${summary}: ${displayedProgress.done} of ${displayedProgress.total} ${displayedProgress.unit}`
-          : summary
-      }
+      title={displayedProgress ? `${summary}: ${formatProgress(displayedProgress)}` : summary}
       actions={
         <>
           {operation && <LinkButton href={`/activity/${operation.id}`}>Details</LinkButton>}

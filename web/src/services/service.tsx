@@ -24,7 +24,12 @@ import { ServiceVersions } from '../versions/service-versions.tsx';
 import { ServiceConfiguration } from './configuration.tsx';
 import { EditServiceDialog } from './edit-dialog.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
-import { findServiceActionBlocker, type ServiceSummary, serviceActions } from './service-actions.ts';
+import {
+  findServiceActionBlocker,
+  formatPinnedHosts,
+  type ServiceSummary,
+  serviceActions,
+} from './service-actions.ts';
 import { ServiceHistory } from './service-history.tsx';
 import { useServiceMenu } from './service-menu.ts';
 import { ServiceProgress } from './service-progress.tsx';
@@ -42,6 +47,12 @@ const describeService = (service: ServiceSummary): string => {
   return isUpdating
     ? `${tasksText}${portsText}. The ${service.updateStatus?.state.startsWith('ROLLBACK') ? 'rollback' : 'update'} has not completed.${modeText}`
     : `${tasksText}, image ${image}${portsText}.${modeText}`;
+};
+
+const describePin = (service: ServiceSummary): string => {
+  const hosts = formatPinnedHosts(service);
+  if (hosts === null) return '';
+  return service.pin?.isInEffect ? ` Pinned to ${hosts}.` : ` Its pin to ${hosts} is not in effect.`;
 };
 
 const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
@@ -69,7 +80,7 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
     <Page
       title={name}
       breadcrumbs={path}
-      text={describeService(service)}
+      text={`${describeService(service)}${describePin(service)}`}
       actions={
         <>
           <Button

@@ -1,6 +1,7 @@
 // The first tab of a service: its tasks, usage, latest logs, addresses and volumes.
 
 import type { ReactNode } from 'react';
+import { DataButtons } from '../data/data-actions.tsx';
 import type { ServiceSummary } from '../services/service-actions.ts';
 import { ServiceTasks } from '../services/service-tasks.tsx';
 import { ErrorList } from '../ui/notice.tsx';
@@ -21,7 +22,13 @@ export const ServiceSummaryTab = ({ service }: { service: ServiceSummary }): Rea
         <div className="summary-cards">
           <ErrorList errors={errors} onRetry={reload} />
           {facts && <AddressesCard services={facts} />}
-          {facts && <VolumesCard services={facts} />}
+          {facts && (
+            <VolumesCard services={facts}>
+              {(service.pin ||
+                facts[0]?.data.some(({ isShared, anonymousPath }) => !isShared && !anonymousPath)) &&
+                service.mode !== 'GLOBAL' && <DataButtons service={service} />}
+            </VolumesCard>
+          )}
         </div>
       </div>
     </>

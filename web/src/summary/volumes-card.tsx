@@ -8,7 +8,7 @@ import { compareNames } from '../ui/columns.ts';
 import { Card, CardList } from './card.tsx';
 import type { ServiceFacts } from './use-service-facts.ts';
 
-type Place = ServiceFacts['data'][number] & { service: string; hasTask: boolean };
+type Place = ServiceFacts['data'][number] & { service: string; hasTask: boolean; isPinned: boolean };
 
 /** Data that was left behind comes first, then named volumes, then folders. Idle copies come last. */
 const getRank = ({ movedTo, hasTask, source }: Place): number =>
@@ -21,7 +21,12 @@ const listPlaces = (services: readonly ServiceFacts[]): Place[] => {
     for (const data of service.data) {
       const hasTask =
         service.tasks?.some((task) => task.nodeId === data.nodeId && isKnownRunning(task)) ?? true;
-      const place = { ...data, service: getNameInStack(service), hasTask };
+      const place = {
+        ...data,
+        service: getNameInStack(service),
+        hasTask,
+        isPinned: service.pin?.isInEffect === true,
+      };
       const key = `${data.source} ${data.nodeId}`;
       const other = places.get(key);
       if (!other || getRank(place) < getRank(other)) places.set(key, place);
@@ -43,7 +48,7 @@ const listUnplacedVolumes = ({ mounts, data }: ServiceFacts): string[] =>
   });
 
 const PlaceItem = ({
-  place: { source, anonymousPath, nodeId, hostname, isShared, movedTo, service, hasTask },
+  place: { source, anonymousPath, nodeId, hostname, isShared, movedTo, service, hasTask, isPinned },
 }: {
   place: Place;
 }): ReactNode => (
@@ -53,6 +58,7 @@ const PlaceItem = ({
     </span>{' '}
     <span className="quiet">
       {isShared && 'shared, '}on <NodeLink id={nodeId}>{hostname}</NodeLink>
+      {isPinned && !isShared && !movedTo && ', pinned'}
       {!hasTask && !movedTo && ', no task there'}
     </span>
     {movedTo && (
@@ -63,7 +69,13 @@ const PlaceItem = ({
   </li>
 );
 
-export const VolumesCard = ({ services }: { services: readonly ServiceFacts[] }): ReactNode => {
+export const VolumesCard = ({
+  services,
+  children,
+}: {
+  services: readonly ServiceFacts[];
+  children?: ReactNode;
+}): ReactNode => {
   const places = listPlaces(services);
   const unplaced = new Set(services.flatMap(listUnplacedVolumes));
   for (const { source } of places) unplaced.delete(source);
@@ -78,6 +90,7 @@ export const VolumesCard = ({ services }: { services: readonly ServiceFacts[] })
   return (
     <Card title="Volumes">
       {items.length > 0 ? <CardList items={items} /> : <p className="quiet">No volumes.</p>}
+      {children}
     </Card>
   );
 };

@@ -9,7 +9,9 @@ import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatBytes } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
+import { State } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
+import { RemoveStaleDialog } from './remove-stale-dialog.tsx';
 
 export type VolumeRow = NonNullable<VolumesQuery['volumes']>['items'][number] & {
   id: string;
@@ -34,7 +36,15 @@ const VolumeUsers = ({ row: { services, containers, inUse, clusterId } }: { row:
     </>
   );
 
-const VolumeMenu = ({ row: { name, hostId, hostname, inUse, clusterId, onRemove } }: { row: VolumeRow }) => {
+const StaleCopy = ({ row: { currentHostname } }: { row: VolumeRow }) => (
+  <>
+    <State is="off">Stale copy</State>
+    {currentHostname && <span className="quiet">, now on {currentHostname}</span>}
+  </>
+);
+
+const VolumeMenu = ({ row }: { row: VolumeRow }) => {
+  const { name, hostId, hostname, inUse, isStale, clusterId, onRemove } = row;
   const openDialog = useDialog();
   const permissionError = usePermission()('host:prune', wholeCluster(clusterId));
   const host = { id: hostId, name: hostname };
@@ -45,11 +55,16 @@ const VolumeMenu = ({ row: { name, hostId, hostname, inUse, clusterId, onRemove 
         {
           title: 'Remove…',
           isRisky: true,
-          disabledReason: permissionError ?? (inUse ? 'A container has it, running or stopped' : null),
+          disabledReason:
+            permissionError ?? (inUse && !isStale ? 'A container has it, running or stopped' : null),
           onChoose: () =>
-            openDialog((close) => (
-              <PruneDialog host={host} target={{ volume: name }} onStart={onRemove} onClose={close} />
-            )),
+            openDialog((close) =>
+              isStale ? (
+                <RemoveStaleDialog copy={row} onStart={onRemove} onClose={close} />
+              ) : (
+                <PruneDialog host={host} target={{ volume: name }} onStart={onRemove} onClose={close} />
+              ),
+            ),
         },
       ]}
     />
@@ -82,7 +97,7 @@ export const volumeColumns: readonly Column<VolumeRow>[] = [
   },
   {
     title: 'Used by',
-    cell: (row) => <VolumeUsers row={row} />,
+    cell: (row) => (row.isStale ? <StaleCopy row={row} /> : <VolumeUsers row={row} />),
     sortValue: ({ services, containers }) => services[0]?.name ?? containers[0] ?? '',
   },
   {

@@ -20,6 +20,7 @@ type Gap = NonNullable<VolumesQuery['volumes']>['gaps'][number];
 
 const groups: readonly FilterGroup<VolumeRow>[] = [
   { id: 'left', title: 'Left behind', includes: ({ services }) => services.some(({ movedTo }) => movedTo) },
+  { id: 'stale', title: 'Stale copies', includes: ({ isStale }) => isStale },
   { id: 'unused', title: 'Not used', includes: ({ inUse, services }) => !inUse && services.length === 0 },
 ];
 
@@ -103,7 +104,7 @@ export default () => {
   return (
     <Page
       title="Volumes"
-      text="A local volume stays on its node. A task that moves starts with another one."
+      text="A local volume stays on its node. Pin a service to keep it there, or move it with its volumes."
       actions={
         <>
           {node && (

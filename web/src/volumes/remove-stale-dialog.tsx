@@ -1,0 +1,30 @@
+// The dialog that deletes the stale copy which a move has left behind.
+import { RemoveStaleVolumeDocument } from '../../generated/documents.ts';
+import { createAction } from '../actions/action.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import { useRequest } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
+
+type Props = {
+  copy: { clusterId: string; name: string; nodeId: string; hostname: string; currentHostname: string | null };
+  onStart: (operation: { id: string }) => void;
+  onClose: () => void;
+};
+
+export const RemoveStaleDialog = ({ copy, onStart, onClose }: Props) => {
+  const { clusterId, name, nodeId, hostname, currentHostname } = copy;
+  const action = createAction(
+    useRequest(),
+    RemoveStaleVolumeDocument,
+    { cluster: clusterId, volume: name, node: nodeId },
+    {
+      title: 'Remove',
+      subject: `the stale copy of ${name}`,
+      meaning: `Deletes the outdated data on ${hostname} for good. The current copy${currentHostname ? ` on ${currentHostname}` : ''} stays.`,
+      permission: 'host:prune',
+      places: [wholeCluster(clusterId)],
+      confirm: name,
+    },
+  );
+  return <ActionDialog action={action} onStart={onStart} onClose={onClose} />;
+};
