@@ -18,7 +18,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const getDataFolder = (host: RealHost): string => join(dirname(dirname(host.logPath)), 'data');
 
 /** The unit's user can neither enter the test's folder nor reach its network, so the server's socket is relayed. */
-const relayServerSocket = async (serverUrl: string, path: string): Promise<Server> => {
+export const relayServerSocket = async (serverUrl: string, path: string): Promise<Server> => {
   const target = /^ws\+unix:(.+):\/agent$/.exec(serverUrl)?.[1];
   if (target === undefined) throw new Error(`${serverUrl} is not a Unix socket`);
   const relay = createServer((socket) => pipeline(socket, connect(target), socket, () => undefined));
