@@ -24,6 +24,7 @@ import { stackLimits } from './measures/stack-limits.ts';
 import { storm } from './measures/storm.ts';
 import { usageFleet } from './measures/usage-fleet.ts';
 import { usageHistory } from './measures/usage-history.ts';
+import { volumeCopy, volumeDistantCopy, volumeStreamMemory } from './measures/volume-copy.ts';
 import { whatIf } from './measures/what-if.ts';
 
 export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
@@ -31,6 +32,7 @@ export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
   API: [engineToSubscriber, mutationMeasure, nodes, fanOut],
   Deployments: [stackDeploy, pipelineWait, gitSync],
   Patching: [patching],
+  'Moving data': [volumeCopy, volumeDistantCopy, volumeStreamMemory],
   Monitoring: [serviceLogs, deathToProblem, usageHistory],
   'Many hosts': [largeFleet, storm, bootStorm, hostLimit, history, usageFleet, whatIf],
   'Many services and large stacks': [services, stackLimits, concurrentDeployments],

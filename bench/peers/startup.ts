@@ -1,7 +1,7 @@
 // Startup helpers for peers, which read their input as JSON from standard input and print their port as a
 // line of JSON.
-import type { Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+
+import type { AddressInfo, Server } from 'node:net';
 import { json } from 'node:stream/consumers';
 
 /** Reads the input that was passed to `startPeer`. Each measure and its peer agree on the type. */
