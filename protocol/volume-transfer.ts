@@ -13,7 +13,7 @@ const volumeSummarySchema = z.object({
   bytes: z.number(),
   /** The number of files, folders and links, including the volume's root. */
   entries: z.number(),
-  /** The SHA-256 of the names, metadata and contents of all entries. It is the same on all engine versions. */
+  /** A checksum of the names, metadata and contents of all entries. It is the same on all engine versions. */
   digest: z.string(),
 });
 export type VolumeSummary = z.infer<typeof volumeSummarySchema>;

@@ -1,6 +1,6 @@
 // Checks the tar archive of a volume as it passes, and sums up its entries. It keeps no file in memory.
-import { createHash } from 'node:crypto';
 import type { VolumeSummary } from '../../protocol/volume-transfer.ts';
+import { createDigest } from './digest.ts';
 import { volumeFolder } from './holders.ts';
 import { blockSize, damaged, parseHeader, parsePaxRecords, type TarHeader } from './tar-header.ts';
 
@@ -45,7 +45,7 @@ const isInVolume = (path: string): boolean => {
  */
 export function createArchiveScanner({ withDigest }: { withDigest: boolean }) {
   // The engine lists each folder in the order of its names, so one hash over all entries is enough.
-  const hash = withDigest ? createHash('sha256') : null;
+  const hash = withDigest ? createDigest() : null;
   const block = Buffer.alloc(blockSize);
   let blockLength = 0;
   let contentLeft = 0;
@@ -73,7 +73,7 @@ export function createArchiveScanner({ withDigest }: { withDigest: boolean }) {
     if (!isInVolume(header.path)) throw damaged('has an entry outside the volume');
     entries += 1;
     if (header.type === types.symlink) bytes += header.linkPath.length;
-    hash?.update(formatEntry(header, records));
+    hash?.update(Buffer.from(formatEntry(header, records)));
   };
 
   /** Returns how many bytes it has consumed. */
@@ -109,7 +109,7 @@ export function createArchiveScanner({ withDigest }: { withDigest: boolean }) {
     /** Requires the end marker, which is two blocks of zeros. */
     finish: (): VolumeSummary => {
       if (zeroBlocks < 2 || blockLength > 0 || paxText !== null || entries === 0) throw damaged('ends early');
-      return { bytes, entries, digest: hash?.digest('hex') ?? '' };
+      return { bytes, entries, digest: hash?.finish() ?? '' };
     },
   };
 }

@@ -109,7 +109,7 @@ const copyWhile = async (
 it('copies files and labels, flushes, reports both phases, and leaves no holder', async () => {
   const progress: CopyProgress[] = [];
   const summary = await copy({ onProgress: (update) => progress.push(update) });
-  expect(summary).toEqual({ bytes: totalBytes, entries: 4, digest: expect.stringMatching(/^[0-9a-f]{64}$/) });
+  expect(summary).toEqual({ bytes: totalBytes, entries: 4, digest: expect.stringMatching(/^[0-9a-f]{32}$/) });
   expect([readVolume(source, 'data'), readVolume(target, 'data')]).toEqual([files, files]);
   expect(target.disk.volumes.get('data')?.labels).toEqual({
     'com.docker.stack.namespace': 'shop',
