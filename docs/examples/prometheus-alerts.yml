@@ -48,11 +48,12 @@ groups:
         annotations:
           summary: 'Two live swarms have the id {{ $labels.cluster }}'
 
-      # A node whose cluster cannot be read is as it was seen last.
+      # A node whose cluster cannot be read is as it was seen last. An ephemeral host that Skep keeps is a problem.
       - alert: SwarmNodeDown
         expr: >-
           (skep_node_up == 0) * on (cluster, node) group_left (hostname) skep_node_info
           unless on (cluster) skep_cluster_stale == 1
+          unless on (cluster, node) (skep_node_info and on (host) skep_host_ephemeral == 1)
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -67,7 +68,9 @@ groups:
           summary: 'Cluster {{ $labels.cluster }} was not read for {{ $value | humanizeDuration }}'
 
       - alert: SkepAgentSilent
-        expr: (skep_host_connected == 0) * on (cluster, host) group_left (name) skep_host_info
+        expr: >-
+          (skep_host_connected == 0) * on (cluster, host) group_left (name) skep_host_info
+          unless on (host) skep_host_ephemeral == 1
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -41,6 +41,11 @@ export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSo
       ({ retiredAt }) => retiredAt !== null,
     ),
     hostGauge(
+      'skep_host_ephemeral',
+      '1: its install line removes the host when it vanishes.',
+      ({ isEphemeral }) => isEphemeral,
+    ),
+    hostGauge(
       'skep_host_quarantined',
       '1: the host is in quarantine.',
       ({ quarantine }) => quarantine !== null,
