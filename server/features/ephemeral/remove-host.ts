@@ -43,6 +43,8 @@ export type RemoveHostDeps = MembershipDeps & GracefulDeps & BlockerDeps & { ope
 
 const lockTimeoutMs = 30_000;
 
+const hostIsBack = ({ name }: Host): Failure => new Failure('NODE_NOT_DOWN', `${name} is back, so it stays`);
+
 export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
   const { hosts, joinLines, agentConnections, change } = deps;
 
@@ -65,6 +67,7 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
     const host = findHost(hosts, hostId, null);
     const current = leave || run.resumed ? (await readNode(plan, host)).node : node;
     if (!current) return true;
+    if (!leave && current.status.state === 'READY') throw hostIsBack(host);
     const refusal = findRefusal(host, current);
     if (refusal || run.cancel.aborted) {
       if (leave && earlier && current.availability !== earlier)
@@ -113,7 +116,7 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
       const { nodes, node } = await readNode(plan, findHost(hosts, hostId, null));
       if (node && leave) await deps.dataTracker.refresh(clusterId, [node], ({ isExempt }) => !isExempt);
       const host = findHost(hosts, hostId, null);
-      if (!leave && !hasVanished({ host, node })) throw new Failure('NODE_NOT_DOWN', `${host.name} is back`);
+      if (!leave && !hasVanished({ host, node })) throw hostIsBack(host);
       const refusal = findRefusal(host, node);
       if (refusal) throw refusal;
       plan.earlier = node?.availability;
