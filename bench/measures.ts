@@ -7,6 +7,7 @@ import { concurrentDeployments } from './measures/concurrent-deployments.ts';
 import { consoleFilter } from './measures/console-filter.ts';
 import { deathToProblem } from './measures/death-to-problem.ts';
 import { engineToSubscriber } from './measures/engine-to-subscriber.ts';
+import { ephemeralHosts } from './measures/ephemeral-hosts.ts';
 import { fanOut } from './measures/fan-out.ts';
 import { gitSync } from './measures/git-sync.ts';
 import { history } from './measures/history.ts';
@@ -35,6 +36,7 @@ export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
   'Moving data': [volumeCopy, volumeDistantCopy, volumeStreamMemory],
   Monitoring: [serviceLogs, deathToProblem, usageHistory],
   'Many hosts': [largeFleet, storm, bootStorm, hostLimit, history, usageFleet, whatIf],
+  'Many hosts': [largeFleet, storm, hostLimit, ephemeralHosts, history, usageFleet, whatIf],
   'Many services and large stacks': [services, stackLimits, concurrentDeployments],
   Console: [consoleFilter],
 };
