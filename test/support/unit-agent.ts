@@ -9,7 +9,7 @@ import { pipeline } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { LabHost as RealHost } from '../../lab/engines/host.ts';
 import type { AgentProcess, startAgent } from '../../lab/processes.ts';
-import { bootMachine } from './booted-machine.ts';
+import { type BootedMachine, bootMachine } from './booted-machine.ts';
 import { until } from './until.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -26,6 +26,8 @@ export const relayServerSocket = async (serverUrl: string, path: string): Promis
   chmodSync(path, 0o666);
   return relay.unref();
 };
+
+export type UnitAgent = AgentProcess & { machine: BootedMachine };
 
 /** Powering the host off ends the agent for good. Its log is in `logPath`. */
 export const startUnitAgent: typeof startAgent = async ({ server, enrolment, env = {}, ...options }) => {
@@ -76,7 +78,8 @@ export const startUnitAgent: typeof startAgent = async ({ server, enrolment, env
     }, 'the agent runs without privileges');
   };
   await start();
-  const agent: AgentProcess = {
+  const agent: UnitAgent = {
+    machine,
     stateDir: join(dirname(machine.folder), 'lib/private/skep-agent'),
     logPath,
     /** This is its pid inside the machine. */
