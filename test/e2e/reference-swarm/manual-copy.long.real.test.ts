@@ -75,10 +75,9 @@ describe.skipIf(engines.kind !== 'real')(
         `skep service create --name files --constraint node.hostname==${source.hostname} --mount 'type=bind,source=${folder},target=/data' 10.88.0.254:5000/busybox:1 sh -c 'trap exit TERM; sleep 86400 & wait'
        skep service update --constraint-rm node.hostname==${source.hostname} files`,
       );
-      const { out } = await paste(`skep service move files --to ${target.hostname} --format json`);
-      const commands: string[] = JSON.parse(out).failure.nextSteps.flatMap(
-        ({ command }: any) => command ?? [],
-      );
+      const { err } = await paste(`skep service move files --to ${target.hostname}`);
+      const commands = [...err.matchAll(/^Hint: .*?: ((?:skep|docker) .*)$/gm)].map((match) => match[1]);
+      expect(commands, err).toHaveLength(3);
       const [stop = '', copy = '', accept = ''] = commands;
       await pasteAll([stop]);
       expect((await paste(accept)).err).toContain(`${target.hostname} has no bind mount ${folder}`);
