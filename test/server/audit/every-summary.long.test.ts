@@ -270,6 +270,8 @@ it('takes machines out, and rebuilds the cluster', async () => {
     const { service } = await system.graphql('{ service(id: "db") { data { source } } }');
     return service?.data.length > 0;
   }, 'Skep knows the data of db');
+  at(system.machines.world?.engines() ?? [], 0).disk.volumes.set('data', { bytes: 500 });
+  await run('removeStaleVolume', { volume: 'data', node: 'n1' });
   await run('pinService', { service: 'db' });
   await run('unpinService', { service: 'db' });
   const replacement = await system.enrol(await system.replaceMachine(old));
