@@ -23,7 +23,7 @@ const bundles = await Promise.all([buildServer(), buildAuditVerifier(), buildAge
 writeFilesAtomically([
   ...bundles.flat(),
   { path: 'dist/schema.graphql', contents: readFileSync('schema.graphql') },
-  // The server serves these two files to hosts that install an agent.
+  // The server serves these files to hosts that install an agent.
   { path: 'dist/install-agent.sh', contents: readFileSync('packages/install/agent.sh') },
   { path: 'dist/install-node.sh', contents: readFileSync('packages/install/node.sh') },
   { path: 'dist/skep-agent.service', contents: readFileSync('packages/systemd/skep-agent.service') },
