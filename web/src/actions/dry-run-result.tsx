@@ -1,8 +1,9 @@
 // Shows the result of an action's dry run: the safe way, a summary, one row for each service, and other warnings.
-import { listPlannedMoves } from '../data/planned-moves.ts';
+
 import { ImpactTable } from '../impact/impact-table.tsx';
 import { summarizeImpact } from '../impact/summarize-impact.ts';
 import type { LiveOperation } from '../live/store.ts';
+import { listPlannedMoves } from '../local-data/planned-moves.ts';
 import { Button } from '../ui/button.tsx';
 import { FailureText } from '../ui/failure-text.tsx';
 import type { FindingStep } from '../ui/finding.ts';

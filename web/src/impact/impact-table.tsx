@@ -2,7 +2,7 @@
 import { type ReactNode, useState } from 'react';
 import type { ServiceFate } from '../../generated/documents.ts';
 import type { ServiceFindings } from '../actions/group-findings.ts';
-import { describeCopy, formatDowntime, type PlannedMove } from '../data/planned-moves.ts';
+import { describeCopy, formatDowntime, type PlannedMove } from '../local-data/planned-moves.ts';
 import { Button } from '../ui/button.tsx';
 import { capitalize } from '../ui/format.ts';
 import { State, type StateName } from '../ui/state.tsx';

@@ -1,8 +1,8 @@
 // The menu of actions on services. Disabled items show the reason.
 import { createElement } from 'react';
 import { findActionRefusal } from '../actions/find-action-refusal.ts';
-import { useDataActions } from '../data/data-actions.tsx';
 import { useRequest } from '../live/live.tsx';
+import { useDataActions } from '../local-data/data-actions.tsx';
 import { toServicePlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';

@@ -4,8 +4,8 @@
 import { describeAction } from '../../../shared/activity/verbs.ts';
 import { ServiceProgressDocument } from '../../generated/documents.ts';
 import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx';
-import { MoveBanner } from '../data/move-banner.tsx';
 import { useLiveQuery } from '../live/live.tsx';
+import { MoveBanner } from '../local-data/move-banner.tsx';
 import { toServicePlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { getShortImage } from '../stacks/state.ts';

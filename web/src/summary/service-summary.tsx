@@ -1,7 +1,7 @@
 // The first tab of a service: its tasks, usage, latest logs, addresses and volumes.
 
 import type { ReactNode } from 'react';
-import { DataButtons } from '../data/data-actions.tsx';
+import { DataButtons } from '../local-data/data-actions.tsx';
 import type { ServiceSummary } from '../services/service-actions.ts';
 import { ServiceTasks } from '../services/service-tasks.tsx';
 import { ErrorList } from '../ui/notice.tsx';

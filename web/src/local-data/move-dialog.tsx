@@ -1,0 +1,65 @@
+// The dialog that moves a service with its volumes. Its dry run proposes a node and estimates the downtime.
+import { useRef, useState } from 'react';
+import { MoveServiceDocument } from '../../generated/documents.ts';
+import { type Action, createAction } from '../actions/action.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import { useRequest } from '../live/live.tsx';
+import type { LiveOperation } from '../live/store.ts';
+import { wholeCluster } from '../session/grants.ts';
+import { formatBytes } from '../ui/format.ts';
+import { NodeField } from './node-field.tsx';
+import { listPlannedMoves } from './planned-moves.ts';
+import { type DataDialogProps, useServiceData } from './use-service-data.ts';
+
+const renderSummary = (dryRun: LiveOperation) =>
+  listPlannedMoves(dryRun).map((move) => (
+    <p key={move.target.nodeId} className="impact-summary">
+      Moves {formatBytes(move.totalBytes)} to {move.target.hostname}.
+    </p>
+  ));
+
+export const MoveDialog = ({ service, onClose }: DataDialogProps) => {
+  const { clusterId: cluster, id, name } = service;
+  const request = useRequest();
+  const sourceIds = useServiceData(service).map(({ nodeId }) => nodeId);
+  const [chosen, setChosen] = useState('');
+  const proposedId = useRef<string | null>(null);
+  const createMove = (to: string | null): Action =>
+    createAction(
+      request,
+      MoveServiceDocument,
+      { cluster, service: id, to },
+      {
+        title: 'Move',
+        subject: name,
+        meaning:
+          'Skep stops it, copies and checks its volumes, and starts it on the other node with a pin. Both nodes are paused meanwhile. The old volumes stay as stale copies.',
+        permission: 'volume:move',
+        places: [wholeCluster(cluster)],
+      },
+    );
+  const action = createMove(chosen.trim() || null);
+  // The move goes to the node that the user has seen, even if another one would be proposed by now.
+  const runProposed: Action['run'] = async (args) => {
+    if (!args.dryRun) return createMove(proposedId.current).run(args);
+    const dryRun = await action.run(args);
+    proposedId.current = listPlannedMoves(dryRun)[0]?.target.nodeId ?? null;
+    return dryRun;
+  };
+  return (
+    <ActionDialog
+      action={chosen.trim() ? action : { ...action, run: runProposed }}
+      renderNotice={renderSummary}
+      onClose={onClose}
+    >
+      <NodeField
+        cluster={cluster}
+        label="Target node"
+        placeholder="Let Skep propose one"
+        excludedIds={sourceIds}
+        value={chosen}
+        onChange={setChosen}
+      />
+    </ActionDialog>
+  );
+};
