@@ -14,7 +14,7 @@ export const startVolumeLab = async (context: MeasureContext, engines: EngineKin
   // This process and its peers accept the server's own certificate.
   await context.manage(
     async () => Object.assign(process.env, { NODE_TLS_REJECT_UNAUTHORIZED: '0' }),
-    (env) => void delete env.NODE_TLS_REJECT_UNAUTHORIZED,
+    () => void delete process.env.NODE_TLS_REJECT_UNAUTHORIZED,
   );
   const launch: typeof startServer = async (options) => {
     const server = await startServer({ ...options, env: { ...options.env, SKEP_TLS: 'self-signed' } });
