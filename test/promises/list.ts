@@ -517,4 +517,28 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
       },
     ],
   },
+  {
+    statement:
+      'A move never gives data two writers, starts no task on a partial copy, and keeps its source, whatever fails at any step.',
+    tests: [
+      {
+        test: 'test/server/features/move/move.slow.test.ts',
+        name: 'starts no task on a partial copy when docker deploys the stack during the move',
+        broken: {
+          file: 'server/features/move/copy-data.ts',
+          find: 'for (const node of [target, source])',
+          replace: 'for (const node of [source])',
+        },
+      },
+      {
+        test: 'test/server/features/move/fault-matrix.long.test.ts',
+        name: 'does not switch if a container has used the source since it was copied',
+        broken: {
+          file: 'server/features/move/copy-data.ts',
+          find: 'await assertUntouched(deps, move, stopped);',
+          replace: '',
+        },
+      },
+    ],
+  },
 ];

@@ -9,6 +9,7 @@ import { describeBlocker } from '../../platform/remedies.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { isGlobal } from '../../swarm/nodes/impact/state.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
+import type { SwarmState } from '../../swarm/services/state.ts';
 import { findUnfinishedUpdate, isUpdateRunning } from '../../swarm/services/write-temporary.ts';
 import type { MoveDeps } from './deps.ts';
 import type { ClusterView, Member } from './find-group.ts';
@@ -19,7 +20,11 @@ const perPlaceTemplate = /\{\{[^}]*\.(?:Task|Node|Service\.Labels)\b/;
 const seeProblems = nextStep('See what to do', 'skep problems');
 
 /** The server could not finish a move that stops itself or its PostgreSQL. */
-const isPartOfSkep = ({ state }: MoveDeps, clusterId: string, { read, name }: Member): boolean => {
+const isPartOfSkep = (
+  { state }: { state: SwarmState },
+  clusterId: string,
+  { read, name }: Member,
+): boolean => {
   const ownContainerId = readOwnContainerId();
   if (ownContainerId !== null && read.tasks.some(({ containerId }) => containerId === ownContainerId))
     return true;

@@ -106,6 +106,7 @@ const checkHost = async (
   const { source, load } = query;
   const host = deps.hosts.findByMember(node.id);
   if (host?.status !== 'CONNECTED') return { node, detail: 'has no connected agent' };
+  if (host.isEphemeral) return { node, detail: 'is ephemeral, so its machine may vanish with the data' };
   if (!allowsVolumes(host))
     return { node, detail: 'has an agent that is too old, or does not allow volumes', lacksAccess: true };
   const names = [...source.volumes.map(({ name }) => name), ...source.missingVolumes];

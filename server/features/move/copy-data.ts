@@ -148,6 +148,13 @@ const assertUntouched = async (
       `the container ${user.name} used the data on ${source.hostname} during the move`,
       'keep it from starting, then try again',
     );
+  const [created] = (await inspectVolumes(deps, source.hostId, { volumes: move.missingVolumes })).volumes;
+  if (created)
+    throw new Failure(
+      'VOLUME_CHANGED',
+      `a task created the volume ${created.name} on ${source.hostname} after the move was planned`,
+      'try again',
+    );
   const copies = (await inspect(deps, move, target.hostId)).volumes;
   const damaged = volumes.find(({ name }) => {
     const copy = copies.find((other) => other.name === name);

@@ -1,6 +1,6 @@
 // Executes a move: records it, copies the data, switches, and settles. README.md describes each step.
 import { sh } from '../../../shared/shell-quote.ts';
-import type { Run } from '../../operations/action.ts';
+import type { Run, UpdateStep } from '../../operations/action.ts';
 import { OperationStoppedError } from '../../operations/run.ts';
 import { skipPendingTargets, skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
@@ -11,6 +11,7 @@ import { nextStep } from '../../platform/next-step.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import { converge } from '../../swarm/services/rollout/converge.ts';
+import { stallTimeoutMs } from '../../swarm/services/rollout/stuck.ts';
 import { copyData } from './copy-data.ts';
 import type { MoveDeps } from './deps.ts';
 import type { PlannedMove } from './plan.ts';
@@ -79,17 +80,35 @@ const copyAndSwitch = async (deps: MoveDeps, run: Run, deadlineSeconds: number):
   }
 };
 
-/** A cancellation does not end this wait, because the move can no longer be undone. */
+/**
+ * A cancellation does not end this wait, because the move can no longer be undone. If the tasks keep failing, it
+ * releases its locks, so that the change which repairs them need not wait.
+ */
 const waitUntilConverged = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
+  const { clock, operation } = run;
   const uncancellable = { ...run, cancel: new AbortController().signal };
-  const deadline = computeDeadline(run.clock, run.clock.now(), convergeTimeoutSeconds);
+  const deadline = computeDeadline(clock, clock.now(), convergeTimeoutSeconds);
   const options = { clusterId: move.clusterId, deadline, previousTaskIds: new Set(move.knownTaskIds) };
-  for (const target of run.operation.targets) {
+  const releaseLocks = await run.acquireLocks([...operation.locks], 0);
+  const watchForStall =
+    (updateStep: UpdateStep): UpdateStep =>
+    (detail, fields) => {
+      if (fields?.stalledSince && clock.now().getTime() - fields.stalledSince.getTime() > stallTimeoutMs)
+        releaseLocks();
+      updateStep(detail, fields);
+    };
+  const reportProgress = (done: number, total: number): void => run.progress({ done, total, unit: 'tasks' });
+  for (const target of operation.targets) {
     const { id: serviceId, kind } = target;
     if (kind !== 'SERVICE' || serviceId === null) continue;
     await run.step('converge', serviceId, (updateStep) =>
-      converge(deps.services, uncancellable, target, { ...options, serviceId }, updateStep, (done, total) =>
-        run.progress({ done, total, unit: 'tasks' }),
+      converge(
+        deps.services,
+        uncancellable,
+        target,
+        { ...options, serviceId },
+        watchForStall(updateStep),
+        reportProgress,
       ),
     );
   }

@@ -19,10 +19,10 @@ import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { writeSpec } from '../../swarm/services/write-housekeeping.ts';
 import type { MoveDeps } from './deps.ts';
-import type { MovedService, MoveNode } from './plan.ts';
+import { listMountSources, type MovedService, type MoveNode } from './plan.ts';
 import type { MoveRecord } from './store.ts';
 
-export const toSourcePin = ({ source, operationId }: MoveRecord): TemporaryConstraint => ({
+export const toSourcePin = ({ source, operationId }: MoveRecord): TemporaryConstraint & { kind: 'PIN' } => ({
   kind: 'PIN',
   nodeId: source.nodeId,
   operationId,
@@ -107,12 +107,13 @@ export const findBrokenHold = (
   findService: (id: string) => Service | null | undefined,
   findNode: (id: string) => NodeObservation | undefined,
 ): string | null => {
-  for (const { id, name, replicas } of move.services) {
+  for (const { id, name, replicas, mountSources } of move.services) {
     const service = findService(id);
     if (!service) return `${name} was removed`;
     if (!service.constraints.includes(toConstraint(toSourcePin(move))))
       return `${name} was deployed or updated`;
     if (replicas > 0 && service.replicas !== 0) return `${name} was started`;
+    if (!isDeepStrictEqual(listMountSources(service), mountSources)) return `${name} was given other mounts`;
   }
   for (const { nodeId, hostname } of [move.source, move.target]) {
     const node = findNode(nodeId);

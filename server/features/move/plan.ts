@@ -6,6 +6,7 @@ import type { Warning } from '../../operations/operation.ts';
 import type { Failure } from '../../platform/failure.ts';
 import type { Availability } from '../../swarm/clusters/observe/observation.ts';
 import { serviceRefSchema } from '../../swarm/services/input.ts';
+import type { Service } from '../../swarm/services/swarm-service.ts';
 
 export const moveServiceMutation = defineMutation(
   'moveService',
@@ -28,6 +29,8 @@ export type MovedService = {
   stack: string | null;
   replicas: number;
   volumes: string[];
+  /** The sources of all its mounts, which show whether another client has changed them. */
+  mountSources: string[];
 };
 
 /** It is plain JSON. */
@@ -39,6 +42,8 @@ export type PlannedMove = {
   services: MovedService[];
   /** The volumes to copy. Shared storage and disposable volumes are not among them. */
   volumes: { name: string; bytes: number }[];
+  /** The volumes that the services mount, but that no task has created yet. */
+  missingVolumes: readonly string[];
   /** An estimate of how long the services are stopped. */
   downtimeSeconds: number;
 };
@@ -71,6 +76,9 @@ export type MovePlanning = {
  * @throws Failure only if the cluster cannot be read.
  */
 export type PlanMoves = (request: MoveRequest) => Promise<MovePlanning>;
+
+export const listMountSources = ({ mounts }: Pick<Service, 'mounts'>): string[] =>
+  mounts.map(({ source }) => source ?? '').sort();
 
 export const sumBytes = (volumes: PlannedMove['volumes']): number =>
   volumes.reduce((sum, { bytes }) => sum + bytes, 0);

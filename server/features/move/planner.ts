@@ -12,7 +12,14 @@ import { checkSource } from './check-source.ts';
 import { checkTarget, type Load, listPlacedTasks, proposeTarget } from './choose-target.ts';
 import type { MoveDeps } from './deps.ts';
 import { type ClusterView, findGroup, listVolumeNames, type Member, readMember } from './find-group.ts';
-import type { MoveNode, MovePlanning, MoveRequest, PlanMoves, PlannedMove } from './plan.ts';
+import {
+  listMountSources,
+  type MoveNode,
+  type MovePlanning,
+  type MoveRequest,
+  type PlanMoves,
+  type PlannedMove,
+} from './plan.ts';
 import { createNotMovable } from './refusal.ts';
 import { copyLossWarning, estimateDowntimeSeconds, warnAboutDowntime, warnAboutPause } from './warnings.ts';
 
@@ -93,11 +100,13 @@ const planMove = async (
       name,
       stack: getStackName(read.service),
       replicas,
+      mountSources: listMountSources(read.service),
       volumes: listVolumeNames(spec, node).filter((own) =>
         source.volumes.some((volume) => volume.name === own),
       ),
     })),
     volumes: source.volumes,
+    missingVolumes: source.missingVolumes,
     downtimeSeconds: estimateDowntimeSeconds(source.volumes),
   };
 };

@@ -9,6 +9,7 @@ import type { Run } from '../../operations/action.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
+import { canUnpin } from '../../swarm/drain/pins.ts';
 import { hasNotEnded, isRunning } from '../../swarm/nodes/tasks.ts';
 import { writePinLabels } from '../../swarm/services/pins/labels.ts';
 import { getPinSpecChange, toPinAccessRequest, withPin } from '../../swarm/services/pins/write-spec.ts';
@@ -72,6 +73,12 @@ const hasStarted = ({ service, tasks }: ServiceRead, { nodeId }: MoveNode, move:
   );
 };
 
+/** The managers list a node as Ready for some seconds after its engine has died. */
+const isEngineDown = async (deps: MoveDeps, { hostId }: MoveNode): Promise<boolean> => {
+  const result = await inspectVolumes(deps, hostId, { volumes: [] }).catch(catchFailure);
+  return result instanceof Failure && ['ENGINE_UNREACHABLE', 'ENGINE_TIMEOUT'].includes(result.code);
+};
+
 /**
  * Writes the placement again whenever a deployment with docker drops it, until the tasks have started.
  * @throws Failure NOT_OBSERVED unless the services have that placement in the end.
@@ -88,7 +95,9 @@ const waitForStart = async (
     placed = await placeServices(deps, run, move, placement);
     const node = deps.clusters.find(move.clusterId)?.nodes.get(home.nodeId);
     const canStart = node?.availability === 'ACTIVE' && node.status.state === 'READY';
-    return !canStart || placed?.every((read) => hasStarted(read, home, move)) ? placed : null;
+    if (!canStart) return placed;
+    const isStarted = placed?.every((read) => hasStarted(read, home, move));
+    return isStarted && !(await isEngineDown(deps, home)) ? placed : null;
   };
   const reads = (await waitFor(run, poll, { timeoutMs: startTimeoutMs, intervalMs: 250 })) ?? placed;
   if (reads) return reads;
@@ -122,8 +131,7 @@ const putBack = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void
     const reads = await run.step('restart', null, () => waitForStart(deps, run, move, placement));
     await markDone(deps, move, 'SERVICES');
     // A constraint that has to stay is removed by swarm/drain/clean-up.ts as soon as the service runs.
-    for (const { service, tasks } of reads) {
-      if (tasks.filter(isRunning).length < (service.replicas ?? 0)) continue;
+    for (const { service } of reads.filter((read) => canUnpin(deps.clusters, clusterId, pin, read))) {
       const deadline = computeDeadline(run.clock, run.clock.now(), unpinTimeoutSeconds);
       const write = { clusterId, serviceId: service.id, change: pin, deadline };
       await removeTemporary(deps, run, write).catch(ignoreFailure);

@@ -18,6 +18,8 @@ const intermediateKinds: ReadonlySet<ProblemKind> = new Set([
   'TEMPORARY_CHANGE_LEFT',
   'TASKS_MISSING',
   'UPDATE_STUCK',
+  'PIN_MISMATCH',
+  'PIN_DROPPED',
 ]);
 
 const suggestWaiting = ({ operationId: id, services }: MoveRecord): NextStep =>

@@ -48,6 +48,11 @@ export const createUndoPlanner = ({ db, change, services, versions, pins, hosts 
   };
 
   const planObjectUndo = async (object: ChangedObject): Promise<UndoSteps> => {
+    // An earlier spec or label would start the service on its stale copy.
+    if (object.operations.some(({ action }) => action === 'moveService')) {
+      const advice = `a move cannot be undone: to move ${object.name} back, remove its stale copy and run skep service move`;
+      return { restores: [], left: object.kind === 'SERVICE' ? [advice] : [], since: [] };
+    }
     const operationIds = new Set(object.operations.map(({ id }) => id));
     switch (object.kind) {
       case 'NODE':

@@ -272,6 +272,7 @@ it('takes machines out, and rebuilds the cluster', async () => {
   }, 'Skep knows the data of db');
   at(system.machines.world?.engines() ?? [], 0).disk.volumes.set('data', { bytes: 500 });
   await run('removeStaleVolume', { volume: 'data', node: 'n1' });
+  await run('moveService', { service: 'db', to: 'n4' });
   await run('pinService', { service: 'db' });
   await run('unpinService', { service: 'db' });
   const replacement = await system.enrol(await system.replaceMachine(old));

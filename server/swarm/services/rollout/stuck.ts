@@ -11,7 +11,7 @@ const taskWaitingActions: ReadonlySet<string> = new Set([
   'rollbackStack',
 ]);
 /** Tasks may fail at first and then run. */
-const stallTimeoutMs = 10_000;
+export const stallTimeoutMs = 10_000;
 
 /** Returns since when everything that the operation waits for has stalled, or null if it may still progress. */
 export const getStalledSinceMs = ({ action, targets, steps }: Operation): number | null => {

@@ -18,7 +18,12 @@ import { repetitions } from '../../../support/repetitions.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { archiveCalls, getSimulatedEngine } from '../../../support/volumes.ts';
-import { failWithProblems, listProblems } from '../../../support/wait-for-problem.ts';
+import {
+  failWithProblems,
+  listProblems,
+  waitForProblem,
+  waitForProblemToEnd,
+} from '../../../support/wait-for-problem.ts';
 import { allActive, type MoveSwarm, startMoveSwarm } from './fixture.ts';
 
 const isReal = engines.kind === 'real';
@@ -233,5 +238,37 @@ describe(`a move with a fault, ${enginesLabel}`, () => {
     expect(fault).toBe('docker stack deploy');
     expect(operation.warnings).toContainEqual({ code: 'STRAY_TASK' });
     await until(async () => (await listOwnProblems()).length > 0, 'the stray rows are reported');
+  });
+
+  it.skipIf(isReal)('does not switch if a container has used the source since it was copied', async () => {
+    const { system, source, target } = swarm;
+    const db = await swarm.startDatabase('touched');
+    const { id, resume } = await runUntil('touched', 'move.copied');
+    getSimulatedEngine(source.host).runContainer('restore', { volume: db.volumes[0], target: '/data' });
+    resume();
+    const { failure } = await waitForOperation(system.graphql, id);
+    expect(failure).toMatchObject({
+      code: 'IN_USE',
+      message: expect.stringContaining('restore used the data'),
+    });
+    expect(await db.readRows(target.host)).toBeNull();
+    await db.waitForRow(source.host);
+  });
+
+  it.skipIf(isReal)('keeps an unfinished copy that a container has used', async () => {
+    const { system, source, target } = swarm;
+    const db = await swarm.startDatabase('used');
+    const { id, resume } = await runUntil('used', 'move.copied');
+    const engine = getSimulatedEngine(target.host);
+    engine.runContainer('inspector', { volume: db.volumes[0], target: '/data' });
+    resume();
+    expect((await waitForOperation(system.graphql, id)).failure.code).toBe('COPY_DAMAGED');
+    await db.waitForRow(source.host);
+    await waitForProblem(system, 'MOVE_UNFINISHED', ({ cause }) => cause.includes('Skep keeps it'));
+    expect(await db.readRows(target.host)).not.toBeNull();
+    expect(await swarm.readAvailabilities()).toEqual(['active', 'active', 'pause']);
+    for (const volume of db.volumes) engine.disk.volumes.delete(volume);
+    await waitForProblemToEnd(system, 'MOVE_UNFINISHED');
+    expect(await swarm.readAvailabilities()).toEqual(allActive);
   });
 });

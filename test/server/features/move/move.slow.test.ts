@@ -77,14 +77,17 @@ describe('moveService, on SIMULATED engines', () => {
       }
     }
     await waitForProblemToEnd(system, 'SERVICE_MOVING');
-    const aboutServices = (await readProblemHistory(system.dir)).filter(
-      ({ subject }) => subject.kind === 'SERVICE',
+    const aboutServices = (await readProblemHistory(system.dir)).filter(({ subject }) =>
+      ['db', 'backup'].includes(subject.name),
     );
     expect([...new Set(aboutServices.map(({ kind }) => kind))]).toEqual(['SERVICE_MOVING']);
     const { operation } = await system.graphql('query($id: ID!) { operation(id: $id) { summary } }', { id });
     expect(operation.summary).toMatch(/^moved db and backup from n2 to n3/);
 
     expect((await skep('service move db --to n3')).err).toContain('Nothing changed.');
+    expect((await swarm.perform('undoOperation', { id, cluster: undefined })).failure?.code).toBe(
+      'NOT_UNDOABLE',
+    );
     const back = await swarm.move('db', { to: source.host.hostname });
     expect(back.failure).toMatchObject({ code: 'NO_TARGET', message: expect.stringContaining('stale copy') });
   });

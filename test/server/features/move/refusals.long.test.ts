@@ -1,6 +1,7 @@
 // What a move refuses before anything stops, and the failures that put everything back.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import {
+  readOperation,
   runIntoDeadline,
   startOperation,
   waitForAgents,
@@ -165,40 +166,20 @@ describe('moves that do not happen, on SIMULATED engines', () => {
     await expectPutBack('slow');
   });
 
-  it('puts everything back if a container has used the source since the stop', async () => {
-    const { system, cluster, source, target } = swarm;
-    await startWithVolume('touched');
-    const engine = getSimulatedEngine(target.host);
-    // The last read of the copy comes after the source was read for the last time.
-    engine.fault({ match: archiveCalls.export, kind: 'hold', times: 1 });
-    const sourceEngine = getSimulatedEngine(source.host);
-    const countReads = () =>
-      sourceEngine.calls().filter((call) => JSON.stringify(call).includes('DELETE')).length;
-    const readsBefore = countReads();
-    const { id } = await startOperation(system.graphql, 'moveService', {
-      cluster,
-      service: 'touched',
-      to: 'n3',
-    });
-    await until(
-      () => engine.faultsLeft() === 0 && countReads() >= readsBefore + 2,
-      'the copy is being checked',
-    );
-    sourceEngine.runContainer('intruder', { volume: 'touched', target: '/data' });
-    engine.clearFaults();
-    const { failure } = await waitForOperation(system.graphql, id);
-    expect(failure).toMatchObject({
-      code: 'IN_USE',
-      message: expect.stringContaining('intruder used the data'),
-    });
-    await expectPutBack('touched');
-  });
-
   it('stays on the target if the service does not start there', async () => {
     const { system, target } = swarm;
     await startWithVolume('broken');
     system.machines.world?.rejectNextTasks('broken', Array(1_000).fill('no such device'));
-    const { failure } = await swarm.move('broken');
+    const input = { cluster: swarm.cluster, service: 'broken', to: 'n3' };
+    const { id } = await startOperation(system.graphql, 'moveService', input);
+    const repair = await swarm.perform('updateService', {
+      service: 'broken',
+      labels: [{ key: 'repaired', value: 'yes' }],
+      detach: true,
+    });
+    expect(repair.state).toBe('SUCCEEDED');
+    expect((await readOperation(system.graphql, id)).state).toBe('RUNNING');
+    const { failure } = await waitForOperation(system.graphql, id);
     expect(failure.code).toBe('NOT_CONVERGED');
     expect(failure.message).toMatch(/^the data of broken is on n3 now, but /);
     expect(readVolume(target.host, 'broken')).toEqual({ rows: '1' });
