@@ -38,14 +38,15 @@ const diagnoseLabels = ({ hosts }: Sources, pin: PinState): Diagnosis | null => 
   const labelledHosts = labelled.flatMap(({ id }) => hosts.findByMember(id) ?? []);
   const pinTo = (text: string, targets: readonly Host[]) =>
     suggestPin(`${text} ${listNames(getHostNames(targets))}`, name, getHostNames(targets), cluster.id);
-  const isOn = (nodes: readonly ObservedNode[]): boolean =>
-    occupiedIds.every((id) => nodes.some((node) => node.id === id));
+  // After a restore, the labels are on exactly the nodes where the tasks run, and the record is not.
+  const areLabelsNewer =
+    occupiedIds.some((id) => !current.some((node) => node.id === id)) &&
+    labelled.every(({ id }) => occupiedIds.includes(id));
   const byRecord = recorded.length > 0 ? [pinTo('Pin it again to', recorded)] : [];
   const byLabel = labelledHosts.length > 0 && followsPin(service) ? [pinTo('Pin it to', labelledHosts)] : [];
   const unpin = suggestUnpin('Remove the pin', name, cluster.id);
-  // The step that leaves the running tasks with their data comes first.
   const [next = unpin, alternative] = [
-    ...(isOn(current) ? [...byRecord, ...byLabel] : [...byLabel, ...byRecord]),
+    ...(areLabelsNewer ? [...byLabel, ...byRecord] : [...byRecord, ...byLabel]),
     unpin,
   ];
   const record =

@@ -182,7 +182,7 @@ describe(`pins (${enginesLabel})`, () => {
     await swarm.run('setNodeAvailability', { nodes: [home], availability: 'DRAIN' });
     await until(
       async () =>
-        (await swarm.skep('service ps shop_db')).out.includes(`it is pinned to ${home}, which is drained`),
+        (await swarm.skep('service ps shop_db')).err.includes(`it is pinned to ${home}, which is drained`),
       'the task is explained',
       60_000,
     );
