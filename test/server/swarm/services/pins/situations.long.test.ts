@@ -201,7 +201,11 @@ describe(`pins (${enginesLabel})`, () => {
   });
 
   it('follow a host that leaves and joins again', async () => {
-    await swarm.run('decommissionNodes', { nodes: [home] });
+    await swarm.run('decommissionNodes', {
+      nodes: [home],
+      override: ['WORKLOAD_INCOMPLETE'],
+      reason: 'it returns',
+    });
     const { nextStep, severity } = await swarm.problems.waitFor('PIN_HOST_GONE');
     expect([severity, nextStep.command]).toEqual(['ERROR', `skep swarm join --host ${home}`]);
     expect(await swarm.listRunning('shop_db')).toEqual([]);
