@@ -36,7 +36,13 @@ it('docs/service-kinds.md, docs/logs.md, docs/volumes.md and docs/images.md', as
   at(engines, 1).disk.volumes.set('db-data', { bytes: 412 * 2 ** 20 });
   at(engines, 2).disk.volumes.set('old-uploads', { bytes: 38 * 2 ** 20 });
   await waitForOutput('skep volume ls', /^db-data .* db$/m);
-  await checkConsoleExamples('docs/volumes.md', shell);
+  const copyByHand = async (): Promise<void> => {
+    await prepare(shell, 'skep service update --replicas 0 --constraint-rm node.hostname==web-2 db');
+    at(engines, 2).disk.volumes.set('db-data', { bytes: 412 * 2 ** 20 });
+  };
+  await checkConsoleExamples('docs/volumes.md', shell, {
+    before: { 'skep service accept-move': copyByHand },
+  });
 
   shell.save('password.txt', 'right');
   await checkConsoleExamples('docs/images.md', shell);
