@@ -19,6 +19,10 @@ const listRemedies = (refusals: MovePlanning['refusals']): NextStep[] => {
     .map(({ name }) => nextStep(`See how to move ${name}`, sh`skep service move ${name} --dry-run`));
 };
 
+/** The title of NOT_MOVABLE only says that a service cannot move. Its subjects say why. */
+const describeCause = ({ code, message, details: { subjects = [] } }: Failure): string =>
+  code === 'NOT_MOVABLE' && subjects.length > 0 ? subjects.map(formatSubject).join('; ') : message;
+
 export const createStayingDataFailure = (
   staying: readonly NeededData[],
   refusals: MovePlanning['refusals'],
@@ -32,9 +36,7 @@ export const createStayingDataFailure = (
     const serviceId = data[0]?.serviceId ?? null;
     const failure = refusals.find((refusal) => refusal.serviceId === serviceId)?.failure;
     const cause =
-      serviceId === null
-        ? 'the service was removed'
-        : (failure?.details.title ?? failure?.message ?? withoutRefusal);
+      serviceId === null ? 'the service was removed' : failure ? describeCause(failure) : withoutRefusal;
     const places = formatNames(
       data.map(({ description }) => description),
       3,
