@@ -44,7 +44,7 @@ describe.skipIf(engines.kind !== 'real')(
       const report = await until(
         async () => {
           const current = await swarm.checkRows();
-          return current.acknowledged > before && current;
+          return current.acknowledged > before ? current : null;
         },
         'the writer has written a new row',
         timeoutMs,

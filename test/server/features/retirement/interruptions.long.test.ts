@@ -55,7 +55,11 @@ const holdSecondCopy = async (): Promise<void> => {
 const expectOnlyFirstMoved = async (): Promise<void> => {
   await swarm.waitForTasks(first, next);
   await swarm.waitForTasks(second, old);
-  expect(await swarm.readConstraints(second)).toEqual(['node.role==worker']);
+  // The temporary constraint stays until the service runs on its node again.
+  await until(
+    async () => (await swarm.readConstraints(second)).join() === 'node.role==worker',
+    'the constraint is removed',
+  );
   expect(readVolume(next.host, `${second}_data`)).toBeNull();
   for (const member of [old, next]) expect(await swarm.readAvailability(member)).toBe('active');
   expect(await swarm.listDataProblems()).toEqual([]);
