@@ -80,7 +80,10 @@ describe.skipIf(engines.kind !== 'real')(
       expect(commands, err).toHaveLength(3);
       const [stop = '', copy = '', accept = ''] = commands;
       await pasteAll([stop]);
-      expect((await paste(accept)).err).toContain(`${target.hostname} has no bind mount ${folder}`);
+      await until(
+        async () => (await paste(accept)).err.includes(`${target.hostname} has no bind mount ${folder}`),
+        'the task has ended, and the missing copy is refused',
+      );
       await target.exec(['sh', '-ec', `mkdir '${folder}'; echo mine > '${folder}/a'`]);
       expect((await paste(copy)).out).not.toContain('Copied');
       expect(await target.exec(['sh', '-ec', `cat '${folder}/a'; rm -r '${folder}'`])).toBe('mine\n');
