@@ -91,20 +91,6 @@ describe.skipIf(browserSkipReason)('the data of a service in the console', () =>
     await unpin();
   });
 
-  it('moves a service back to its data with one button', async () => {
-    const nodes = [lab.home.hostname];
-    await perform('setNodeAvailability', { nodes, availability: 'PAUSE' });
-    await perform('updateService', { service: 'shop_db', forceUpdate: true });
-    await perform('setNodeAvailability', { nodes, availability: 'ACTIVE' });
-    await lab.goto('/');
-    const problem = lab.page.locator('[data-problem=DATA_LEFT_BEHIND]');
-    await problem.getByRole('button', { name: 'Move it back' }).click();
-    await getConsent(dialog).check();
-    await confirm('Move it back');
-    await waitForDatabaseOn(lab.home);
-    await problem.waitFor({ state: 'detached' });
-  });
-
   it('shows the plan and the progress of a move', async () => {
     const { page, home, other } = lab;
     await (await lab.openService('shop_db')).getByRole('button', { name: 'Move shop_db' }).click();
@@ -161,4 +147,24 @@ describe.skipIf(browserSkipReason)('the data of a service in the console', () =>
       .filter({ hasText: new RegExp(`${other.hostname}.*Stale copy, now on ${home.hostname}`) })
       .waitFor();
   });
+});
+
+// It has its own swarm, because the task that strays leaves a container on the other worker.
+it.skipIf(browserSkipReason)('moves a service back to its data with one button', async () => {
+  const { cluster, page, home, faults, perform, listHostnames, stop } = await startDataConsole();
+  onTestFinished(stop);
+  const nodes = [home.hostname];
+  await perform('setNodeAvailability', { cluster, nodes, availability: 'PAUSE' });
+  await perform('updateService', { cluster, service: 'shop_db', forceUpdate: true });
+  await perform('setNodeAvailability', { cluster, nodes, availability: 'ACTIVE' });
+  const problem = page.locator('[data-problem=DATA_LEFT_BEHIND]');
+  await problem.getByRole('button', { name: 'Move it back' }).click();
+  const dialog = page.getByRole('dialog');
+  await getConsent(dialog).check();
+  expect(await findViolations(page)).toEqual([]);
+  await confirmAction(dialog, 'Move it back', 'it has the rows');
+  expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+  await problem.waitFor({ state: 'detached' });
+  expect(await listHostnames('shop_db')).toEqual(nodes);
+  expect(faults).toEqual([]);
 });
