@@ -125,6 +125,7 @@ describe.skipIf(browserSkipReason)('the data of a service in the console', () =>
     await row.waitFor();
     await chooseAction(page, `Actions for shop_db_data on ${home.hostname}`, 'Remove');
     await dialog.getByLabel('Type shop_db_data to confirm').fill('shop_db_data');
+    await dialog.getByLabel('Delete this copy').check();
     await confirm('Remove');
     await row.waitFor({ state: 'detached' });
     expect([readVolume(home, 'shop_db_data'), readVolume(other, 'shop_db_data')]).toEqual([

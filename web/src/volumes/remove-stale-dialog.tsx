@@ -2,6 +2,7 @@
 import { RemoveStaleVolumeDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import type { ConsentTexts } from '../actions/consents.ts';
 import { useRequest } from '../live/live.tsx';
 import { wholeCluster } from '../session/grants.ts';
 
@@ -9,6 +10,14 @@ type Props = {
   copy: { clusterId: string; name: string; nodeId: string; hostname: string; currentHostname: string | null };
   onStart: (operation: { id: string }) => void;
   onClose: () => void;
+};
+
+const consentTexts: ConsentTexts = {
+  LOCAL_DATA: {
+    label: 'Delete this copy',
+    text: 'Check first that the service works with the current one.',
+    missing: 'Confirm that the copy is deleted.',
+  },
 };
 
 export const RemoveStaleDialog = ({ copy, onStart, onClose }: Props) => {
@@ -26,5 +35,5 @@ export const RemoveStaleDialog = ({ copy, onStart, onClose }: Props) => {
       confirm: name,
     },
   );
-  return <ActionDialog action={action} onStart={onStart} onClose={onClose} />;
+  return <ActionDialog action={action} consentTexts={consentTexts} onStart={onStart} onClose={onClose} />;
 };
