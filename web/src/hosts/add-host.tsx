@@ -13,7 +13,7 @@ import { CopyField } from '../ui/copy-field.tsx';
 import { formatBytes, formatList, plural } from '../ui/format.ts';
 import { Page } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
-import { Timestamp } from '../ui/time.tsx';
+import { TimeSpan } from '../ui/time.tsx';
 import { AutoJoinCause } from './auto-join.tsx';
 import { JoinButton } from './buttons.tsx';
 import { HostChecks } from './host-checks.tsx';
@@ -123,8 +123,8 @@ export default () => {
             <>
               <CopyField text={command.text} label="line to run" />
               <p className="quiet">
-                Works {command.hosts === 1 ? 'once' : `on ${command.hosts} machines`}, until{' '}
-                <Timestamp at={command.expiresAt} />. It installs the agent, which connects to Skep and opens
+                Works {command.hosts === 1 ? 'once' : `on ${command.hosts} machines`}, and expires in{' '}
+                <TimeSpan at={command.expiresAt} />. It installs the agent, which connects to Skep and opens
                 no port.
               </p>
               <FindingList findings={command.warnings} clusterId={command.clusterId ?? undefined} />

@@ -62,7 +62,10 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
   const minutes = Math.min(chosenMinutes, maxMinutes);
   const [count, setCount] = useState('1');
   const [name, setName] = useState('');
-  const [preset, setPreset] = useState<AllowPreset>('full');
+  const [chosenPreset, setPreset] = useState<AllowPreset>('full');
+  // A read-only host would refuse its join.
+  const presets = allowPresetNames.filter((option) => !join || option !== 'read-only');
+  const preset = presets.includes(chosenPreset) ? chosenPreset : 'restricted';
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const [isBusy, setBusy] = useState(false);
   const create = async (): Promise<void> => {
@@ -139,7 +142,7 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
       <fieldset>
         <legend>Access</legend>
         <div className="choices">
-          {allowPresetNames.map((option) => (
+          {presets.map((option) => (
             <label key={option}>
               <input
                 type="radio"

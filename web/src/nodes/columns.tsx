@@ -47,7 +47,7 @@ export const columns: readonly Column<MachineRow>[] = [
           {name}
         </Link>{' '}
         {host && host.name !== name && <span className="quiet w">{host.name}</span>}{' '}
-        {host?.isEphemeral && <span className="tag">ephemeral</span>}
+        {host?.isEphemeral && <span className="tag m">ephemeral</span>}
       </>
     ),
     sortValue: ({ name }) => name,
