@@ -85,7 +85,7 @@ it('is not made a manager by a pattern of a fleet document', async () => {
     { host: 'm1', role: 'manager' },
     { match: { name: 'boss*' }, role: 'manager' },
   ];
-  const document = JSON.stringify({ cluster: 'test', nodes });
+  const document = JSON.stringify({ skepFleet: 1, cluster: 'test', nodes });
   expect(await fixture.perform('applyFleet', { document })).toMatchObject({ state: 'SUCCEEDED' });
   await fixture.expectJoinedOnce(host);
 });
@@ -107,11 +107,12 @@ it('starts no database on a re-created machine with its hostname', async () => {
 
   const agent = await fixture.boot(await system.replaceMachine(old), await fixture.createLine());
   await fixture.waitForStatus(agent, /^failed .*stays drained: another node has the hostname/);
-  const step = await until(async () => {
+  const command = await until(async () => {
     const next = (await problems.find('JOIN_HELD'))?.nextStep;
-    return next?.command?.startsWith('skep host replace') && next;
+    expect(next?.command).toMatch(/^skep host replace/);
+    return next?.command;
   }, 'the problem offers the replacement');
-  expect(await problems.runStep({ ...step, command: `${step.command} --yes` })).toMatchObject({ code: 0 });
+  expect(await problems.runStep({ text: '', command: `${command} --yes` })).toMatchObject({ code: 0 });
   await problems.waitFor('REPLACEMENT_WITHOUT_DATA');
   await until(async () => !(await problems.find('JOIN_HELD')), 'the replacement has taken over');
   expect(await listNodes(old.host)).toMatchObject([{ Spec: { Availability: 'drain' } }]);
