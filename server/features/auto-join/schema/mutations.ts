@@ -29,7 +29,7 @@ const EnrolmentJoinInput = builder.inputType('EnrolmentJoinInput', {
 
 payloadMutation(createEnrolmentMutation, {
   description:
-    'Creates a secret for adding hosts. By default, one host can use it for 15 minutes. Warning: LOCAL_DATA (with `join`, names the services with data that are not pinned).',
+    'Creates a secret for adding hosts. By default, one host can use it for 15 minutes. With `join`, a warning names the services with data that are not pinned.',
   fields: (t) => ({
     name: t.string({
       description: 'Name that the host will get. Further hosts get a number after it. Default: the hostname.',
