@@ -21,7 +21,7 @@ const runWave = async (system: System, secret: string, size: number, isLeaving: 
   const { machines, dir, server, graphql } = system;
   const waitFor = (query: string, count: number): Promise<unknown> =>
     until(
-      async () => (await graphql(`{ list: ${query} { totalCount } }`)).list.totalCount === count,
+      async () => (await graphql(`{ list: ${query} { edges { cursor } } }`)).list.edges.length === count,
       `${query} has ${count} entries`,
       waveTimeoutMs,
       pollMs,
@@ -36,7 +36,7 @@ const runWave = async (system: System, secret: string, size: number, isLeaving: 
     }),
   );
   try {
-    await waitFor('nodes(filter: { state: [READY] })', size + 1);
+    await waitFor('nodes(first: 100, filter: { state: [READY] })', size + 1);
     await waitFor('operations(filter: { open: true })', 0);
     // Skep keeps a host that vanishes before its volumes were read.
     if (isLeaving) await Promise.all(members.map(({ agent }) => sendLeaveRequest(agent.stateDir, 60)));
