@@ -237,11 +237,13 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
         purpose === 'DRAIN'
           ? '; to stop it only until its node is back, use: skep maintenance roll --graceful'
           : '';
+      // A move takes a pin along, but finds no target for a service that its own constraints tie to the node.
+      const moveSteps = impact.pinnedTo ? suggestMovingVolumes(impact) : [];
       moves.guards.push({
         guard: 'WORKLOAD_INCOMPLETE',
         message: `${name} can run on no other node${advice}`,
         ...describeStop(impact),
-        nextSteps: purpose === 'DRAIN' ? [suggestMaintenance(targets), ...suggestMovingVolumes(impact)] : [],
+        nextSteps: purpose === 'DRAIN' ? [suggestMaintenance(targets), ...moveSteps] : [],
       });
       return;
     }

@@ -120,7 +120,7 @@ describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${e
 
   it.each([
     ['owner', null, /^skep maintenance roll/, []],
-    ['operator', { role: 'OPERATOR' }, /^skep maintenance roll/, ['an admin']],
+    ['operator', { role: 'OPERATOR' }, /^skep maintenance roll/, ['an admin', 'an owner']],
     [
       'team',
       { role: 'OPERATOR', stacks: ['shop'] },

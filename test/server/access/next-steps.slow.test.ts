@@ -92,7 +92,7 @@ const listRequests = (): Request[] => [
 
 it.each([
   ['owner', /^skep maintenance roll/, []],
-  ['operator', /^skep maintenance roll/, ['an admin']],
+  ['operator', /^skep maintenance roll/, ['an admin', 'an owner']],
   ['team', /^skep service pin shop_db/, ['an operator of the cluster']],
 ] as const)(
   'gives the %s only steps that it can run, or says whom to ask',
@@ -120,6 +120,7 @@ it('offers a maintenance before disposable data, alike in the guard and the warn
         command: `skep maintenance roll ${dbNode} --graceful`,
         mutation: { name: 'rollMaintenance', input: { cluster, graceful: true } },
       },
+      { command: 'skep service move shop_db', ask: 'an owner' },
       { command: 'skep service update --label-add skep.disposable-volumes=true shop_db' },
     ],
   });
