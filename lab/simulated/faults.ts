@@ -32,8 +32,8 @@ export type FaultRule = {
 export type Faults = {
   add(rule: FaultRule): void;
   clear(): void;
-  /** Resolves at the next `clear`. */
-  whenCleared(): Promise<void>;
+  /** Resolves once this rule is cleared, which can happen before its request reaches the point where it is held. */
+  whenCleared(rule: FaultRule): Promise<void>;
   /** Returns how many more requests the rules with `times` will affect. */
   remaining(): number;
   /** Returns the rule that applies to this request, and counts the request against it. */
@@ -56,7 +56,10 @@ export const createFaults = (): Faults => {
       rules = [];
       for (const resume of waiters.splice(0)) resume();
     },
-    whenCleared: () => new Promise((resolve) => waiters.push(resolve)),
+    whenCleared: (held) =>
+      rules.some(({ rule }) => rule === held)
+        ? new Promise((resolve) => waiters.push(resolve))
+        : Promise.resolve(),
     remaining: () =>
       rules.reduce((sum, { rule, remaining }) => sum + (rule.times === undefined ? 0 : remaining), 0),
     take: (method, path) => {

@@ -91,7 +91,7 @@ const applyFault = async (
       await delay(fault.delayMs ?? 1_000);
       return 'go on';
     case 'hold':
-      await faults.whenCleared();
+      await faults.whenCleared(fault);
       return 'go on';
     case 'cut':
     case 'flip-bit':
