@@ -72,9 +72,11 @@ describe('ephemeral hosts', () => {
     expect(JSON.stringify(await readProblemHistory(system.dir))).not.toContain(plain.host.hostname);
     const { outages } = await system.graphql('{ outages { edges { node { nodeId } } } }');
     expect(outages.edges).toEqual([{ node: { nodeId: withData.nodeId } }]);
-    expect((await readHistoryLines(system.graphql, { kinds: ['REMOVED'] })).join()).toMatch(
-      new RegExp(`^line:${lineId} removed .*it has been gone for 1 minute$`),
+    const removals = await until(
+      async () => (await readHistoryLines(system.graphql, { kinds: ['REMOVED'] })).join() || null,
+      'the history has the removal',
     );
+    expect(removals).toMatch(new RegExp(`^line:${lineId} removed .*it has been gone for 1 minute$`));
   });
 
   it('lets it return as the same host', async () => {

@@ -22,7 +22,9 @@ describe('moveService, on SIMULATED engines', () => {
     engine.fault({ match: archiveCalls.import, kind: 'hold', when: 'during', times: 1 });
     onTestFinished(engine.clearFaults);
     const { id } = await startOperation(system.graphql, 'moveService', { cluster, service, to: 'n3' });
-    await until(() => engine.faultsLeft() === 0, 'the copy has begun');
+    const hasFirstFile = (suffix: string): boolean =>
+      readVolume(target.host, `${service}_${suffix}`)?.a === 'first';
+    await until(() => ['data', 'wal'].some(hasFirstFile), 'the first file has arrived');
     return { id: id as string, resume: engine.clearFaults };
   };
 

@@ -117,7 +117,10 @@ it('moves each service with its data, then removes the node', async () => {
     const { service } = await swarm.system.graphql('{ service(id: "app") { data { hostname movedTo } } }');
     return service.data.every(({ movedTo }: any) => movedTo === null);
   }, 'the data of app is given up');
-  expect(await swarm.listDataProblems()).toEqual([]);
+  await until(async () => {
+    expect(await swarm.listDataProblems()).toEqual([]);
+    return true;
+  }, 'no problem with data is listed');
 });
 
 it('leaves stale copies that can be removed from the retired host', async () => {
