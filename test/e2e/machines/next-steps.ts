@@ -1,4 +1,5 @@
 // Runs the next steps of warnings, refusals and problems as they are printed, with the real `skep`.
+import { exitCodes } from '../../../cli/exit-codes.ts';
 import { splitArgs } from '../../support/skep.ts';
 import { dockerAuthor, recordChanges } from './changes.ts';
 import {
@@ -49,6 +50,9 @@ const harmlessPattern = /^skep host add\b/;
  * stopped or disposable service has no data left to check.
  */
 const dryRunOnlyPattern = /^skep (?:maintenance roll|swarm update|service scale|service update --label-add)/;
+
+/** The model does not know which hosts allow a move or can take the data, so Skep may refuse its dry run. */
+const movePattern = /^skep (?:service move |decommission .*--move-data)/;
 
 /** The commands that make changes which the engines no longer show afterwards, or whose sentences name an occasion. */
 const mutations: Readonly<Record<string, string>> = {
@@ -115,6 +119,7 @@ const runSkep = async ({ skep }: MachineLab, advice: Advice, command: string): P
   const { code, out, err } = await skep(command.replace(/^skep /, ''), {
     env: advice.key ? { SKEP_KEY: advice.key } : {},
   });
+  if (code === exitCodes.refused.code && movePattern.test(command)) return;
   // `skep problems` exits with 7 if there are any.
   if (code !== 0 && !(code === 7 && readOnlyPattern.test(command)))
     throw new Error(
@@ -165,7 +170,7 @@ export const canFollow = (model: Model, advice: Advice): boolean => {
   const [command] = listCommands(model, advice);
   if (!command || hasNoEffect(command) || dryRunOnlyPattern.test(command)) return false;
   // The model does not know the labels and constraints of pins.
-  if (advice.command.includes('skep service pin ')) return false;
+  if (advice.command.includes('skep service pin ') || movePattern.test(command)) return false;
   if (isUnsafe(model, advice, command)) return false;
   // Nobody can tell where the data of such a service is until the copy has left.
   if (splitArgs(advice.command).some((word) => findCopiedNodeOfService(model.state, word))) return false;
