@@ -21,14 +21,18 @@ const detectFailedJoin = ({ hosts, clusters }: HoldDeps, host: Host, autoJoin: A
   if (state === 'FAILED' && (host.retiredAt || (node && node.availability !== 'DRAIN'))) return [];
   if (!cause || host.status !== 'CONNECTED') return [];
   const reference = toHostReference(host, hosts.list());
-  const revoke = nextStep('If you do not know this host, revoke it', sh`skep host revoke ${reference}`);
+  const revoke = nextStep(
+    'If you do not know this host, revoke it',
+    sh`skep host revoke ${reference}`,
+    stepView('NODE', host.id),
+  );
   const finish = node
     ? nextStep(
         'Check its labels, then activate it',
         sh`skep node inspect ${node.id}`,
         stepView('NODE', node.id),
       )
-    : nextStep('Join it yourself', sh`skep swarm join --host ${reference}`);
+    : nextStep('Join it yourself', sh`skep swarm join --host ${reference}`, stepView('NODE', host.id));
   const retry = cause.operationId
     ? nextStep(
         'Remove the cause, and Skep joins it within 5 minutes. See the last attempt',

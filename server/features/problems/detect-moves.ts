@@ -86,7 +86,11 @@ const describeUnfinished = (move: MoveRecord, name: string): Description => {
     severity: pending.includes('SERVICES') ? 'ERROR' : 'WARNING',
     what: `the move of ${name} has not finished`,
     cause: `its data is on ${(phase === 'SWITCHED' ? target : source).hostname}, but Skep could not ${pending.includes('SERVICES') ? 'start it there' : 'activate the nodes again'}${obstacle ? `: ${obstacle}` : ''}`,
-    next: nextStep('Bring back a manager and its agent. Skep then finishes the move', 'skep host ls'),
+    next: nextStep(
+      'Bring back a manager and its agent. Skep then finishes the move',
+      'skep host ls',
+      stepView('NODES'),
+    ),
   };
 };
 

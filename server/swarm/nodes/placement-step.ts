@@ -84,7 +84,11 @@ export const suggestPlacementStep = (
       service,
     });
   if (placement.pinned?.length === 0)
-    return nextStep('Its pin has no node. The problem of the pin says what to do', 'skep problems');
+    return nextStep(
+      'Its pin has no node. The problem of the pin says what to do',
+      'skep problems',
+      stepView('SERVICE'),
+    );
   // An update of the constraint ends only when the task runs, so whatever else excludes the node comes first.
   const obstacles = renamed ? findOtherObstacles(placement, renamed) : [];
   if (renamed && obstacles.length === 0) return suggestNewHostname(renamed, { cluster, service });
