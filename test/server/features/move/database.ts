@@ -90,7 +90,8 @@ const createRealDatabase = async (
   home: LabHost,
 ): Promise<Database> => {
   const volumes = toVolumes(name);
-  const folder = `/srv/acknowledged/${name}`;
+  // Lab hosts share their root file system, but each has its own /var/log.
+  const folder = `/var/log/acknowledged/${name}`;
   for (const host of hosts) await runOnHost(host, `mkdir -p ${folder} && touch ${folder}/log`);
   for (const Name of volumes) {
     await callDocker(home, 'POST', '/volumes/create', { Name });
