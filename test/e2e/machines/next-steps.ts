@@ -115,11 +115,23 @@ const listCommands = (model: Model, { command }: Advice): string[] => {
   return /\bNODE\b/.test(filled) ? [] : filled.split(' && ');
 };
 
-const runSkep = async ({ skep }: MachineLab, advice: Advice, command: string): Promise<void> => {
+/** A pin without a host is refused once its service has left its data, because the user then has to choose a node. */
+const isLatePin = ({ state, homes, lastMachines }: Model, command: string): boolean => {
+  const [, service] = /^skep service pin (\S+) --dry-run$/.exec(command) ?? [];
+  if (service === undefined) return false;
+  const home = homes.get(service);
+  return (
+    lastMachines.get(service) !== home ||
+    !findNode(state, home?.nodes[0]?.id ?? '') ||
+    Boolean(findCopiedNodeOfService(state, service))
+  );
+};
+
+const runSkep = async ({ skep, model }: MachineLab, advice: Advice, command: string): Promise<void> => {
   const { code, out, err } = await skep(command.replace(/^skep /, ''), {
     env: advice.key ? { SKEP_KEY: advice.key } : {},
   });
-  if (code === exitCodes.refused.code && movePattern.test(command)) return;
+  if (code === exitCodes.refused.code && (movePattern.test(command) || isLatePin(model, command))) return;
   // `skep problems` exits with 7 if there are any.
   if (code !== 0 && !(code === 7 && readOnlyPattern.test(command)))
     throw new Error(
