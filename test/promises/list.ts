@@ -357,7 +357,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         name: 'a captured attach is useless on another connection',
         broken: {
           file: 'server/hosts/agents/agent-session.ts',
-          find: '(await verifyAgentSignature(host.publicKey, formatAgentProof(opening, claim), claim.signature));',
+          find: 'verifyAgentSignature(publicKey, formatAgentProof(opening, claim), claim.signature);',
           replace: 'true;',
         },
       },
