@@ -202,15 +202,7 @@ describe('Apollo Client, on SIMULATED engines', () => {
 
 describe('the schema', () => {
   it('has an id only on types that it identifies, or deprecates it', () => {
-    const identified = [
-      ...entityTypes,
-      'Commit',
-      'Engine',
-      'FailedTask',
-      'FormerHost',
-      'RemovedHost',
-      'WebhookDelivery',
-    ];
+    const identified = [...entityTypes, 'Commit', 'Engine', 'FailedTask', 'FormerHost', 'WebhookDelivery'];
     const misnamed = typesWithId.filter(
       (type) => !identified.includes(type.name) && !type.getFields().id?.deprecationReason,
     );

@@ -3,9 +3,9 @@ import { builder, withPermission } from '../../graphql/builder.ts';
 import type { RemovedHost } from '../removed-hosts.ts';
 
 const RemovedHostRef = builder.objectRef<RemovedHost>('RemovedHost').implement({
-  description: 'An ephemeral host that Skep has removed, and that may return. `revokeHost` takes its id.',
+  description: 'An ephemeral host that Skep has removed, and that may return. `revokeHost` takes its `hostId`.',
   fields: (t) => ({
-    id: t.exposeID('id', { description: 'It keeps this id when it returns.' }),
+    hostId: t.exposeID('id', { description: 'The host keeps this id when it returns.' }),
     name: t.exposeString('name', { description: 'Another host may have this name by now.' }),
     enrolmentId: t.exposeID('enrolmentId', { description: 'Its install line.' }),
     hasLeft: t.boolean({

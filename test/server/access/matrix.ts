@@ -30,7 +30,7 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     hosts: { permission: 'host:read', selection: 'hosts { totalCount }' },
     host: { permission: 'host:read', selection: 'host(id: "nosuch") { id }' },
     rejectedAgents: { permission: 'host:read', selection: 'rejectedAgents { hostname }' },
-    removedHosts: { permission: 'host:read', selection: 'removedHosts { id }' },
+    removedHosts: { permission: 'host:read', selection: 'removedHosts { hostId }' },
     secrets: { permission: 'cluster:read', selection: `secrets(cluster: "${unknownId}") { totalCount }` },
     configs: { permission: 'cluster:read', selection: `configs(cluster: "${unknownId}") { totalCount }` },
     configContent: {
