@@ -3,7 +3,8 @@ import { builder, withPermission } from '../../graphql/builder.ts';
 import type { RemovedHost } from '../removed-hosts.ts';
 
 const RemovedHostRef = builder.objectRef<RemovedHost>('RemovedHost').implement({
-  description: 'An ephemeral host that Skep has removed, and that may return. `revokeHost` takes its `hostId`.',
+  description:
+    'An ephemeral host that Skep has removed, and that may return. `revokeHost` takes its `hostId`.',
   fields: (t) => ({
     hostId: t.exposeID('id', { description: 'The host keeps this id when it returns.' }),
     name: t.exposeString('name', { description: 'Another host may have this name by now.' }),

@@ -168,7 +168,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     const scoped = await perform('createApiKey', {
       name: 'scoped',
       role: 'ADMIN',
-      permissions: ['secret:reveal', 'config:reveal', 'cluster:force', 'repository:write'],
+      permissions: ['secret:reveal', 'config:reveal', 'cluster:force', 'repository:write', 'volume:move'],
       clusters: [mine],
     });
     scopedKey = scoped.payload.key;
