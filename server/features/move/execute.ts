@@ -7,6 +7,7 @@ import { computeDeadline } from '../../operations/wait.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
 import { serviceSubject, withMessage } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
@@ -40,6 +41,7 @@ const recordMove = async (deps: MoveDeps, run: Run, planned: PlannedMove): Promi
     isStopped: false,
     isCopyStarted: false,
     isCopyUsed: false,
+    lostVolumes: [],
     isRestored: false,
     revertReason: null,
     obstacle: null,
@@ -140,8 +142,15 @@ const addWarnings = (run: Run, { strays, services }: MoveRecord, obstacle: Failu
 };
 
 /** Every failure says on which node the data is. */
-const describeFailure = (cause: Failure, { phase, services, source, target }: MoveRecord): Failure => {
+const describeFailure = (cause: Failure, move: MoveRecord): Failure => {
+  const { phase, services, source, target, lostVolumes } = move;
   const name = services[0]?.name ?? '';
+  if (lostVolumes.length > 0)
+    return new Failure(
+      'CHANGED_BY_OTHERS',
+      `${name} stays stopped, because ${formatNames(lostVolumes)} was removed from ${source.hostname} during the move`,
+      'see: skep problems',
+    );
   const state =
     phase === 'SWITCHED'
       ? `the data of ${name} is on ${target.hostname} now, but`

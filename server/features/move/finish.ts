@@ -11,7 +11,7 @@ import type { Platform } from '../../platform/platform.ts';
 import type { MoveDeps } from './deps.ts';
 import { listMoveLocks, listMoveTargets } from './move.ts';
 import { settleMove } from './settle.ts';
-import { hasPartialCopy, type MoveRecord } from './store.ts';
+import { hasPartialCopy, type MoveRecord, mustKeepCopy } from './store.ts';
 import { listStrayData } from './stray-data.ts';
 import { inspectVolumes } from './transfer/volume-commands.ts';
 
@@ -67,11 +67,17 @@ const isResolvedByHand = ({ clusters, state }: FinisherDeps, move: MoveRecord): 
   return state.readAt(clusterId).services !== null && !isPaused && !isStopped;
 };
 
+/** Whether a service that lost a volume during the move has been neither started nor removed since. */
+const awaitsLostData = ({ state }: FinisherDeps, { clusterId, services, lostVolumes }: MoveRecord): boolean =>
+  lostVolumes.length > 0 &&
+  (state.readAt(clusterId).services === null ||
+    services.some(({ id, replicas }) => replicas > 0 && state.service(clusterId, id)?.replicas === 0));
+
 const isOver = (deps: FinisherDeps, move: MoveRecord): boolean => {
   const { clusterId, target, pending, isRestored } = move;
   const cluster = deps.clusters.find(clusterId);
   if (!cluster || cluster.dissolvedAt) return true;
-  if (listStrayData(deps.dataTracker, move).length > 0) return false;
+  if (listStrayData(deps.dataTracker, move).length > 0 || awaitsLostData(deps, move)) return false;
   if (pending.length === 0) return true;
   if (isRestored) return isResolvedByHand(deps, move);
   const isTargetGone = !deps.hosts.find(target.hostId) && !cluster.nodes.has(target.nodeId);
@@ -80,12 +86,14 @@ const isOver = (deps: FinisherDeps, move: MoveRecord): boolean => {
 
 /** It only reads, so that an agent or a manager that stays away causes no operations. */
 const canProceed = async (deps: FinisherDeps, move: MoveRecord): Promise<boolean> => {
-  const { clusterId, operationId, target, volumes, pending, isRestored, isCopyUsed } = move;
+  const { clusterId, operationId, target, volumes, pending, isRestored } = move;
   if (isRestored || pending.length === 0 || !(await deps.services.reachable(clusterId))) return false;
   if (pending.includes('SERVICES') || !hasPartialCopy(move)) return true;
   const names = volumes.map(({ name }) => name);
   const found = await inspectVolumes(deps, target.hostId, { volumes: names }).catch(ignoreFailure);
-  return found !== null && !(isCopyUsed && found.volumes.some(({ copiedBy }) => copiedBy === operationId));
+  return (
+    found !== null && !(mustKeepCopy(move) && found.volumes.some(({ copiedBy }) => copiedBy === operationId))
+  );
 };
 
 /** @returns a function that stops it. */

@@ -21,7 +21,7 @@ import { removeTemporary } from '../../swarm/services/write-temporary.ts';
 import type { MoveDeps } from './deps.ts';
 import { readMovedService, setPaused, toSourcePin, writeMoveParts } from './hold.ts';
 import type { MoveNode } from './plan.ts';
-import { hasPartialCopy, type MovePart, type MoveRecord } from './store.ts';
+import { hasPartialCopy, type MovePart, type MoveRecord, mustKeepCopy } from './store.ts';
 import { inspectVolumes, removeVolumeCopy } from './transfer/volume-commands.ts';
 
 /** After this time the constraint alone keeps a task with its data, and problems say why it does not run. */
@@ -104,7 +104,21 @@ const waitForStart = async (
   throw new Failure('NOT_OBSERVED', `the constraint for ${home.hostname} did not stay in the services`);
 };
 
-/** A copy that a container has used may hold writes that exist nowhere else. */
+/** No container refers to the volumes of a stopped service, so a prune on the source can remove them. */
+const recordLostVolumes = async (deps: MoveDeps, move: MoveRecord): Promise<void> => {
+  const { operationId, source, volumes, revertReason } = move;
+  const names = volumes.map(({ name }) => name);
+  const found = await inspectVolumes(deps, source.hostId, { volumes: names }).catch(ignoreFailure);
+  const lostVolumes = found
+    ? names.filter((name) => !found.volumes.some((other) => other.name === name))
+    : [];
+  if (lostVolumes.length > 0)
+    await deps.moves.update(operationId, {
+      lostVolumes,
+      revertReason: revertReason ?? 'a volume was removed',
+    });
+};
+
 const removeCopies = async (deps: MoveDeps, { operationId, target, volumes }: MoveRecord): Promise<void> => {
   const found = await inspectVolumes(deps, target.hostId, { volumes: volumes.map(({ name }) => name) });
   const copies = found.volumes.filter(({ copiedBy }) => copiedBy === operationId);
@@ -112,6 +126,8 @@ const removeCopies = async (deps: MoveDeps, { operationId, target, volumes }: Mo
     await deps.moves.update(operationId, { isCopyUsed: true });
   if (copies.length > 0 && deps.moves.get(operationId).isCopyUsed)
     throw new Failure('IN_USE', `a container has used the unfinished copy on ${target.hostname}`);
+  if (copies.length > 0 && mustKeepCopy(deps.moves.get(operationId)))
+    throw new Failure('IN_USE', `the copy on ${target.hostname} may be all that is left of the data`);
   // This also ends an import that is still running, and so is needed for the volumes that were not found.
   for (const { name: volume } of volumes)
     await removeVolumeCopy(deps, { hostId: target.hostId, volume, operationId });
@@ -121,9 +137,15 @@ const putBack = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void
   const { clusterId, source, target } = move;
   const pin = toSourcePin(move);
   if (isPending(deps, move, 'SERVICES')) {
+    await recordLostVolumes(deps, move);
+    // Docker would give a task an empty volume in place of a lost one.
+    const staysStopped = deps.moves.get(move.operationId).lostVolumes.length > 0;
     const placement: Placement = {
       home: source,
-      toDesired: (spec) => addTemporaryChange(stripTemporaryChanges(spec), pin),
+      toDesired: (spec) => {
+        const restored = addTemporaryChange(stripTemporaryChanges(spec), pin);
+        return staysStopped ? { ...restored, Mode: { Replicated: { Replicas: 0 } } } : restored;
+      },
     };
     await placeServices(deps, run, move, placement);
     await failpoint('move.reverting');

@@ -20,8 +20,10 @@ export type MoveRecord = PlannedMove & {
   isStopped: boolean;
   /** Whether the target may have a copy. */
   isCopyStarted: boolean;
-  /** A container has used the unfinished copy, so only a person may remove it. */
+  /** Whether a container has used the unfinished copy. */
   isCopyUsed: boolean;
+  /** The volumes that another client removed from the source before the switch, for example with a prune. */
+  lostVolumes: readonly string[];
   /** The record comes from a backup. The move may have gone on since, so Skep no longer acts on it. */
   isRestored: boolean;
   /** Why the move is reverted. Null after a cancellation. */
@@ -86,3 +88,7 @@ export const openMoveStore = async (db: Database, wasRestored: boolean) => {
 /** Whether the target may hold an incomplete copy under the real name of a volume. */
 export const hasPartialCopy = ({ phase, isCopyStarted, pending }: MoveRecord): boolean =>
   phase !== 'SWITCHED' && isCopyStarted && pending.includes('TARGET');
+
+/** Whether the unfinished copy may hold data that exists nowhere else, so that only a person may remove it. */
+export const mustKeepCopy = ({ isCopyUsed, lostVolumes }: MoveRecord): boolean =>
+  isCopyUsed || lostVolumes.length > 0;

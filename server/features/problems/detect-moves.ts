@@ -78,9 +78,32 @@ const describePartialCopy = (move: MoveRecord, name: string): Description => {
   };
 };
 
+const describeLostVolumes = (move: MoveRecord, name: string): Description => {
+  const { source, target, services, volumes, lostVolumes } = move;
+  const lost = formatNames(lostVolumes);
+  const commands = services.flatMap((service) => [
+    sh`skep service pin ${service.name} --host ${source.hostname}`,
+    ...(service.replicas > 0 ? [sh`skep service scale ${`${service.name}=${service.replicas}`}`] : []),
+  ]);
+  const keptCopy = `. It keeps ${target.hostname} paused until you remove the copy there, which may be incomplete`;
+  return {
+    severity: 'ERROR',
+    what: `${name} lost data on ${source.hostname} during its move`,
+    cause: `something outside Skep, such as a prune, removed ${lost}, so Skep did not start ${name} again${hasPartialCopy(move) ? keptCopy : ''}`,
+    next: nextStep(`Restore ${lost} on ${source.hostname}, then start it there`, commands.join(' && ')),
+    ...(hasPartialCopy(move) && {
+      alternative: nextStep(
+        `When you no longer need the copy, run on ${target.hostname}`,
+        volumes.map((volume) => formatRemovalOnHost([volume.name])).join('; '),
+      ),
+    }),
+  };
+};
+
 const describeUnfinished = (move: MoveRecord, name: string): Description => {
   const { phase, source, target, pending, obstacle } = move;
   if (move.isRestored) return describeRestored(move, name);
+  if (move.lostVolumes.length > 0) return describeLostVolumes(move, name);
   if (!pending.includes('SERVICES') && hasPartialCopy(move)) return describePartialCopy(move, name);
   return {
     severity: pending.includes('SERVICES') ? 'ERROR' : 'WARNING',
@@ -118,7 +141,7 @@ const detectMove = ({ dataTracker }: MoveSources, move: MoveRecord, isOpen: bool
         isPlanned: true,
       }));
   const unfinished = services
-    .slice(0, pending.length > 0 ? 1 : 0)
+    .slice(0, pending.length + move.lostVolumes.length > 0 ? 1 : 0)
     .map((service) => toFinding(move, service, 'MOVE_UNFINISHED', describeUnfinished(move, service.name)));
   const strays = listStrayData(dataTracker, move).map(
     ({ serviceId: id, name, nodeId, hostname, volume }) => ({

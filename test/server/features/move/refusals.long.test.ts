@@ -10,6 +10,7 @@ import {
 import { createPerform } from '../../../support/perform.ts';
 import { until } from '../../../support/until.ts';
 import { archiveCalls, getSimulatedEngine, readVolume, writeVolume } from '../../../support/volumes.ts';
+import { waitForProblem, waitForProblemToEnd } from '../../../support/wait-for-problem.ts';
 import { allActive, type MoveSwarm, mountVolume, startMoveSwarm } from './fixture.ts';
 
 describe('moves that do not happen, on SIMULATED engines', () => {
@@ -164,6 +165,43 @@ describe('moves that do not happen, on SIMULATED engines', () => {
     );
     expect(failure.code).toBe('MOVE_DEADLINE');
     await expectPutBack('slow');
+  });
+
+  it('starts nothing and keeps the copy if a volume is removed from the source', async () => {
+    const { system, cluster, source, target } = swarm;
+    const volumes = ['pruned_a', 'pruned_b'];
+    for (const volume of volumes) writeVolume(source.host, volume, { rows: '1' });
+    await swarm.startService('pruned', { container: { Mounts: volumes.map((name) => mountVolume(name)) } });
+    const engine = getSimulatedEngine(target.host);
+    engine.fault({ match: archiveCalls.import, kind: 'hold', when: 'during', times: 1 });
+    onTestFinished(engine.clearFaults);
+    const { id } = await startOperation(system.graphql, 'moveService', {
+      cluster,
+      service: 'pruned',
+      to: 'n3',
+    });
+    await until(() => engine.faultsLeft() === 0, 'the first copy has begun');
+    const [copied = '', lost = ''] = readVolume(target.host, 'pruned_a') ? volumes : volumes.toReversed();
+    getSimulatedEngine(source.host).disk.volumes.delete(lost);
+    engine.clearFaults();
+
+    const { failure } = await waitForOperation(system.graphql, id);
+    expect(failure.message).toBe(`pruned stays stopped, because ${lost} was removed from n2 during the move`);
+    expect((await swarm.readService('pruned')).Spec.Mode.Replicated.Replicas).toBe(0);
+    expect(readVolume(target.host, copied)).toEqual({ rows: '1' });
+    expect(await swarm.readAvailabilities()).toEqual(['active', 'active', 'pause']);
+    expect(await waitForProblem(system, 'MOVE_UNFINISHED')).toMatchObject({
+      severity: 'ERROR',
+      nextStep: { command: 'skep service pin pruned --host n2 && skep service scale pruned=1' },
+    });
+
+    writeVolume(source.host, lost, { rows: '1' });
+    engine.disk.volumes.delete(copied);
+    expect((await swarm.perform('pinService', { service: 'pruned', hosts: ['n2'] })).failure).toBeNull();
+    await swarm.perform('scaleService', { services: [{ service: 'pruned', replicas: 1 }] });
+    await waitForProblemToEnd(system, 'MOVE_UNFINISHED');
+    expect(await swarm.listRunningHostnames('pruned')).toEqual(['n2']);
+    expect(await swarm.readAvailabilities()).toEqual(allActive);
   });
 
   it('stays on the target if the service does not start there', async () => {
