@@ -1,5 +1,6 @@
 // Finds the copies of a volume that are not the current one, and checks that the current one exists.
 import { sh } from '../../../shared/shell-quote.ts';
+import { allowsVolumes } from '../../hosts/agents/volume-access.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
@@ -97,6 +98,28 @@ export const checkCurrentCopy = async (
       ? `${current.hostname} no longer has ${volume}, so the copy on ${copy.hostname} may be the last`
       : `Skep cannot confirm that ${current.hostname} still has the current copy of ${volume}`;
   const step = nextStep('See where the volume is', sh`skep volume ls --filter ${`name=${volume}`}`);
+  return [withMessage({ guard: 'LOCAL_DATA', title, nextSteps: [step] })];
+};
+
+/**
+ * A restored backup knows nothing of later moves, but each copy has the id of its move, and ids sort by time.
+ * @throws Failure if the host cannot be read.
+ */
+export const checkForLaterMove = async (
+  { commands }: VolumeDeps,
+  host: Host,
+  { source: volume, hostname, stale }: DataRecord,
+): Promise<Guard[]> => {
+  if (!allowsVolumes(host)) return [];
+  const { volumes } = await commands.read(host.id, {
+    kind: 'InspectVolumes',
+    volumes: [volume],
+    images: [],
+    withSizes: false,
+  });
+  if ((volumes[0]?.copiedBy ?? '') <= (stale?.operationId ?? '')) return [];
+  const title = `a move copied ${volume} to ${hostname}, and Skep knows of no later move away from there, so it may be the current copy`;
+  const step = nextStep('Compare it with the other copies', sh`skep volume ls --filter ${`name=${volume}`}`);
   return [withMessage({ guard: 'LOCAL_DATA', title, nextSteps: [step] })];
 };
 

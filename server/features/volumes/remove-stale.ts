@@ -15,6 +15,7 @@ import type { DataRecord } from '../../swarm/services/inventory/record.ts';
 import { checkDiskCommandAllowed } from '../usage/disk.ts';
 import {
   checkCurrentCopy,
+  checkForLaterMove,
   findHostWithCopy,
   listRecords,
   listRemovableCopies,
@@ -133,8 +134,13 @@ export const removeStaleVolumeAction = (deps: VolumeDeps & Pick<ClusterDeps, 'sc
     isReachable: async ({ hostId }) => agentConnections.get(hostId) !== null,
     validate: async (plan) => {
       const copy = requireCopy(plan);
-      if (!(await readEndedContainers(requireHost(plan), plan.volume))) return {};
-      return { guards: await checkCurrentCopy(deps, plan, copy), warnings: [warnAboutDeletion(copy)] };
+      const host = requireHost(plan);
+      if (!(await readEndedContainers(host, plan.volume))) return {};
+      const guards = await Promise.all([
+        checkCurrentCopy(deps, plan, copy),
+        checkForLaterMove(deps, host, copy),
+      ]);
+      return { guards: guards.flat(), warnings: [warnAboutDeletion(copy)] };
     },
     execute: (run, plan) => run.forEachTarget(() => remove(run, plan)),
   });
