@@ -10,6 +10,7 @@ import { hasNotEnded } from '../../swarm/nodes/tasks.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
 import type { MoveDeps } from './deps.ts';
 import { assertHeld, findBrokenHold, setPaused, stopServices } from './hold.ts';
+import type { MoveNode } from './plan.ts';
 import { createCopyReporter } from './progress.ts';
 import type { MoveRecord } from './store.ts';
 import { copyVolume } from './transfer/copy-volume.ts';
@@ -21,6 +22,17 @@ const pollIntervalMs = 250;
 const stopTimeoutMs = 60_000;
 /** Agents reconnect after a restart of the server. */
 const reconnectTimeoutMs = 60_000;
+
+/** Returns also if they stay away. */
+export const waitForAgents = async (
+  { hosts }: MoveDeps,
+  run: Pick<Run, 'clock' | 'signal'>,
+  nodes: readonly MoveNode[],
+): Promise<void> => {
+  const areConnected = async (): Promise<true | null> =>
+    nodes.every(({ hostId }) => hosts.find(hostId)?.status === 'CONNECTED') || null;
+  await waitFor(run, areConnected, { timeoutMs: reconnectTimeoutMs });
+};
 
 const inspect = (deps: MoveDeps, { volumes }: MoveRecord, hostId: string) =>
   inspectVolumes(deps, hostId, { volumes: volumes.map(({ name }) => name) });
@@ -175,11 +187,7 @@ const assertUntouched = async (
 export const copyData = async (deps: MoveDeps, run: Run, signal: AbortSignal): Promise<void> => {
   const move = deps.moves.get(run.operation.id);
   const { clusterId, operationId, source, target } = move;
-  if (run.resumed) {
-    const areConnected = async (): Promise<true | null> =>
-      [source, target].every(({ hostId }) => deps.hosts.find(hostId)?.status === 'CONNECTED') || null;
-    await waitFor({ clock: run.clock, signal }, areConnected, { timeoutMs: reconnectTimeoutMs });
-  }
+  if (run.resumed) await waitForAgents(deps, { clock: run.clock, signal }, [source, target]);
   signal.throwIfAborted();
   if (!move.isStopped) {
     // The stop comes first: a task that failed on a paused source would be replaced on a third node.

@@ -7,7 +7,6 @@ import { computeDeadline } from '../../operations/wait.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
 import { serviceSubject, withMessage } from '../../platform/finding.ts';
-import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
@@ -15,6 +14,7 @@ import { converge } from '../../swarm/services/rollout/converge.ts';
 import { stallTimeoutMs } from '../../swarm/services/rollout/stuck.ts';
 import { copyData } from './copy-data.ts';
 import type { MoveDeps } from './deps.ts';
+import { findLossFailure } from './lost-volumes.ts';
 import type { PlannedMove } from './plan.ts';
 import { settleMove } from './settle.ts';
 import { type MoveRecord, moveParts } from './store.ts';
@@ -142,15 +142,8 @@ const addWarnings = (run: Run, { strays, services }: MoveRecord, obstacle: Failu
 };
 
 /** Every failure says on which node the data is. */
-const describeFailure = (cause: Failure, move: MoveRecord): Failure => {
-  const { phase, services, source, target, lostVolumes } = move;
+const describeFailure = (cause: Failure, { phase, services, source, target }: MoveRecord): Failure => {
   const name = services[0]?.name ?? '';
-  if (lostVolumes.length > 0)
-    return new Failure(
-      'CHANGED_BY_OTHERS',
-      `${name} stays stopped, because ${formatNames(lostVolumes)} was removed from ${source.hostname} during the move`,
-      'see: skep problems',
-    );
   const state =
     phase === 'SWITCHED'
       ? `the data of ${name} is on ${target.hostname} now, but`
@@ -190,9 +183,9 @@ export const executeMove = async (
     move.phase === 'SWITCHED'
       ? (obstacle ?? (await waitUntilConverged(deps, run, move).catch(catchFailure)))
       : (error ?? (move.revertReason === null ? null : new Failure('INTERRUPTED', move.revertReason)));
+  const failure = findLossFailure(move) ?? (cause ? describeFailure(cause, move) : null);
   for (const target of targets)
-    if (cause)
-      Object.assign(target, { state: 'FAILED', failure: toFailureInfo(describeFailure(cause, move)) });
+    if (failure) Object.assign(target, { state: 'FAILED', failure: toFailureInfo(failure) });
     else if (move.phase === 'SWITCHED') target.state = 'SUCCEEDED';
     else skipTarget(target, `cancelled; the data stays on ${move.source.hostname}`);
 };

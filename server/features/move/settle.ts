@@ -18,8 +18,10 @@ import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import { hasFailed } from '../../swarm/services/rollout/rollout-status.ts';
 import { writeSpec } from '../../swarm/services/write-housekeeping.ts';
 import { removeTemporary } from '../../swarm/services/write-temporary.ts';
+import { waitForAgents } from './copy-data.ts';
 import type { MoveDeps } from './deps.ts';
 import { readMovedService, setPaused, toSourcePin, writeMoveParts } from './hold.ts';
+import { keepStoppedIfLost, recordLostVolumes } from './lost-volumes.ts';
 import type { MoveNode } from './plan.ts';
 import { hasPartialCopy, type MovePart, type MoveRecord, mustKeepCopy } from './store.ts';
 import { inspectVolumes, removeVolumeCopy } from './transfer/volume-commands.ts';
@@ -104,21 +106,7 @@ const waitForStart = async (
   throw new Failure('NOT_OBSERVED', `the constraint for ${home.hostname} did not stay in the services`);
 };
 
-/** No container refers to the volumes of a stopped service, so a prune on the source can remove them. */
-const recordLostVolumes = async (deps: MoveDeps, move: MoveRecord): Promise<void> => {
-  const { operationId, source, volumes, revertReason } = move;
-  const names = volumes.map(({ name }) => name);
-  const found = await inspectVolumes(deps, source.hostId, { volumes: names }).catch(ignoreFailure);
-  const lostVolumes = found
-    ? names.filter((name) => !found.volumes.some((other) => other.name === name))
-    : [];
-  if (lostVolumes.length > 0)
-    await deps.moves.update(operationId, {
-      lostVolumes,
-      revertReason: revertReason ?? 'a volume was removed',
-    });
-};
-
+/** A copy that a container has used may hold writes that exist nowhere else. */
 const removeCopies = async (deps: MoveDeps, { operationId, target, volumes }: MoveRecord): Promise<void> => {
   const found = await inspectVolumes(deps, target.hostId, { volumes: volumes.map(({ name }) => name) });
   const copies = found.volumes.filter(({ copiedBy }) => copiedBy === operationId);
@@ -138,14 +126,10 @@ const putBack = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void
   const pin = toSourcePin(move);
   if (isPending(deps, move, 'SERVICES')) {
     await recordLostVolumes(deps, move);
-    // Docker would give a task an empty volume in place of a lost one.
-    const staysStopped = deps.moves.get(move.operationId).lostVolumes.length > 0;
     const placement: Placement = {
       home: source,
-      toDesired: (spec) => {
-        const restored = addTemporaryChange(stripTemporaryChanges(spec), pin);
-        return staysStopped ? { ...restored, Mode: { Replicated: { Replicas: 0 } } } : restored;
-      },
+      toDesired: (spec) =>
+        keepStoppedIfLost(deps, move, addTemporaryChange(stripTemporaryChanges(spec), pin)),
     };
     await placeServices(deps, run, move, placement);
     await failpoint('move.reverting');
@@ -170,9 +154,11 @@ const goForward = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<vo
   if (isPending(deps, move, 'SERVICES')) {
     for (const { name } of services) await retryRead(run, () => writePinLabels(deps, run, clusterId, name));
     await failpoint('move.labelled');
+    if (run.resumed) await waitForAgents(deps, run, [target]);
+    await recordLostVolumes(deps, move);
     const placement: Placement = {
       home: target,
-      toDesired: (spec) => withPin(stripTemporaryChanges(spec), 1),
+      toDesired: (spec) => keepStoppedIfLost(deps, move, withPin(stripTemporaryChanges(spec), 1)),
     };
     await placeServices(deps, run, move, placement);
     await failpoint('move.pinned');

@@ -1,6 +1,6 @@
 // Stores the state of moves, one row each and cached in memory. README.md describes the phases.
 import type { Database, Transaction } from '../../platform/database/database.ts';
-import type { PlannedMove } from './plan.ts';
+import type { MoveNode, PlannedMove } from './plan.ts';
 
 /** What has to be set right before a move is over: the services, and the availability of each node. */
 export const moveParts = ['SERVICES', 'SOURCE', 'TARGET'] as const;
@@ -22,7 +22,7 @@ export type MoveRecord = PlannedMove & {
   isCopyStarted: boolean;
   /** Whether a container has used the unfinished copy. */
   isCopyUsed: boolean;
-  /** The volumes that another client removed from the source before the switch, for example with a prune. */
+  /** The volumes that another client removed from the node with the data, for example with a prune. */
   lostVolumes: readonly string[];
   /** The record comes from a backup. The move may have gone on since, so Skep no longer acts on it. */
   isRestored: boolean;
@@ -92,3 +92,7 @@ export const hasPartialCopy = ({ phase, isCopyStarted, pending }: MoveRecord): b
 /** Whether the unfinished copy may hold data that exists nowhere else, so that only a person may remove it. */
 export const mustKeepCopy = ({ isCopyUsed, lostVolumes }: MoveRecord): boolean =>
   isCopyUsed || lostVolumes.length > 0;
+
+/** Returns the node whose volumes are the data of the services. */
+export const getHome = ({ phase, source, target }: MoveRecord): MoveNode =>
+  phase === 'SWITCHED' ? target : source;

@@ -6,7 +6,7 @@ import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { MovedService } from '../move/plan.ts';
 import { formatRemovalOnHost } from '../move/removal-command.ts';
-import { hasPartialCopy, type MoveRecord, type MoveStore } from '../move/store.ts';
+import { getHome, hasPartialCopy, type MoveRecord, type MoveStore } from '../move/store.ts';
 import { listStrayData } from '../move/stray-data.ts';
 import type { Finding, ProblemKind } from './problem.ts';
 
@@ -80,17 +80,21 @@ const describePartialCopy = (move: MoveRecord, name: string): Description => {
 
 const describeLostVolumes = (move: MoveRecord, name: string): Description => {
   const { source, target, services, volumes, lostVolumes } = move;
-  const lost = formatNames(lostVolumes);
+  const [lost, { hostname }] = [formatNames(lostVolumes), getHome(move)];
   const commands = services.flatMap((service) => [
-    sh`skep service pin ${service.name} --host ${source.hostname}`,
+    sh`skep service pin ${service.name} --host ${hostname}`,
     ...(service.replicas > 0 ? [sh`skep service scale ${`${service.name}=${service.replicas}`}`] : []),
   ]);
-  const keptCopy = `. It keeps ${target.hostname} paused until you remove the copy there, which may be incomplete`;
+  const otherCopy = hasPartialCopy(move)
+    ? `. It keeps ${target.hostname} paused until you remove the copy there, which may be incomplete`
+    : move.phase === 'SWITCHED'
+      ? `. The stale copy on ${source.hostname} has the data from before the move`
+      : '';
   return {
     severity: 'ERROR',
-    what: `${name} lost data on ${source.hostname} during its move`,
-    cause: `something outside Skep, such as a prune, removed ${lost}, so Skep did not start ${name} again${hasPartialCopy(move) ? keptCopy : ''}`,
-    next: nextStep(`Restore ${lost} on ${source.hostname}, then start it there`, commands.join(' && ')),
+    what: `${name} lost data on ${hostname} during its move`,
+    cause: `something outside Skep, such as a prune, removed ${lost}, so Skep did not start ${name} again${otherCopy}`,
+    next: nextStep(`Restore ${lost} on ${hostname}, then start it there`, commands.join(' && ')),
     ...(hasPartialCopy(move) && {
       alternative: nextStep(
         `When you no longer need the copy, run on ${target.hostname}`,

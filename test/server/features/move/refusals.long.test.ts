@@ -204,6 +204,35 @@ describe('moves that do not happen, on SIMULATED engines', () => {
     expect(await swarm.readAvailabilities()).toEqual(allActive);
   });
 
+  it('starts nothing if the copy is removed after the switch', async () => {
+    const { system, cluster, manager, source, target } = swarm;
+    await startWithVolume('vanished');
+    const [engine, managerEngine] = [getSimulatedEngine(target.host), getSimulatedEngine(manager.host)];
+    engine.fault({ match: archiveCalls.import, kind: 'hold', when: 'during', times: 1 });
+    onTestFinished(engine.clearFaults);
+    onTestFinished(managerEngine.clearFaults);
+    const { id } = await startOperation(system.graphql, 'moveService', {
+      cluster,
+      service: 'vanished',
+      to: 'n3',
+    });
+    await until(() => engine.faultsLeft() === 0, 'the copy has begun');
+    managerEngine.fault({ match: 'POST /nodes/*/update', kind: 'hold', times: 1 });
+    engine.clearFaults();
+    await until(() => managerEngine.faultsLeft() === 0, 'the label of the pin is being written');
+    engine.disk.volumes.delete('vanished');
+    managerEngine.clearFaults();
+
+    const { failure } = await waitForOperation(system.graphql, id);
+    expect(failure.message).toBe(
+      'vanished stays stopped, because vanished was removed from n3 during the move',
+    );
+    expect((await swarm.readService('vanished')).Spec.Mode.Replicated.Replicas).toBe(0);
+    expect(readVolume(source.host, 'vanished')).toEqual({ rows: '1' });
+    expect(await swarm.readAvailabilities()).toEqual(allActive);
+    expect((await waitForProblem(system, 'MOVE_UNFINISHED')).cause).toContain('The stale copy on n2');
+  });
+
   it('stays on the target if the service does not start there', async () => {
     const { system, target } = swarm;
     await startWithVolume('broken');
