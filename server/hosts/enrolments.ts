@@ -74,6 +74,15 @@ export const createEnrolments = ({
   /** Counts wrong secrets by source address. */
   attempts: FailedAttemptLimiter;
 }) => {
+  /** A full line of ephemeral hosts can still add hosts, because each one that is removed returns its use. */
+  const whereUsable = (now: Date) => {
+    const ephemeralIds = joinLines
+      .list()
+      .filter(({ ephemeralMinutes, expiresAt }) => ephemeralMinutes !== null && expiresAt > now)
+      .map(({ id }) => id);
+    return { revokedAt: null, expiresAt: { gt: now }, OR: [{ usedAt: null }, { id: { in: ephemeralIds } }] };
+  };
+
   // The install script recognizes "enrolment secret is" and "enrolment secret is revoked".
   const invalidSecret = (cause = 'unknown, used or expired'): Failure =>
     new Failure(
@@ -149,7 +158,10 @@ export const createEnrolments = ({
     /** Lists the newest 1,000 that match. */
     list: ({ onlyOpen, createdById }: { onlyOpen: boolean; createdById?: string }): Promise<Enrolment[]> =>
       db.read.enrolment.findMany({
-        where: { ...(onlyOpen && whereOpen(clock.now())), ...(createdById !== undefined && { createdById }) },
+        where: {
+          ...(onlyOpen && whereUsable(clock.now())),
+          ...(createdById !== undefined && { createdById }),
+        },
         omit: { hash: true },
         orderBy: { createdAt: 'desc' },
         take: 1_000,
@@ -162,7 +174,7 @@ export const createEnrolments = ({
       if (reference.includes('\0')) return [];
       const conditions = [
         { id: reference },
-        { hostName: reference, ...whereOpen(clock.now()) },
+        { hostName: reference, ...whereUsable(clock.now()) },
         { hostName: reference },
         ...(idPrefixPattern.test(reference) ? [{ id: { startsWith: reference } }] : []),
       ];
@@ -193,7 +205,7 @@ export const createEnrolments = ({
     /** Returns the id of the enrolment that added the host, if it is still open. See `listHosts` for older hosts. */
     findOpenIdByHost: async ({ id: hostId, enrolmentId, publicKey }: Host): Promise<string | null> => {
       const open = await db.read.enrolment.findMany({
-        where: { ...whereOpen(clock.now()), ...(enrolmentId !== null && { id: enrolmentId }) },
+        where: { ...whereUsable(clock.now()), ...(enrolmentId !== null && { id: enrolmentId }) },
         select: { id: true },
       });
       return open.find(({ id }) => id === enrolmentId || deriveHostId(id, publicKey) === hostId)?.id ?? null;
