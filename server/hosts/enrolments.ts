@@ -306,7 +306,11 @@ export const createEnrolments = ({
       );
       if (!enrolled) {
         await assertNotRevoked(id, sha256(token));
-        return rejectSecret(await explainRejection(id, sha256(token), now));
+        const failure = await explainRejection(id, sha256(token), now);
+        // A machine that waits for a free use retries with the right secret, and must not lock out its neighbours.
+        const where = { id, hash: sha256(token), ...whereUsable(now) };
+        if ((await db.read.enrolment.count({ where })) > 0) throw failure;
+        return rejectSecret(failure);
       }
       await failpoint('enrolment.beforeAnswer');
       return enrolled;

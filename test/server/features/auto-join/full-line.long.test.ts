@@ -31,3 +31,9 @@ it('is listed, and named when one of its hosts is revoked', async () => {
   await fixture.perform('revokeEnrolment', { id: ephemeral.id });
   expect((await fixture.skep('enrolment ls')).out).not.toContain(ephemeral.id);
 });
+
+it('does not lock out the address of the machines that wait for a free use', async () => {
+  const line = await createFullLine(600);
+  for (let attempt = 0; attempt < 25; attempt += 1) await expect(enrol(line)).rejects.toThrow('NOT_FOUND');
+  expect((await enrol(await fixture.createLine())).host).toMatch(/^host_/);
+});
