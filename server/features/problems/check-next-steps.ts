@@ -3,6 +3,7 @@
 
 import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { quoteForShell } from '../../../shared/shell-quote.ts';
+import { getLineNodeId } from '../../hosts/auto-join.ts';
 import { hasJoinedAnotherNode } from '../../hosts/host.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { getFateRank } from '../../operations/service-impact.ts';
@@ -75,7 +76,12 @@ const choosePromotion = async (
   const hasLeft = (id: string): boolean =>
     leftIds.has(id) ||
     (!hosts.findByNode(id) && hosts.listByPastNode(id).some((host) => hasJoinedAnotherNode(host, id)));
-  const workers = (await listPromotableWorkers(db, model.state.nodes)).filter(({ id }) => !hasLeft(id));
+  // Anyone who has read an install line can add such a node, and an ephemeral one may vanish at any time.
+  const isFromLine = (id: string): boolean =>
+    hosts.listByPastNode(id).some((host) => getLineNodeId(host) === id);
+  const workers = (await listPromotableWorkers(db, model.state.nodes)).filter(
+    ({ id }) => !hasLeft(id) && !isFromLine(id),
+  );
   const chosen: NodeObservation[] = [];
   const harmed = new Set<string>();
   for (const worker of workers.slice(0, maxPromotionCandidates)) {
