@@ -86,7 +86,8 @@ check_server_key() {
   [ "$trusted_pin" != "$identity_pin" ] || return 0
   case ,$retired_pins, in
     *,"$trusted_pin",*) ;;
-    *) fail "This host belongs to another Skep server. To move it here, stop its agent, delete $state and run the line again." ;;
+    # With systemd, $state is a link, and deleting only that would keep the identity.
+    *) fail "This host belongs to another Skep server. To move it here, stop its agent, delete $(readlink -f "$state") and run the line again." ;;
   esac
   [ "${secret##*.}" = "$identity_pin" ] ||
     fail "The server has a new key, which this line does not name. Print a new line with 'skep host add'."

@@ -8,6 +8,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  realpathSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -187,7 +188,10 @@ test('reports a missing Docker CLI before any download', async () => {
 });
 
 test('leaves a host that belongs to another server unchanged', async () => {
-  mkdirSync(join(folder, 'elsewhere'));
+  // systemd links the state folder in this way.
+  const target = join(folder, 'private/elsewhere');
+  mkdirSync(target, { recursive: true });
+  symlinkSync(target, join(folder, 'elsewhere'));
   writeFileSync(
     join(folder, 'elsewhere/membership.json'),
     JSON.stringify({ host: 'host_1', serverKey: 'AAAA' }),
@@ -195,6 +199,7 @@ test('leaves a host that belongs to another server unchanged', async () => {
   const refused = paste(await add(), 'elsewhere');
   expect(await refused.ended).toBe(1);
   expect(refused.said()).toContain('belongs to another Skep server');
+  expect(refused.said()).toContain(`delete ${realpathSync(target)} and`);
 });
 
 const update = async (input = ''): Promise<Record<string, any>> =>
