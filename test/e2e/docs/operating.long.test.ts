@@ -41,6 +41,8 @@ afterEach(async () => {
 /** A machine with a service manager of a few lines, and the folders of the page in a folder of the test. */
 const run = (text: string): Promise<{ code: number | null; output: string }> => {
   const here = text
+    .replaceAll('/var/lib/private/skep', data())
+    .replaceAll('/var/lib/private', dir)
     .replaceAll('/var/lib/skep', data())
     .replaceAll('/root/backup.key', join(dir, 'backup.key'))
     .replaceAll(/(?<=[\s"'(])\/backup/g, join(dir, 'backup'));

@@ -54,6 +54,8 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
       .replaceAll('skep.example.org', addresses.first)
       .replaceAll('skep2.example.org', addresses.second)
       .replaceAll(':4000', `:${port}`)
+      .replaceAll('/var/lib/private/skep', '$at/data')
+      .replaceAll('/var/lib/private', '$at')
       .replaceAll('/var/lib/skep', '$at/data')
       .replaceAll('/etc/skep', '$at');
   const type = async (text: string): Promise<string> => {
