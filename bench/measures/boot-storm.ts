@@ -1,15 +1,16 @@
 // Measures how long machines that boot at once with one install line take to become labelled workers. The engines are
-// simulated in real time. They and all agents share this process, so the time includes work that real machines would do
+// simulated in real time. All agents share one other process, so the time includes work that real machines would do
 // side by side.
 import { setTimeout as delay } from 'node:timers/promises';
 import Docker from 'dockerode';
 import type { LabHost } from '../../lab/host.ts';
 import { startMachines } from '../../lab/machines.ts';
 import { at } from '../../test/support/at.ts';
-import { startInProcessAgent } from '../../test/support/in-process.ts';
 import { startSystem } from '../../test/support/system.ts';
+import { buildInProcessBundles } from '../in-process-build.ts';
 import type { Measure, MeasureContext, Sample } from '../measure.ts';
 import { startOtherCaller } from '../other-caller.ts';
+import { startPeer } from '../peer.ts';
 
 const engines = { kind: 'simulated', version: '28.5' } as const;
 const label = { key: 'pool', value: 'web' };
@@ -40,10 +41,11 @@ const waitUntilReady = async (manager: Docker, count: number): Promise<void> => 
 
 /** Like Skep, the loop joins a node drained, so that no task starts there before it has its label. */
 const measureLoop = async (context: MeasureContext, count: number): Promise<number> => {
-  const { hosts } = await context.manage(
+  const machines = await context.manage(
     () => startMachines({ engines, count: count + 1, prefix: 'loop' }),
-    (machines) => machines.down(),
+    (started) => started.down(),
   );
+  const { hosts } = machines;
   const { address } = at(hosts, 0);
   const manager = connect(at(hosts, 0));
   const ListenAddr = '0.0.0.0:2377';
@@ -71,7 +73,10 @@ const measureLoop = async (context: MeasureContext, count: number): Promise<numb
     }
   }
   await waitUntilReady(manager, count);
-  return performance.now() - startedAtMs;
+  const readyMs = performance.now() - startedAtMs;
+  // These machines must not take time from the other side.
+  await machines.down();
+  return readyMs;
 };
 
 const measureLine = async (
@@ -91,15 +96,16 @@ const measureLine = async (
   const hosts: LabHost[] = [];
   while (hosts.length < count) hosts.push(await system.machines.addHost());
   const measureWait = await startOtherCaller(context, { ...server, pid: server.pid() });
-  const bootAgent = (host: LabHost) =>
-    context.manage(
-      () => startInProcessAgent({ dir, host, server: server.agentUrl, enrolment: createEnrolment.secret }),
-      (agent) => agent.end(),
-    );
+  const agents = await startPeer(context, 'booting-agents', {
+    dir,
+    server: server.agentUrl,
+    enrolment: createEnrolment.secret,
+    hosts: hosts.map(({ hostname, address, socketPath }) => ({ hostname, address, socketPath })),
+  });
   let readyMs = 0;
   const wait = await measureWait(async () => {
     const startedAtMs = performance.now();
-    await Promise.all(hosts.map(bootAgent));
+    await fetch(`http://127.0.0.1:${agents.port}/`);
     await waitUntilReady(connect(at(system.members, 0).host), count);
     readyMs = performance.now() - startedAtMs;
   });
@@ -127,6 +133,7 @@ export const bootStorm: Measure = {
   maxRounds: 1,
   run: async (context) => {
     const count = context.short ? 5 : 200;
+    await buildInProcessBundles();
     const reference = await measureLoop(context, count);
     const { readyMs, wait } = await measureLine(context, count);
     return { join200: [{ ours: readyMs, reference }], joinWait200: [wait] };

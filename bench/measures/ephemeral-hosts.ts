@@ -8,6 +8,7 @@ import { startInProcessAgent } from '../../test/support/in-process.ts';
 import { type System, startSystem } from '../../test/support/system.ts';
 import { until } from '../../test/support/until.ts';
 import { readMemoryUsage } from '../cpu.ts';
+import { buildInProcessBundles } from '../in-process-build.ts';
 import { connectInspector, inspectorEnv } from '../inspector.ts';
 import type { Measure } from '../measure.ts';
 
@@ -61,6 +62,7 @@ export const ephemeralHosts: Measure = {
   maxRounds: 1,
   run: async (context) => {
     const [waveSize, early, late] = context.short ? [2, 2, 4] : [50, 500, 5_000];
+    await buildInProcessBundles();
     const system = await context.manage(
       () =>
         startSystem({
