@@ -115,6 +115,6 @@ export const createEnrolmentAction = (deps: CreateEnrolmentDeps) =>
             requiredPin: isFromCa ? null : pin,
           },
         });
-        return { id, secret, allow, isLongLived: Boolean(join) };
+        return { id, secret, allow, isJoining: Boolean(join) };
       }),
   });

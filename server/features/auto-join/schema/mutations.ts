@@ -48,7 +48,7 @@ payloadMutation(createEnrolmentMutation, {
       description: 'Makes the server join each host that enrols. Also requires the permission host:join.',
     }),
   }),
-  payload: (t: PayloadFields<{ id: string; secret: string; allow: string[]; isLongLived: boolean }>) => ({
+  payload: (t: PayloadFields<{ id: string; secret: string; allow: string[]; isJoining: boolean }>) => ({
     enrolment: t.field({
       type: EnrolmentRef,
       nullable: true,
@@ -71,7 +71,7 @@ payloadMutation(createEnrolmentMutation, {
       description:
         'Run this line on each host. It installs or updates the agent and enrols the host. It contains the secret.',
       resolve: ({ secret }, _, { agentInstall }) =>
-        secret && agentInstall.buildCommand(secret.secret, secret.allow, secret.isLongLived),
+        secret && agentInstall.buildCommand(secret.secret, secret.allow, secret.isJoining),
     }),
   }),
 });
