@@ -5,7 +5,6 @@ import { defineAction, type ValidationWithEffect } from '../../../operations/act
 import { defineMutation } from '../../../operations/mutation.ts';
 import { noEffect } from '../../../operations/task-effect.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
-import { formatSubject, serviceSubject } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { findWritableCluster, getWritableCluster } from '../../clusters/find.ts';
 import { serviceRefSchema } from '../input.ts';
@@ -14,7 +13,7 @@ import { applyPinToSpec, checkPinWrites, readTarget, recordPinChange } from './a
 import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
 import { listHostNames, writePinLabels } from './labels.ts';
 import { type PinDeps, resolvePinTarget } from './resolve.ts';
-import { formatData, type PinSubject, warnOfRestart } from './validate-pin.ts';
+import { formatData, type PinSubject, toDataFinding, warnOfRestart } from './validate-pin.ts';
 
 export const unpinServiceMutation = defineMutation(
   'unpinService',
@@ -23,10 +22,8 @@ export const unpinServiceMutation = defineMutation(
 );
 
 /** A task that waits for its host starts elsewhere at once, which is a safety check. Any other may do so later. */
-const validateUnpin = async (
-  deps: PinDeps,
-  { cluster, name, read }: PinSubject,
-): Promise<ValidationWithEffect> => {
+const validateUnpin = async (deps: PinDeps, subject: PinSubject): Promise<ValidationWithEffect> => {
+  const { cluster, name, read } = subject;
   if (!read || !hasPin(read.stored.spec)) return { effect: noEffect };
   const { service, stored, tasks } = read;
   const places = listDataPlaces(deps.dataTracker, cluster, name, read).filter(
@@ -39,15 +36,13 @@ const validateUnpin = async (
   const missed = isWaiting
     ? places.filter(({ nodeId, move }) => !occupiedIds.includes(move?.nodeId ?? nodeId))
     : [];
-  const describe = (title: string, detail: string) => {
-    const subject = serviceSubject({ serviceId: service.id, name }, detail);
-    return { message: formatSubject(subject), title, subjects: [subject] };
-  };
-  const now = describe(
+  const now = toDataFinding(
+    subject,
     `${name} would start without its data`,
     `waits for its host, and would start on another node without its data: ${formatData(missed)}`,
   );
-  const later = describe(
+  const later = toDataFinding(
+    subject,
     `${name} may later start without its data`,
     `may start on another node at its next restart, without its data: ${formatData(places)}`,
   );

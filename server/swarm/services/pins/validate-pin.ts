@@ -94,7 +94,7 @@ const requireNodes = ({ hosts }: PinDeps, { cluster, name, read }: PinSubject, h
     return node;
   });
 
-const toDataFinding = ({ name, read }: PinSubject, title: string, detail: string) => {
+export const toDataFinding = ({ name, read }: PinSubject, title: string, detail: string) => {
   const subject = serviceSubject({ serviceId: read?.service.id ?? null, name }, detail);
   return { message: formatSubject(subject), title, subjects: [subject] };
 };
