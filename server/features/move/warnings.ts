@@ -7,10 +7,10 @@ import type { Warning } from '../../operations/operation.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
+import { suggestKeepingWithData } from '../../swarm/nodes/impact/remedies.ts';
 import { isGlobal } from '../../swarm/nodes/impact/state.ts';
 import { isEligibleNode } from '../../swarm/nodes/placement.ts';
 import { holdsLocalData } from '../../swarm/services/inventory/record.ts';
-import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
 import type { MoveDeps } from './deps.ts';
 import type { ClusterView } from './find-group.ts';
 import { type PlannedMove, sumBytes } from './plan.ts';
@@ -75,7 +75,7 @@ export const warnAboutPause = (
       target: id,
       title: `${spec.name} may restart without its data during the move`,
       subjects: [subject],
-      nextSteps: [suggestPin(`Keep ${spec.name} with its data`, spec.name)],
+      nextSteps: [suggestKeepingWithData(spec.name)],
     };
     return [withMessage(finding, formatSubject(subject))];
   });

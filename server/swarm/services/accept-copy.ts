@@ -9,12 +9,12 @@ import { formatNames } from '../../platform/format-names.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../platform/next-step.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { matchesAllConstraints } from '../nodes/constraints.ts';
+import { suggestKeepingWithData } from '../nodes/impact/remedies.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
 import type { ServicesDeps } from './deps.ts';
 import { checkCopy, type DataCopy } from './inventory/check-copy.ts';
 import type { DataLocation } from './inventory/stale-copies.ts';
 import type { DataTracker } from './inventory/tracker.ts';
-import { suggestPin } from './pins/next-steps.ts';
 
 export type AcceptDeps = ServicesDeps & { dataTracker: DataTracker };
 
@@ -125,13 +125,12 @@ export const validateCopy = async (
   const pinWarnings = reads.flatMap(({ service: { id, name, constraints } }): Warning[] => {
     const allowed = [...nodes.values()].filter((node) => matchesAllConstraints(constraints, node));
     if (allowed.length === 1 && allowed[0]?.id === to.nodeId) return [];
-    const pin = suggestPin(`Keep ${name} with its data`, name);
     return [
       withMessage({
         code: 'NOT_PINNED',
         target: id,
         title: `${name} is not pinned to ${to.hostname} yet`,
-        nextSteps: [pin],
+        nextSteps: [suggestKeepingWithData(name)],
       }),
     ];
   });
