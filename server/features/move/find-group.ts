@@ -1,6 +1,6 @@
 // Finds the services that have to move together, and the nodes on which each of them has data.
-import { getPinnedName, removePin } from '../../../shared/service-pins.ts';
-import { stripTemporaryChanges } from '../../../shared/temporary-changes.ts';
+import { getPinnedName } from '../../../shared/service-pins.ts';
+import { toUserSpec } from '../../../shared/user-spec.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { expandSource } from '../../swarm/nodes/impact/local-data.ts';
 import { type ImpactService, toImpactService } from '../../swarm/nodes/impact/state.ts';
@@ -37,7 +37,7 @@ export const readMember = async (deps: MoveDeps, view: ClusterView, id: string):
   const { clusterId, specs } = view;
   const read = await requireService(deps, clusterId, id, [{ id, name: specs.get(id)?.name ?? id }]);
   const { name } = read.service;
-  const userSpec = removePin(stripTemporaryChanges(read.stored.spec));
+  const userSpec = toUserSpec(read.stored.spec);
   const homes = (deps.dataTracker.listHomes(clusterId).get(id) ?? []).filter(({ isShared }) => !isShared);
   const used = [...homes, ...read.tasks.filter(hasNotEnded)].flatMap(({ nodeId }) => nodeId ?? []);
   const pinned = listNodeIdsOfHosts(deps.hosts, deps.pins.find(clusterId, name)?.hostIds ?? []);

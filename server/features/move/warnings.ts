@@ -6,6 +6,7 @@ import { formatList } from '../../../shared/wording.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { isSchedulable } from '../../swarm/nodes/impact/cluster-model.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { suggestKeepingWithData } from '../../swarm/nodes/impact/remedies.ts';
 import { isGlobal } from '../../swarm/nodes/impact/state.ts';
@@ -57,10 +58,7 @@ export const warnAboutPause = (
 ): Warning[] => {
   const movedIds = new Set(moves.flatMap(({ services }) => services.map(({ id }) => id)));
   const pausedIds = new Set(moves.flatMap(({ source, target }) => [source.nodeId, target.nodeId]));
-  const others = nodes.filter(
-    ({ id, availability, status }) =>
-      !pausedIds.has(id) && availability === 'ACTIVE' && status.state === 'READY',
-  );
+  const others = nodes.filter((node) => !pausedIds.has(node.id) && isSchedulable(node));
   return [...dataTracker.listHomes(clusterId)].flatMap(([id, homes]): Warning[] => {
     const spec = specs.get(id);
     const exposed = homes.filter((home) => pausedIds.has(home.nodeId) && holdsLocalData(home) && !home.move);
