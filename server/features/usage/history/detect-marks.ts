@@ -14,15 +14,15 @@ const withoutDigest = (image: string | null): string | null => image?.split('@')
 /** A restart, a pin and Skep's temporary changes also replace tasks, but with the same program. */
 const changesWorkload = (previous: SettableFields, current: SettableFields): boolean => {
   const normalize = (fields: SettableFields): Record<string, unknown> => ({
-    ...withoutPinFields(fields),
+    ...fields,
     labels: null,
     replicas: null,
-    constraints: withoutPinFields(fields).constraints.filter(
-      (constraint) => !isTemporaryConstraint(constraint),
-    ),
+    constraints: fields.constraints.filter((constraint) => !isTemporaryConstraint(constraint)),
   });
-  const after = normalize(current);
-  return Object.entries(normalize(previous)).some(([name, value]) => !isDeepStrictEqual(value, after[name]));
+  const after = normalize(withoutPinFields(current));
+  return Object.entries(normalize(withoutPinFields(previous))).some(
+    ([name, value]) => !isDeepStrictEqual(value, after[name]),
+  );
 };
 
 /** @param before the service at the previous call, if it was known. */
