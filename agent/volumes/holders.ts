@@ -5,7 +5,7 @@ import type { Clock } from '../../shared/clock.ts';
 import { CommandFailure, hasCode, removeIfExists } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
 
-type EngineContainer = Awaited<ReturnType<Engine['allContainers']>>[number];
+export type EngineContainer = Awaited<ReturnType<Engine['allContainers']>>[number];
 
 /** The folder in a holder's root at which it mounts the volume. All entries of an archive are below it. */
 export const volumeFolder = 'v';

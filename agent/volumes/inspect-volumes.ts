@@ -11,9 +11,7 @@ import type { EngineInfo } from '../engine/engine-schemas.ts';
 import { readVolumeDisk } from '../observe/usage-disks.ts';
 import type { VolumeDeps } from './deps.ts';
 import { findSyncProgram } from './flush.ts';
-import { listContainers } from './holders.ts';
-
-type EngineContainer = Awaited<ReturnType<Engine['allContainers']>>[number];
+import { type EngineContainer, listContainers } from './holders.ts';
 
 /** Where the images of server and agent keep their data. */
 const skepFolders = ['/var/lib/skep', '/var/lib/skep-agent'];
