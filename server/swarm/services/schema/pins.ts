@@ -1,6 +1,7 @@
 // Adds `Service.pin`, and the mutations that pin and unpin a service.
 import { followsPin } from '../../../../shared/service-pins.ts';
 import { builder } from '../../../graphql/builder.ts';
+import { dependsOn, projectionFields } from '../../../graphql/projection.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { hasPinLabel, listNodeIdsOfHosts } from '../pins/labels.ts';
 import { pinServiceMutation } from '../pins/pin.ts';
@@ -11,6 +12,7 @@ type PinnedHost = { id: string; name: string; nodeId: string | null };
 
 const PinnedHostRef = builder.objectRef<PinnedHost>('PinnedHost').implement({
   description: 'A host to which a service is pinned.',
+  ...projectionFields({ now: ['hostId', 'name', 'nodeId'] }),
   fields: (t) => ({
     hostId: t.exposeID('id'),
     name: t.exposeString('name'),
@@ -25,6 +27,7 @@ const ServicePinRef = builder
   .objectRef<{ hosts: PinnedHost[]; isInEffect: boolean }>('ServicePin')
   .implement({
     description: 'Keeps a service on certain hosts, with a node label `skep.pin.*` and a constraint on it.',
+    ...projectionFields({ now: ['hosts', 'isInEffect'] }),
     fields: (t) => ({
       hosts: t.expose('hosts', { type: [PinnedHostRef] }),
       isInEffect: t.exposeBoolean('isInEffect', {
@@ -36,6 +39,7 @@ const ServicePinRef = builder
 
 builder.objectField(ServiceRef, 'pin', (t) =>
   t.field({
+    ...dependsOn('now'),
     type: ServicePinRef,
     nullable: true,
     description: 'Null if the service is not pinned.',
