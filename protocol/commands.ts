@@ -154,12 +154,11 @@ export const commands = {
     autolock: booleanSchema,
   }),
   /**
-   * Reads what decides whether these volumes can be copied from or to this host, and which of the images it has.
+   * Reads what decides whether these volumes can be copied from or to this host.
    * `withSizes` takes minutes if the host's volumes are large.
    */
   InspectVolumes: defineCommand('read', 'volumes', {
     volumes: resourceListSchema,
-    images: resourceListSchema,
     withSizes: booleanSchema,
   }),
   /** `cluster` is the cluster that the token belongs to. It is used for the report. */

@@ -82,7 +82,7 @@ function toFamiliarName(image: string): string {
   return /:[^/]+$/.test(name) ? name : `${name}:latest`;
 }
 
-export async function findImages(engine: Engine, names: readonly string[]): Promise<Result['images']> {
+async function findImages(engine: Engine, names: readonly string[]): Promise<Result['images']> {
   if (names.length === 0) return [];
   const [images, { DriverStatus }] = await Promise.all([engine.imageNames(), engine.info()]);
   // The containerd image store also lists a digest for an image that was built or loaded here.

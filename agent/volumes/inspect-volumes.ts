@@ -5,7 +5,6 @@ import type { VolumeContainer, VolumeDetails } from '../../protocol/results/volu
 import type { ResultOf } from '../../protocol/results.ts';
 import { copyLabel } from '../../protocol/volume-transfer.ts';
 import { CommandFailure, hasCode } from '../commands/failure.ts';
-import { findImages } from '../commands/local-resources.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-schemas.ts';
 import { readVolumeDisk } from '../observe/usage-disks.ts';
@@ -110,11 +109,9 @@ export async function inspectVolumes(
   const sizes = body.withSizes && body.volumes.length > 0 ? await measureVolumes(deps) : null;
   const info = await engine.info();
   const disk = await readVolumeDisk(info, hostRoot, statfs);
-  const images = await findImages(engine, body.images);
   const volumes = await describeVolumes(deps, body.volumes);
   return {
     volumes: volumes.map((volume) => ({ ...volume, bytes: sizes?.get(volume.name) ?? null })),
-    images: images.map(({ name }) => name),
     hasUsernsRemap: hasUsernsRemap(info),
     canFlush: findSyncProgram() !== null,
     freeBytes: disk && disk.bavail * disk.bsize,

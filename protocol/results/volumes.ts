@@ -1,6 +1,6 @@
 // Results of the commands that prepare the copy of a volume and clean up after it.
 import * as z from 'zod/mini';
-import { stringMap, strings } from './common.ts';
+import { stringMap } from './common.ts';
 
 const volumeContainer = z.object({
   id: z.string(),
@@ -37,10 +37,9 @@ const volumeDetails = z.object({
 });
 export type VolumeDetails = z.infer<typeof volumeDetails>;
 
-/** Volumes and images that the host lacks are omitted. */
+/** Volumes that the host lacks are omitted. */
 export const inspectVolumesResult = z.object({
   volumes: z.array(volumeDetails),
-  images: strings,
   hasUsernsRemap: z.boolean(),
   /** Whether the agent finds the program `sync`, which an import needs. */
   canFlush: z.boolean(),

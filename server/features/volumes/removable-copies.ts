@@ -114,7 +114,6 @@ export const checkForLaterMove = async (
   const { volumes } = await commands.read(host.id, {
     kind: 'InspectVolumes',
     volumes: [volume],
-    images: [],
     withSizes: false,
   });
   if ((volumes[0]?.copiedBy ?? '') <= (stale?.operationId ?? '')) return [];

@@ -6,22 +6,18 @@ import type { TransferDeps } from './deps.ts';
 const diskTimeoutMs = 16 * 60_000;
 
 /**
- * Reads the volumes, their containers and the free space of a host. Volumes and images that it lacks are omitted.
+ * Reads the volumes, their containers and the free space of a host. Volumes that it lacks are omitted.
  * @param withSizes makes the engine walk all volumes of the host, which can take minutes.
  * @throws Failure HOST_OFFLINE, NOT_ALLOWED, or the engine's failure.
  */
 export const inspectVolumes = (
   { commands }: Pick<TransferDeps, 'commands'>,
   hostId: string,
-  {
-    volumes,
-    images = [],
-    withSizes = false,
-  }: { volumes: readonly string[]; images?: readonly string[]; withSizes?: boolean },
+  { volumes, withSizes = false }: { volumes: readonly string[]; withSizes?: boolean },
 ): Promise<ResultOf<'InspectVolumes'>> =>
   commands.read(
     hostId,
-    { kind: 'InspectVolumes', volumes, images, withSizes },
+    { kind: 'InspectVolumes', volumes, withSizes },
     withSizes ? diskTimeoutMs : undefined,
   );
 

@@ -337,7 +337,7 @@ describe('the agents refuse', () => {
 
   it('a copy that they could not flush', async () => {
     rmSync(join(folder, 'sync'));
-    const inspect = { kind: 'InspectVolumes', volumes: [], images: [], withSizes: false } as const;
+    const inspect = { kind: 'InspectVolumes', volumes: [], withSizes: false } as const;
     expect((await targetAgent.execute(inspect)).result).toMatchObject({ canFlush: false });
     await expectFailure(copy(), 'FLUSH_FAILED', /cannot find the program sync/);
   });
@@ -350,7 +350,6 @@ it('describes a volume with its size and containers, and removes one that nothin
   const { result } = await sourceAgent.execute({
     kind: 'InspectVolumes',
     volumes: ['data', 'old'],
-    images: ['bb:1', 'postgres'],
     withSizes: true,
   });
   const container = {
@@ -364,7 +363,6 @@ it('describes a volume with its size and containers, and removes one that nothin
     volumes: [
       { name: 'data', bytes: totalBytes, copiedBy: null, isSkepData: false, containers: [container] },
     ],
-    images: ['bb:1'],
     canFlush: true,
     freeBytes: null,
   });
