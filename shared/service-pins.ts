@@ -40,7 +40,7 @@ export const hasPin = (spec: ServiceSpec): boolean =>
   followsPin({ name: spec.Name ?? '', constraints: getConstraints(spec) });
 
 /** Whether the spec has a pin on several hosts, which allows one replica per node. */
-export const hasMultiHostPin = (spec: ServiceSpec): boolean =>
+const hasMultiHostPin = (spec: ServiceSpec): boolean =>
   hasPin(spec) && spec.Labels?.[replicaLimitLabel] !== undefined;
 
 /** The engine omits zero values. The Placement always stays: see spec-policy/placement.ts. */

@@ -7,7 +7,7 @@ import { getSimulatedEngine, readVolume, writeVolume } from '../../../support/vo
 
 /** What a task found in its volumes: all that was there at first, nothing, or a part. */
 type Contents = 'complete' | 'empty' | 'partial';
-export type Acknowledgement = { hostname: string; contents: Contents; row: string };
+type Acknowledgement = { hostname: string; contents: Contents; row: string };
 
 export type Database = {
   volumes: readonly [string, string];
