@@ -25,8 +25,6 @@ import { readMembership } from './link/identity.ts';
 /** The configuration is invalid. The message names the setting and the reason, but never a secret value. */
 export class ConfigError extends Error {}
 
-export const defaultStateFolder = '/var/lib/skep-agent';
-
 const settingsShape = z.object({
   /** `wss://server:4000/agent`, or `ws+unix:/path/to.sock:/agent`. Several, separated by commas, are tried in turn. Required. */
   SKEP_AGENT_SERVER: z.string({ error: 'is missing; set it to the server’s URL, wss://…/agent' }),
@@ -35,7 +33,7 @@ const settingsShape = z.object({
   /** PEM file with the CA of such a proxy, trusted in addition to the public ones. */
   SKEP_AGENT_CA_FILE: z.optional(z.string()),
   /** Folder of the agent’s key and journal; one per agent. */
-  SKEP_AGENT_STATE: z._default(z.string().check(z.minLength(1)), defaultStateFolder),
+  SKEP_AGENT_STATE: z._default(z.string().check(z.minLength(1)), '/var/lib/skep-agent'),
   /** Socket of the Docker Engine. */
   SKEP_AGENT_DOCKER_SOCKET: z._default(z.string().check(z.minLength(1)), '/var/run/docker.sock'),
   /** One-time enrolment secret, ignored once enrolled. Not a flag. */
@@ -63,6 +61,8 @@ const settingsShape = z.object({
   /** `trace`, `debug`, `info`, `warn`, `error` or `fatal`. */
   SKEP_AGENT_LOG_LEVEL: z._default(z.enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal']), 'info'),
 });
+
+export const defaultStateFolder: string = z.parse(settingsShape.shape.SKEP_AGENT_STATE, undefined);
 
 /** Settings of the server and of the installation, which can be in the same environment. */
 const foreignSettings: readonly string[] = ['SKEP_AGENT_URL', 'SKEP_AGENT_SETTINGS'];
