@@ -96,6 +96,7 @@ describe(`metrics (${enginesLabel})`, () => {
         metrics.value('skep_host_info', { ...labels, name: node.name, agent_version: node.agentVersion }),
       ).toBe(1);
       expect(metrics.value('skep_host_connected', labels)).toBe(1);
+      expect(metrics.value('skep_host_ephemeral', labels)).toBe(0);
       expect(metrics.value('skep_host_last_seen_timestamp_seconds', labels)).toBeGreaterThan(1_700_000_000);
     }
     expect(metrics.value('skep_cluster_info', { cluster, name: 'test' })).toBe(1);
@@ -112,7 +113,7 @@ describe(`metrics (${enginesLabel})`, () => {
     // Series of each kind.
     const about = (prefix: string): number =>
       metrics.samples.filter(({ name }) => name.startsWith(`skep_${prefix}_`)).length;
-    expect([about('node'), about('host'), about('cluster')]).toEqual([7 + 2 * 5, 3 * 6, 16]);
+    expect([about('node'), about('host'), about('cluster')]).toEqual([7 + 2 * 5, 3 * 7, 16]);
     expect(metrics.value('process_start_time_seconds')).toBeGreaterThan(1_700_000_000);
   });
 
