@@ -11,6 +11,9 @@ import { splitArgs } from '../../support/skep.ts';
 
 type Permission = { name: string; roles: string[] };
 
+/** The role owner includes the permissions that were added after the newest release. */
+const newOwnerPermissions = ['volume:move'];
+
 const listNames = (items: readonly { name: string }[]): string[] => items.map(({ name }) => name).sort();
 const listRolePermissions = (permissions: readonly Permission[], role: string): string[] =>
   listNames(permissions.filter(({ roles }) => roles.includes(role)));
@@ -43,6 +46,7 @@ export const testReleaseAccess = (name: string, getServer: () => ServerProcess):
       const allowed = [
         ...listNames(permissions),
         ...(stacks ? [] : listRolePermissions(releasedSince, role)),
+        ...(isOwner ? newOwnerPermissions : []),
       ];
       expect(listNames(key.permissions)).toEqual(allowed.sort());
     }

@@ -61,7 +61,7 @@ const unstableFields = new Set([
 const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>): unknown =>
   JSON.parse(
     JSON.stringify(value, (name, inner) => {
-      if (name === 'permissions' && Array.isArray(inner))
+      if (['permissions', 'effectivePermissions'].includes(name) && Array.isArray(inner))
         return inner.filter((permission) => releasePermissions.has(permission.name ?? permission));
       // The server's port is not stored data.
       if (name === 'webhookUrl') return new URL(inner).pathname;
