@@ -50,11 +50,11 @@ export const formatMarkdownTable = (results: readonly RowResult[]): string =>
   [
     '| what | Skep | reference | compared | spread | goal | holds |',
     '| --- | --- | --- | --- | --- | --- | --- |',
-    ...Object.entries(measuresBySubject).flatMap(([subject, measures]) => [
-      `| **${subject}** | | | | | | |`,
-      ...measures
+    ...Object.entries(measuresBySubject).flatMap(([subject, measures]) => {
+      const lines = measures
         .flatMap(({ rows }) => rows)
         .flatMap((row) => results.filter(({ id }) => id === row.id))
-        .map(formatMarkdownRow),
-    ]),
+        .map(formatMarkdownRow);
+      return lines.length === 0 ? [] : [`| **${subject}** | | | | | | |`, ...lines];
+    }),
   ].join('\n');
