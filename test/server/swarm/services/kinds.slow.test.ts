@@ -99,7 +99,8 @@ it('reports a failed run as one problem, until a run succeeds', async () => {
       spec.TaskTemplate.ContainerSpec.Command = exitWith(code);
     });
   await release(3);
-  expect(await problems.waitFor('RUN_FAILED')).toMatchObject({
+  const failed = await problems.waitFor('RUN_FAILED');
+  expect(failed).toMatchObject({
     what: 'the last run of cleanup failed',
     cause: 'its program ended with exit code 3',
   });
@@ -108,7 +109,9 @@ it('reports a failed run as one problem, until a run succeeds', async () => {
   const listed = (await problems.history()).filter(
     ({ kind, what }) => kind !== 'NO_BACKUP' && /cleanup|migrate|backup/.test(what),
   );
-  expect(listed.map(({ kind }) => kind)).toEqual(['RUN_FAILED', 'RUN_FAILED']);
+  expect([...new Set(listed.map(({ id, kind }) => `${kind} ${id}`))]).toEqual([`RUN_FAILED ${failed.id}`]);
+  // Depending on when Skep reads the two releases, the details of the problem can change while it is listed.
+  expect(listed.map(({ change }) => change).join()).toMatch(/^ADDED(,UPDATED)*,REMOVED$/);
 });
 
 it('reports a server that exited with code 0, and its next step starts it', async () => {
