@@ -93,18 +93,17 @@ export const readAllQueries = async ({ url, key, cluster }: ReadContext): Promis
 };
 
 /** Omits objects that have their own query, except the one that the event is about. */
-const buildEventSelection = (type: unknown, depth: number): string =>
-  getReadableFields(type)
-    .flatMap(({ name, type: fieldType }) => {
-      const namedType = getNamedType(fieldType);
-      if (isLeafType(namedType)) return [name];
-      const hasQuery = /^(Cluster|Host|Node|Service|Network|Operation|AuditRecord|\w+Connection)$/.test(
-        namedType.name,
-      );
-      const inner = depth < 3 && (depth === 0 || !hasQuery) && buildEventSelection(namedType, depth + 1);
-      return inner ? [`${name} { ${inner} }`] : [];
-    })
-    .join(' ');
+const listEventSelections = (type: unknown, depth: number): string[] =>
+  getReadableFields(type).flatMap(({ name, type: fieldType }) => {
+    const namedType = getNamedType(fieldType);
+    if (isLeafType(namedType)) return [name];
+    const hasQuery = /^(Cluster|Host|Node|Service|Network|Operation|AuditRecord|\w+Connection)$/.test(
+      namedType.name,
+    );
+    const inner =
+      depth < 3 && (depth === 0 || !hasQuery) && listEventSelections(namedType, depth + 1).join(' ');
+    return inner ? [`${name} { ${inner} }`] : [];
+  });
 
 const topics: Readonly<Record<string, string>> = {
   auditRecorded: 'AUDIT',
@@ -124,12 +123,19 @@ export const readAllEvents = async (
     if (name === 'logLines') continue;
     const topic = topics[name] ?? name.replace('Changed', '').toUpperCase();
     const stored = (await readEventRows(dir)).filter((row) => row.topic === topic && row.seq > seq);
-    const document = `subscription { ${name}(after: "${cursor}") { ${buildEventSelection(getNamedType(type), 0)} } }`;
-    const stream = subscribeSse(url, key, document);
-    await until(() => stream.received.length >= stored.length || stream.ended(), `all events of ${name}`);
-    if (stream.received.length < stored.length) throw new Error(`${name}: ${JSON.stringify(stream.errors)}`);
-    stream.stop();
-    responses.set(name, JSON.stringify([stream.received, stream.errors]));
+    const selections = listEventSelections(getNamedType(type), 0);
+    const received: unknown[] = [];
+    // One document with all fields would exceed the server's limit.
+    for (const parity of [0, 1]) {
+      const fields = selections.filter((_, index) => index % 2 === parity).join(' ');
+      const stream = subscribeSse(url, key, `subscription { ${name}(after: "${cursor}") { ${fields} } }`);
+      await until(() => stream.received.length >= stored.length || stream.ended(), `all events of ${name}`);
+      if (stream.received.length < stored.length)
+        throw new Error(`${name}: ${JSON.stringify(stream.errors)}`);
+      stream.stop();
+      received.push(stream.received, stream.errors);
+    }
+    responses.set(name, JSON.stringify(received));
   }
   return responses;
 };

@@ -55,7 +55,7 @@ describe.skipIf(browserSkipReason)(
         `${getConsoleUrl(system)}settings`,
         (await perform('createApiKey', grants)).payload.key,
       );
-      await page.getByRole('row', { name: /ada Admin and 7 permissions/ }).waitFor();
+      await page.getByRole('row', { name: /ada Admin and 8 permissions/ }).waitFor();
       await page
         .getByRole('row', { name: /olga Owner/ })
         .getByRole('button', { name: 'Actions for olga' })
