@@ -18,7 +18,7 @@ beforeAll(async () => {
 }, 240_000);
 afterAll(() => swarm?.system.stop());
 
-it.each(['command.beforeSend', 'command.afterSend@2', 'command.afterResult@3'])(
+it.each(['command.beforeSend', 'command.afterSend@2', 'command.afterResult@2'])(
   'resumes after %s',
   async (failpoint) => {
     const before = await swarm.listRunning('shop_db');
