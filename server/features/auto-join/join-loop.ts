@@ -1,7 +1,9 @@
 // Runs joinHosts for the hosts that wait for their install line, and tries again after a failure. What is left to do is
 // stored with each host, so a restart loses only the delays.
+
 import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../../../shared/group-by.ts';
+import { computeRetryDelayMs } from '../../../shared/retry-delay.ts';
 import { updateAutoJoin } from '../../hosts/auto-join.ts';
 import type { Host } from '../../hosts/host.ts';
 import { type JoinLine, type JoinLines, toLineRequester } from '../../hosts/join-lines.ts';
@@ -17,8 +19,7 @@ type Deps = DecisionDeps & Pick<Platform, 'clock' | 'log'> & { joinLines: JoinLi
 /** Hosts that boot together share an operation, and with it the validation and the reads of the cluster. */
 const maxBatchSize = 50;
 const maxOperationsPerRun = 10;
-const minRetryDelayMs = 5_000;
-const maxRetryDelayMs = 300_000;
+const retryDelays = { firstMs: 5_000, maxMs: 300_000 };
 
 const isUnfinished = ({ autoJoin, revokedAt }: Host): boolean =>
   revokedAt === null && (autoJoin?.state === 'WAITING' || autoJoin?.state === 'HELD');
@@ -57,10 +58,7 @@ export const startAutoJoin = (deps: Deps, operations: Operations): (() => Promis
   });
 
   const scheduleRetry = (hostId: string, failures: number): void =>
-    void retryTimes.set(
-      hostId,
-      clock.monotonicMs() + Math.min(maxRetryDelayMs, minRetryDelayMs * 2 ** failures),
-    );
+    void retryTimes.set(hostId, clock.monotonicMs() + computeRetryDelayMs(retryDelays, failures));
 
   const recordOutcome = async (hostId: string, operation: Operation, batchSize: number): Promise<void> => {
     const host = hosts.find(hostId);

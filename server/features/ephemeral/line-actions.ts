@@ -1,5 +1,7 @@
 // Starts the operations of install lines on their ephemeral hosts in the background, and spaces out their retries.
+
 import type { Clock } from '../../../shared/clock.ts';
+import { computeRetryDelayMs } from '../../../shared/retry-delay.ts';
 import { toLineRequester } from '../../hosts/join-lines.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Operations } from '../../operations/operations.ts';
@@ -9,8 +11,7 @@ import type { EphemeralHost } from './absence.ts';
 
 /** Each reads the whole cluster, so more would only delay other callers. */
 const maxConcurrent = 8;
-const firstRetryMs = 15_000;
-const maxRetryMs = 3_600_000;
+const retryDelays = { firstMs: 15_000, maxMs: 3_600_000 };
 
 export type ActionFailures = { count: number; message: string; retryAtMs: number };
 
@@ -27,7 +28,7 @@ export const createLineActions = (
 
   const recordFailure = (hostId: string, message: string): void => {
     const count = (failures.get(hostId)?.count ?? 0) + 1;
-    const retryAtMs = clock.monotonicMs() + Math.min(maxRetryMs, firstRetryMs * 2 ** (count - 1));
+    const retryAtMs = clock.monotonicMs() + computeRetryDelayMs(retryDelays, count - 1);
     if (hosts.find(hostId)) failures.set(hostId, { count, message, retryAtMs });
   };
 

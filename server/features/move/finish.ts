@@ -1,6 +1,8 @@
 // Finishes the moves that their own operation could not, as soon as that is possible. Each attempt is an audited
 // operation.
+
 import * as z from 'zod';
+import { computeRetryDelayMs } from '../../../shared/retry-delay.ts';
 import { listTemporaryChanges } from '../../../shared/temporary-changes.ts';
 import { systemActor } from '../../audit/actor.ts';
 import { defineAction } from '../../operations/action.ts';
@@ -18,7 +20,7 @@ import { inspectVolumes } from './transfer/volume-commands.ts';
 const actionName = 'finishMove';
 const intervalMs = 2_000;
 /** The pause after a failed attempt doubles up to the maximum, so that attempts do not fill the audit log. */
-const retryDelayMs = { min: 5_000, max: 600_000 };
+const retryDelays = { firstMs: 5_000, maxMs: 600_000 };
 
 type FinisherDeps = Pick<
   MoveDeps,
@@ -99,7 +101,7 @@ const canProceed = async (deps: FinisherDeps, move: MoveRecord): Promise<boolean
 /** @returns a function that stops it. */
 export const startMoveFinisher = (deps: FinisherDeps): (() => Promise<void>) => {
   const { moves, operations, clock, log } = deps;
-  const retries = new Map<string, { atMs: number; delayMs: number }>();
+  const retries = new Map<string, { atMs: number; count: number }>();
   const loop = createLoop({
     intervalMs,
     onError: (err) => log.warn({ err }, 'a move could not be finished'),
@@ -124,8 +126,11 @@ export const startMoveFinisher = (deps: FinisherDeps): (() => Promise<void>) => 
     if (loop.signal.aborted) return;
     const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
     await operations().perform(requester, actionName, { moveId });
-    const delayMs = Math.min(retryDelayMs.max, retry ? 2 * retry.delayMs : retryDelayMs.min);
-    retries.set(moveId, { atMs: clock.monotonicMs() + delayMs, delayMs });
+    const count = retry?.count ?? 0;
+    retries.set(moveId, {
+      atMs: clock.monotonicMs() + computeRetryDelayMs(retryDelays, count),
+      count: count + 1,
+    });
   };
 
   loop.start(async () => {

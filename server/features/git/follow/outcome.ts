@@ -1,4 +1,5 @@
 // Turns the outcome of a sync's operation into the status of its source.
+import { computeRetryDelayMs } from '../../../../shared/retry-delay.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { Failure, type FailureCode, type FailureInfo, toFailureInfo } from '../../../platform/failure.ts';
 import type { DeployPlan } from '../../stacks/deployment.ts';
@@ -18,7 +19,7 @@ const transientCodes: ReadonlySet<FailureCode> = new Set([
 ]);
 /** A pipeline often pushes an image some minutes after its commit. This many retries take about 20 minutes. */
 const maxImageRetries = 9;
-const [firstRetryMs, maxRetryMs] = [2_000, 300_000];
+const retryDelays = { firstMs: 2_000, maxMs: 300_000 };
 
 export type AttemptIssue = Omit<SyncIssue, 'commit' | 'since'> & Pick<SyncAttempt, 'hasBegun'>;
 
@@ -72,7 +73,7 @@ export const closeAttempt = (
       unsentFiles: attempt.hasUnsentFiles ? [] : unsentFiles,
     };
   const { hasBegun = false, ...issue } = found;
-  const delayMs = Math.min(maxRetryMs, firstRetryMs * 2 ** retries);
+  const delayMs = computeRetryDelayMs(retryDelays, retries);
   return {
     attempt: {
       ...closed,
