@@ -16,6 +16,7 @@ import { findSharedOutages, type SharedOutage } from './shared-outage.ts';
 export type EphemeralHosts = ReturnType<typeof createEphemeralHosts>;
 
 const intervalMs = 2_000;
+const idleIntervalMs = 60_000;
 const minIntervalMs = 100;
 /** A longer time between two runs means that the server was frozen, which does not count. */
 const maxStepMs = 10_000;
@@ -37,6 +38,14 @@ export const createEphemeralHosts = (
   let blockers = new Map<string, Blocker>();
   let waitingIds = new Set<string>();
   let sharedOutages: SharedOutage[] = [];
+
+  const ephemeralIds = new Set(hosts.list().flatMap(({ id, isEphemeral }) => (isEphemeral ? [id] : [])));
+  hosts.onRemove((id) => ephemeralIds.delete(id));
+  hosts.onChange(({ id, isEphemeral }) => {
+    if (!isEphemeral) return void ephemeralIds.delete(id);
+    if (ephemeralIds.size === 0) loop.wake();
+    ephemeralIds.add(id);
+  });
 
   const isReadable = (cluster: Cluster | null): boolean =>
     cluster?.readError === null && !cluster.split && (cluster.observedAt ?? startedAt) > startedAt;
@@ -90,10 +99,14 @@ export const createEphemeralHosts = (
     }
   };
 
-  const run = async (operations: Operations): Promise<void> => {
-    const entries = hosts.list().flatMap((host) => toEphemeralHost(deps, host) ?? []);
+  const run = async (operations: Operations): Promise<number> => {
+    const entries = [...ephemeralIds].flatMap((id) => {
+      const host = hosts.find(id);
+      return (host && toEphemeralHost(deps, host)) ?? [];
+    });
     assess(entries, operations.listOpen());
     removeVanished(entries, operations);
+    if (ephemeralIds.size === 0) return idleIntervalMs;
     for (const entry of entries) {
       const { host } = entry;
       const input = { hosts: [host.id], reason: 'the host has returned, and its old node was removed' };
@@ -104,6 +117,7 @@ export const createEphemeralHosts = (
       if (host.autoJoin?.state === 'SKIPPED' && host.report?.swarm?.nodeId)
         await hosts.change(host.id, { isEphemeral: false });
     await readNewVolumes(entries);
+    return intervalMs;
   };
 
   /** Returns why Skep keeps an ephemeral host that is absent, or null. */
