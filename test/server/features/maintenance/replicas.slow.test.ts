@@ -31,14 +31,17 @@ describe(`replicas with data in a maintenance, on ${enginesLabel}`, () => {
     );
     const id = await lab.start('rollMaintenance', input);
     await lab.waitForStep(id, 'go-ahead');
+    // A problem appears during the drain, and gets its next step in the first check after it.
     for (const [name, what] of Object.entries(expected))
-      expect(await until(async () => (await listProblems(name))[0], `${name} waits`, 120_000)).toMatchObject({
-        severity: 'WARNING',
-        isPlanned: true,
-        what: `${name} ${what} the maintenance of ${hostname}`,
-        cause: expect.not.stringMatching(/node\.(ID|labels)/),
-        nextStep: { text: `Patch ${hostname}, then continue the maintenance` },
-      });
+      await expect
+        .poll(async () => (await listProblems(name))[0], { timeout: 120_000, interval: 200 })
+        .toMatchObject({
+          severity: 'WARNING',
+          isPlanned: true,
+          what: `${name} ${what} the maintenance of ${hostname}`,
+          cause: expect.not.stringMatching(/node\.(ID|labels)/),
+          nextStep: { text: `Patch ${hostname}, then continue the maintenance` },
+        });
     await createPerform(lab.system.server.url, lab.system.server.adminKey)('proceedMaintenance', {
       operation: id,
     });
