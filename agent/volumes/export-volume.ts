@@ -116,11 +116,11 @@ export async function exportVolume(
       await writer.write(chunk);
     });
     await writer.flush();
+    // The server has the source read again, which shows any later change. So only a mismatch needs a second walk.
+    if (sent.bytes === bytes) return sent;
     if ((await measureVolume(deps, volume, channel.ended)) !== bytes)
       throw changed('its size changed while it was read');
-    if (sent.bytes !== bytes)
-      throw damaged(`has only ${sent.bytes} of ${bytes} bytes, so the engine has skipped files`);
-    return sent;
+    throw damaged(`has only ${sent.bytes} of ${bytes} bytes, so the engine has skipped files`);
   });
   await channel.write({ summary });
 }
