@@ -10,6 +10,7 @@ import { nextStep } from '../../platform/next-step.ts';
 import { readNodeResources } from '../../swarm/nodes/impact/read-resources.ts';
 import type { DataRecord } from '../../swarm/services/inventory/record.ts';
 import { findCurrentCopy, isStaleCopy } from '../../swarm/services/inventory/stale-copies.ts';
+import { inspectVolumes } from '../move/transfer/volume-commands.ts';
 import type { VolumeDeps } from './volumes.ts';
 
 export type VolumeRef = { clusterId: string; volume: string };
@@ -106,16 +107,12 @@ export const checkCurrentCopy = async (
  * @throws Failure if the host cannot be read.
  */
 export const checkForLaterMove = async (
-  { commands }: VolumeDeps,
+  deps: VolumeDeps,
   host: Host,
   { source: volume, hostname, stale }: DataRecord,
 ): Promise<Guard[]> => {
   if (!allowsVolumes(host)) return [];
-  const { volumes } = await commands.read(host.id, {
-    kind: 'InspectVolumes',
-    volumes: [volume],
-    withSizes: false,
-  });
+  const { volumes } = await inspectVolumes(deps, host.id, { volumes: [volume] });
   if ((volumes[0]?.copiedBy ?? '') <= (stale?.operationId ?? '')) return [];
   const title = `a move copied ${volume} to ${hostname}, and Skep knows of no later move away from there, so it may be the current copy`;
   const step = nextStep('Compare it with the other copies', sh`skep volume ls --filter ${`name=${volume}`}`);
