@@ -155,11 +155,13 @@ export const commands = {
   }),
   /**
    * Reads what decides whether these volumes can be copied from or to this host.
-   * `withSizes` takes minutes if the host's volumes are large.
+   * `withSizes` takes minutes if the host's volumes are large. `serviceIds` adds the anonymous volumes of the running
+   * tasks of these services.
    */
   InspectVolumes: defineCommand('read', 'volumes', {
     volumes: resourceListSchema,
     withSizes: booleanSchema,
+    serviceIds: z.nullish(resourceListSchema),
   }),
   /** `cluster` is the cluster that the token belongs to. It is used for the report. */
   JoinSwarm: defineCommand(
@@ -256,6 +258,13 @@ export const commands = {
    * Fails with IN_USE if a container refers to the copy.
    */
   RemoveVolumeCopy: defineCommand('read', 'volumes', { volume: stringSchema, operation: stringSchema }),
+  /**
+   * Gives each volume a container that never starts, so that Docker refuses to remove it. An import does the same for
+   * its copy. It is safe to repeat, and fails with NOT_FOUND if a volume does not exist.
+   */
+  HoldVolumes: defineCommand('read', 'volumes', { volumes: resourceListSchema, operation: stringSchema }),
+  /** Removes the containers that hold volumes for `operation`. */
+  ReleaseVolumes: defineCommand('read', 'volumes', { operation: stringSchema }),
   /**
    * Like UpdateService, but with a full ServiceSpec: omitted fields are removed. `spec` may use names, as in
    * CreateService.

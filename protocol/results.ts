@@ -54,6 +54,8 @@ export const resultSchemas = {
   RemoveService: unvalidated<RemoveResult>(),
   RemoveVolume: unvalidated<RemoveResult>(),
   RemoveVolumeCopy: volumes.removeVolumeCopyResult,
+  HoldVolumes: volumes.emptyResult,
+  ReleaseVolumes: volumes.emptyResult,
   ReplaceService: services.serviceWriteResult,
   RollBackService: services.serviceWriteResult,
   RotateJoinToken: cluster.rotateJoinTokenResult,

@@ -8,6 +8,7 @@ import { createNodeCache, type NodeCache } from '../engine/node-cache.ts';
 import { createServiceCache } from '../engine/service-cache.ts';
 import type { UpdateAgent } from '../update.ts';
 import type { VolumeDeps } from '../volumes/deps.ts';
+import { holdVolumes, releaseVolumes } from '../volumes/hold-volumes.ts';
 import { createHolders } from '../volumes/holders.ts';
 import { inspectVolumes } from '../volumes/inspect-volumes.ts';
 import { removeVolume, removeVolumeCopy } from '../volumes/remove-volume.ts';
@@ -143,6 +144,8 @@ export function createExecute({
     RemoveService: (body) => removeService(engine, body),
     RemoveVolume: (body) => removeVolume(volumeDeps, body),
     RemoveVolumeCopy: (body) => removeVolumeCopy(volumeDeps, body),
+    HoldVolumes: (body) => holdVolumes(volumeDeps, body),
+    ReleaseVolumes: (body) => releaseVolumes(volumeDeps, body),
     ReplaceService: (body) => replaceService(engine, body, serviceRules, lastServices),
     RollBackService: (body) => rollBackService(engine, body, serviceRules),
     RotateJoinToken: (body) => rotateJoinToken(engine, body),

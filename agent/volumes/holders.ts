@@ -13,6 +13,8 @@ export const volumeFolder = 'v';
 const repository = 'skep-holder';
 /** Its value is the holder's id. */
 const holderLabel = 'skep.holder';
+/** Its value is the id of a move. Such a holder also outlasts a restart of the agent, until it is released. */
+const operationLabel = 'skep.holder.operation';
 const retryRemovalMs = 30_000;
 
 const toName = (id: string): string => `${repository}-${id}`;
@@ -20,6 +22,13 @@ const toName = (id: string): string => `${repository}-${id}`;
 /** The name counts too, because any service can give its containers the label. */
 export const isHolder = ({ Names, Labels }: EngineContainer): boolean =>
   Names.includes(`/${toName(Labels[holderLabel] ?? '')}`);
+
+/** Returns the operation for which a container holds its volume, or null. */
+export const getHoldOperation = (container: EngineContainer): string | null =>
+  isHolder(container) ? (container.Labels[operationLabel] ?? null) : null;
+
+export const listMounts = ({ Mounts }: EngineContainer, volume: string) =>
+  (Mounts ?? []).filter(({ Name }) => Name === volume);
 
 const findImageId = (tags: readonly string[]): string | undefined =>
   tags.find((tag) => tag.startsWith(`${repository}:`))?.slice(repository.length + 1);
@@ -38,7 +47,12 @@ export function createHolders({ engine, clock }: { engine: Engine; clock: Clock 
   const queues = new Map<string, Promise<unknown>>();
   let lastSweep: Promise<unknown> = Promise.resolve();
 
-  const create = async (id: string, volume: string, isReadOnly: boolean): Promise<void> => {
+  const create = async (
+    id: string,
+    volume: string,
+    isReadOnly: boolean,
+    labels: Record<string, string> = {},
+  ): Promise<void> => {
     await engine.importEmptyImage(repository, id);
     const mount = {
       Type: 'volume',
@@ -50,7 +64,7 @@ export function createHolders({ engine, clock }: { engine: Engine; clock: Clock 
     await engine.createContainer(toName(id), {
       Image: `${repository}:${id}`,
       Cmd: ['/none'],
-      Labels: { [holderLabel]: id },
+      Labels: { ...labels, [holderLabel]: id },
       NetworkDisabled: true,
       HostConfig: { NetworkMode: 'none', LogConfig: { Type: 'none' }, Mounts: [mount] },
     });
@@ -61,26 +75,39 @@ export function createHolders({ engine, clock }: { engine: Engine; clock: Clock 
     await removeIfExists('NOT_FOUND', () => engine.removeHolderImage(`${repository}:${id}`));
   };
 
-  const sweep = async (): Promise<void> => {
+  const sweep = async (isReleased: (holder: EngineContainer) => boolean): Promise<void> => {
     const wasActive = new Set(activeIds);
     const [containers, images] = await Promise.all([engine.allContainers(), engine.imageNames()]);
     const ids = new Set([
       ...containers.filter(isHolder).map(({ Labels }) => Labels[holderLabel]),
       ...images.map(({ RepoTags }) => findImageId(RepoTags)),
     ]);
+    for (const container of containers)
+      if (getHoldOperation(container) !== null && !isReleased(container))
+        ids.delete(container.Labels[holderLabel]);
     for (const id of ids)
       if (id && /^[\w-]+$/.test(id) && !wasActive.has(id) && !activeIds.has(id)) await remove(id);
   };
 
-  /** Removes the holders that a crash has left. The engine refuses two removals of one container at a time. */
-  const removeOrphans = (): Promise<void> => {
-    const done = lastSweep.then(sweep);
+  /** Ends the selected holds, and removes orphans. The engine refuses two removals of one container at a time. */
+  const release = (isReleased: (holder: EngineContainer) => boolean): Promise<void> => {
+    const done = lastSweep.then(() => sweep(isReleased));
     lastSweep = done.catch(() => {});
     return done;
   };
 
+  /** Removes the holders that a crash has left. */
+  const removeOrphans = (): Promise<void> => release(() => false);
+
   return {
     removeOrphans,
+    release,
+    /** Creates a holder that stays until it is released. The caller must check that the volume exists. */
+    hold: async (volume: string, operation: string): Promise<void> => {
+      const id = randomUUID();
+      activeIds.add(id);
+      await create(id, volume, true, { [operationLabel]: operation }).finally(() => activeIds.delete(id));
+    },
     /** Runs `work` after all earlier work on this volume, such as the cleanup of a copy that was just cancelled. */
     withLock: <T>(volume: string, work: () => Promise<T>): Promise<T> => {
       const result = (queues.get(volume) ?? Promise.resolve()).then(work);

@@ -103,6 +103,7 @@ export async function importVolume(
       const created = await engine.createVolume({ Name: volume, Driver: 'local', Labels });
       // The engine also answers 201 if somebody else has just created the volume.
       if (created.Labels[copyLabel] !== operation) throw nameTaken;
+      await holders.hold(volume, operation);
       await holders.withHolder(volume, { isReadOnly: false }, (holder) =>
         receiveArchive(deps, { holder, info, bytes }, channel),
       );

@@ -10,10 +10,11 @@ import type { EngineInfo } from '../engine/engine-schemas.ts';
 import { readVolumeDisk } from '../observe/usage-disks.ts';
 import type { VolumeDeps } from './deps.ts';
 import { findSyncProgram } from './flush.ts';
-import { type EngineContainer, listContainers } from './holders.ts';
+import { type EngineContainer, getHoldOperation, isHolder, listContainers, listMounts } from './holders.ts';
 
 /** Where the images of server and agent keep their data. */
 const skepFolders = ['/var/lib/skep', '/var/lib/skep-agent'];
+const serviceIdLabel = 'com.docker.swarm.service.id';
 const busyRetryMs = 1_000;
 const maxBusyRetries = 600;
 
@@ -23,11 +24,16 @@ export const hasUsernsRemap = ({ SecurityOptions }: EngineInfo): boolean =>
 /** Docker writes the year 1 for a time that is not set. */
 const toTime = (time: string | null): string | null => (time?.startsWith('0001-') ? null : time);
 
+const isRunning = ({ State }: EngineContainer): boolean =>
+  !['created', 'exited', 'dead', 'removing'].includes(State ?? '');
+
 /** Returns nothing if the container was removed meanwhile. */
 async function describeContainer(
   engine: Engine,
-  { Id, Names, Labels, State }: EngineContainer,
+  container: EngineContainer,
+  volume: string,
 ): Promise<VolumeContainer[]> {
+  const { Id, Names, Labels, State } = container;
   const details = await engine.containerTimes(Id).catch((error: unknown) => {
     if (!hasCode(error, 'NOT_FOUND')) throw error;
   });
@@ -36,11 +42,12 @@ async function describeContainer(
     {
       id: Id,
       name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
-      serviceId: Labels['com.docker.swarm.service.id'] ?? null,
+      serviceId: Labels[serviceIdLabel] ?? null,
       serviceName: Labels['com.docker.swarm.service.name'] ?? null,
       taskId: Labels['com.docker.swarm.task.id'] ?? null,
+      path: listMounts(container, volume)[0]?.Destination ?? null,
       state: State ?? 'unknown',
-      isRunning: !['created', 'exited', 'dead', 'removing'].includes(State ?? ''),
+      isRunning: isRunning(container),
       startedAt: toTime(details.State.StartedAt),
       finishedAt: toTime(details.State.FinishedAt),
     },
@@ -53,12 +60,15 @@ export async function describeVolumes(
   names: readonly string[],
 ): Promise<VolumeDetails[]> {
   const volumes = (await engine.volumes()).Volumes.filter(({ Name }) => names.includes(Name));
-  const allContainers = volumes.length === 0 ? [] : await listContainers(engine);
+  const allContainers = volumes.length === 0 ? [] : await engine.allContainers();
   const details: VolumeDetails[] = [];
   for (const { Name, Driver, Options, Labels, Mountpoint } of volumes) {
-    const getMounts = ({ Mounts }: EngineContainer) => (Mounts ?? []).filter((mount) => mount.Name === Name);
-    const users = allContainers.filter((container) => getMounts(container).length > 0);
-    const containers = await Promise.all(users.map((container) => describeContainer(engine, container)));
+    const getMounts = (container: EngineContainer) => listMounts(container, Name);
+    const mounting = allContainers.filter((container) => getMounts(container).length > 0);
+    const users = mounting.filter((container) => !isHolder(container));
+    const containers = await Promise.all(
+      users.map((container) => describeContainer(engine, container, Name)),
+    );
     details.push({
       name: Name,
       driver: Driver,
@@ -72,6 +82,7 @@ export async function describeVolumes(
           .some(({ Destination }) => [...skepFolders, stateFolder ?? ''].includes(Destination ?? '/')) ||
         (!!Mountpoint && `${stateFolder}/`.startsWith(`${Mountpoint}/`)),
       copiedBy: Labels[copyLabel] ?? null,
+      heldBy: mounting.flatMap((container) => getHoldOperation(container) ?? []),
       bytes: null,
       containers: containers.flat(),
     });
@@ -100,16 +111,27 @@ export async function measureVolumes(
     }
 }
 
+async function listTaskVolumes(engine: Engine, serviceIds: readonly string[]): Promise<string[]> {
+  return (serviceIds.length === 0 ? [] : await listContainers(engine))
+    .filter(
+      (container) => isRunning(container) && serviceIds.includes(container.Labels[serviceIdLabel] ?? ''),
+    )
+    .flatMap(({ Mounts }) => (Mounts ?? []).flatMap(({ Name }) => Name ?? []));
+}
+
 export async function inspectVolumes(
   deps: VolumeDeps,
   body: CommandBodyOf<'InspectVolumes'>,
 ): Promise<ResultOf<'InspectVolumes'>> {
   const { engine, hostRoot } = deps;
   // The walk comes first, so that the states of the containers are not minutes old.
-  const sizes = body.withSizes && body.volumes.length > 0 ? await measureVolumes(deps) : null;
+  const sizes = body.withSizes ? await measureVolumes(deps) : null;
   const info = await engine.info();
   const disk = await readVolumeDisk(info, hostRoot, statfs);
-  const volumes = await describeVolumes(deps, body.volumes);
+  const names = [...body.volumes, ...(await listTaskVolumes(engine, body.serviceIds ?? []))];
+  const volumes = (await describeVolumes(deps, names)).filter(
+    ({ name, isAnonymous }) => isAnonymous || body.volumes.includes(name),
+  );
   return {
     volumes: volumes.map((volume) => ({ ...volume, bytes: sizes?.get(volume.name) ?? null })),
     hasUsernsRemap: hasUsernsRemap(info),

@@ -3,8 +3,12 @@ import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import { removeIfExists } from '../commands/failure.ts';
 import type { VolumeDeps } from './deps.ts';
+import { listMounts } from './holders.ts';
 import { describeVolumes } from './inspect-volumes.ts';
 import { assertPlainAndIdle, refuse } from './volume-rules.ts';
+
+const removeHolders = ({ holders }: VolumeDeps, volume: string): Promise<void> =>
+  holders.release((holder) => listMounts(holder, volume).length > 0);
 
 /**
  * The caller must hold the volume's lock.
@@ -22,7 +26,7 @@ export async function removeOwnCopy(
   // A container that has stopped may have written to the copy.
   const [user] = volume.containers;
   if (user) throw refuse('IN_USE', `the container ${user.name} uses it`);
-  await deps.holders.removeOrphans();
+  await removeHolders(deps, name);
   await removeIfExists('NOT_FOUND', () => deps.engine.removeFromDisk('volumes', name));
   return 'removed';
 }
@@ -46,7 +50,7 @@ export const removeVolume = (
     // Swarm keeps the containers of ended tasks. One that is only created is about to start.
     const user = volume.containers.find(({ taskId, state }) => taskId === null || state === 'created');
     if (user) throw refuse('IN_USE', `the container ${user.name} uses it`);
-    await deps.holders.removeOrphans();
+    await removeHolders(deps, name);
     for (const { id } of volume.containers)
       await removeIfExists('NOT_FOUND', () => deps.engine.removeFromDisk('containers', id));
     return removeIfExists('NOT_FOUND', () => deps.engine.removeFromDisk('volumes', name));

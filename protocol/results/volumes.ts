@@ -9,6 +9,8 @@ const volumeContainer = z.object({
   serviceId: z.nullable(z.string()),
   serviceName: z.nullable(z.string()),
   taskId: z.nullable(z.string()),
+  /** Where it mounts the volume. */
+  path: z.nullable(z.string()),
   /** Docker's state, such as `created`, `running` or `exited`. */
   state: z.string(),
   /** Also true while it is paused or restarting. */
@@ -30,6 +32,8 @@ const volumeDetails = z.object({
   isSkepData: z.boolean(),
   /** The id of the operation that created it as a copy. */
   copiedBy: z.nullable(z.string()),
+  /** The operations that hold it. Docker cannot have removed it since their holds began. */
+  heldBy: z.array(z.string()),
   /** Null without `withSizes`, and if the engine could not measure it. */
   bytes: z.nullable(z.number()),
   /** Includes stopped containers, but not those that were removed. */
@@ -46,6 +50,8 @@ export const inspectVolumesResult = z.object({
   /** On the disk with the volumes, of which an import leaves `diskReserveBytes`. Null if the agent cannot see it. */
   freeBytes: z.nullable(z.number()),
 });
+
+export const emptyResult = z.object({});
 
 /** `isRemoved` is false if the host has no copy of this operation. */
 export const removeVolumeCopyResult = z.object({ isRemoved: z.boolean() });

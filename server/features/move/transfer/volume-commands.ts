@@ -1,25 +1,50 @@
-// The agent commands that come before and after the copy of a volume. Both can be repeated.
+// The agent commands that come before and after the copy of a volume. All can be repeated.
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { TransferDeps } from './deps.ts';
 
 /** A little more than the agent gives its engine to measure or delete volumes. */
 const diskTimeoutMs = 16 * 60_000;
+/** The engine creates or removes an image and a container for each volume. */
+const holdTimeoutMs = 120_000;
 
 /**
  * Reads the volumes, their containers and the free space of a host. Volumes that it lacks are omitted.
  * @param withSizes makes the engine walk all volumes of the host, which can take minutes.
+ * @param serviceIds adds the anonymous volumes of the running tasks of these services.
  * @throws Failure HOST_OFFLINE, NOT_ALLOWED, or the engine's failure.
  */
 export const inspectVolumes = (
   { commands }: Pick<TransferDeps, 'commands'>,
   hostId: string,
-  { volumes, withSizes = false }: { volumes: readonly string[]; withSizes?: boolean },
+  {
+    volumes,
+    withSizes = false,
+    serviceIds = [],
+  }: { volumes: readonly string[]; withSizes?: boolean; serviceIds?: readonly string[] },
 ): Promise<ResultOf<'InspectVolumes'>> =>
   commands.read(
     hostId,
-    { kind: 'InspectVolumes', volumes, withSizes },
+    { kind: 'InspectVolumes', volumes, withSizes, serviceIds },
     withSizes ? diskTimeoutMs : undefined,
   );
+
+/**
+ * Makes Docker refuse to remove the volumes, until `releaseVolumes`. `copyVolume` does the same for its copy.
+ * @throws Failure NOT_FOUND, HOST_OFFLINE, or the engine's failure.
+ */
+export const holdVolumes = async (
+  { commands }: Pick<TransferDeps, 'commands'>,
+  { hostId, volumes, operationId }: { hostId: string; volumes: readonly string[]; operationId: string },
+): Promise<void> => {
+  await commands.read(hostId, { kind: 'HoldVolumes', volumes, operation: operationId }, holdTimeoutMs);
+};
+
+export const releaseVolumes = async (
+  { commands }: Pick<TransferDeps, 'commands'>,
+  { hostId, operationId }: { hostId: string; operationId: string },
+): Promise<void> => {
+  await commands.read(hostId, { kind: 'ReleaseVolumes', operation: operationId }, holdTimeoutMs);
+};
 
 /**
  * Removes the copy that this operation made on a host, whether it is complete or not, and no other volume. Never call

@@ -13,6 +13,7 @@ import {
   copyVolume,
 } from '../../../../../server/features/move/transfer/copy-volume.ts';
 import { at } from '../../../../support/at.ts';
+import { callDocker } from '../../../../support/docker.ts';
 import { createEngineApi } from '../../../../support/engine-api.ts';
 import { until } from '../../../../support/until.ts';
 import { archiveCalls, getSimulatedEngine, readVolume, writeVolume } from '../../../../support/volumes.ts';
@@ -106,7 +107,7 @@ const copyWhile = async (
   return copying;
 };
 
-it('copies files and labels, flushes, reports both phases, and leaves no holder', async () => {
+it('copies files and labels, flushes, reports both phases, and measures once', async () => {
   const progress: CopyProgress[] = [];
   const summary = await copy({ onProgress: (update) => progress.push(update) });
   expect(summary).toEqual({ bytes: totalBytes, entries: 4, digest: expect.stringMatching(/^[0-9a-f]{32}$/) });
@@ -119,7 +120,30 @@ it('copies files and labels, flushes, reports both phases, and leaves no holder'
   expect(progress[0]).toEqual({ phase: 'copy', doneBytes: 0, totalBytes });
   expect(progress).toContainEqual({ phase: 'copy', doneBytes: totalBytes, totalBytes });
   expect(progress.at(-1)).toEqual({ phase: 'verify', doneBytes: totalBytes, totalBytes });
-  expect([...(await listHolders(source)), ...(await listHolders(target))]).toEqual([]);
+  expect(source.calls().filter(({ path }) => path.includes('/system/df'))).toHaveLength(1);
+});
+
+it('keeps Docker from removing source and copy until their own operation releases them', async () => {
+  const hold = (volume: string) =>
+    sourceAgent.execute({ kind: 'HoldVolumes', volumes: [volume], operation: 'op-1' });
+  for (const _ of [1, 2]) await hold('data');
+  await expect(hold('absent')).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  await copy();
+  for (const [engine, agent] of [
+    [source, sourceAgent],
+    [target, targetAgent],
+  ] as const) {
+    await agent.execute({ kind: 'ReleaseVolumes', operation: 'op-0' });
+    const { result } = await agent.execute({
+      kind: 'InspectVolumes',
+      volumes: ['data', 'absent'],
+      withSizes: false,
+    });
+    expect(result).toMatchObject({ volumes: [{ heldBy: ['op-1'], containers: [] }] });
+    await expect(callDocker(engine, 'DELETE', '/volumes/data')).rejects.toThrow(/volume is in use/);
+    await agent.execute({ kind: 'ReleaseVolumes', operation: 'op-1' });
+    expect(await listHolders(engine)).toEqual([]);
+  }
 });
 
 it('copies an empty volume, and one that is larger than the window', async () => {
@@ -144,7 +168,7 @@ it('replaces what a crash has left of the same operation', async () => {
     expect(JSON.stringify(await targetAgent.execute({ kind }))).not.toContain('holder');
   await copy();
   expect(readVolume(target, 'data')).toEqual(files);
-  expect(await listHolders(target)).toEqual([]);
+  expect((await listHolders(target)).join()).not.toContain('-old');
 });
 
 describe('a copy fails although the engines answer 200', () => {
@@ -167,11 +191,7 @@ describe('a copy fails although the engines answer 200', () => {
 
   it.each([
     ['vanishes', () => source.disk.volumes.get('data')?.files?.delete('b.db'), /its size changed/],
-    [
-      'grows after it was sent',
-      () => writeVolume(source, 'data', { 'a.db': 'first row' }),
-      /its size changed/,
-    ],
+    ['grows after it was sent', () => writeVolume(source, 'data', { 'a.db': 'first row' }), /it changed/],
     ['grows before it is sent', () => writeVolume(source, 'data', { 'b.db': 'second row' }), /it grew/],
     ['shrinks', () => writeVolume(source, 'data', { 'b.db': '2' }), /its size changed/],
     [

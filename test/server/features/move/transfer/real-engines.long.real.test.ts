@@ -57,6 +57,7 @@ describe.each([
     });
   const expectNoHolders = async (): Promise<void> => {
     await Promise.all(agents.map((agent) => agent.idle()));
+    for (const agent of agents) await agent.execute({ kind: 'ReleaseVolumes', operation: 'op-1' });
     for (const { get } of machines.hosts.map(createEngineApi))
       expect(JSON.stringify([await get('/containers/json?all=1'), await get('/images/json')])).not.toContain(
         'holder',
