@@ -125,9 +125,10 @@ export const listContainers = (engine: Engine, query: URLSearchParams): JsonObje
         labels,
         getContainerId(task),
         state,
-        parseVolumeMounts(getObject(task.spec, 'ContainerSpec')).filter(
-          ({ volume }) => engine.disk.volumes.get(volume)?.files,
-        ),
+        // An anonymous volume is named after its container.
+        parseVolumeMounts(getObject(task.spec, 'ContainerSpec'))
+          .map((mount) => ({ ...mount, volume: mount.volume || getContainerId(task) }))
+          .filter(({ volume }) => engine.disk.volumes.get(volume)?.files),
       );
     }),
   ].filter(matchesLabels);

@@ -13,6 +13,7 @@ import {
   formatAnonymousData,
   formatLocalData,
   type HostResources,
+  isSelectedByLabel,
 } from '../../swarm/nodes/impact/local-data.ts';
 import { listManualCopySteps } from '../../swarm/services/inventory/manual-copy.ts';
 import type { MoveDeps } from './deps.ts';
@@ -48,24 +49,58 @@ const requireHost = ({ hosts }: MoveDeps, { name }: Member, node: NodeObservatio
 };
 
 /** Scaling to 0 would delete an anonymous volume together with its task. */
-const assertNoAnonymousData = async (
-  { dataTracker }: MoveDeps,
-  { clusterId }: ClusterView,
+const refuseAnonymousData = (
+  [requested]: Group,
+  member: Member,
+  data: Parameters<typeof formatAnonymousData>[0],
+): Failure =>
+  createNotMovable(
+    requested,
+    member,
+    `has data in an ${formatAnonymousData(data)}, which Docker deletes when it stops`,
+    nextStep('Copy the data to a named volume on that node, and mount it at the same path'),
+    ...(data.path === null ? [] : [suggestDisposing(member, data.path)]),
+  );
+
+/** Returns the anonymous volumes of the group's tasks that are not disposable. */
+const listAnonymousVolumes = (volumes: readonly VolumeDetails[], group: Group) =>
+  volumes.flatMap(({ name, bytes, containers }) =>
+    containers.flatMap(({ serviceId, path }) => {
+      const member = group.find(({ id }) => id === serviceId);
+      if (!member) return [];
+      const isNamed = member.read.service.mounts.some(({ source }) => source === name);
+      const label = member.read.service.labels.find(({ key }) => key === disposableLabel)?.value;
+      return isNamed || isSelectedByLabel(label, { Target: path })
+        ? []
+        : [{ member, source: name, path, bytes }];
+    }),
+  );
+
+/** Measures only if a size is unknown, or if a task may have filled an anonymous volume since. */
+const inspectSource = async (
+  deps: MoveDeps,
+  hostId: string,
   group: Group,
-  node: NodeObservation,
-): Promise<void> => {
-  const anonymous = await dataTracker.readAnonymousData(clusterId, [node]);
-  for (const member of group) {
-    const record = anonymous.get(member.id)?.find(({ isExempt }) => !isExempt);
-    if (record)
-      throw createNotMovable(
-        group[0],
-        member,
-        `has data in an ${formatAnonymousData(record)}, which Docker deletes when it stops`,
-        nextStep('Copy the data to a named volume on that node, and mount it at the same path'),
-        ...(record.path === null ? [] : [suggestDisposing(member, record.path)]),
-      );
-  }
+  names: readonly string[],
+  measured: PlannedMove['volumes'],
+) => {
+  const query = { volumes: names, serviceIds: group.map(({ id }) => id) };
+  const split = (found: Awaited<ReturnType<typeof inspectVolumes>>) => ({
+    hasUsernsRemap: found.hasUsernsRemap,
+    anonymous: listAnonymousVolumes(
+      found.volumes.filter(({ name }) => !names.includes(name)),
+      group,
+    ),
+    volumes: found.volumes.filter(({ name }) => names.includes(name)),
+  });
+  const listed = split(await inspectVolumes(deps, hostId, query));
+  const sizes = new Map(measured.map(({ name, bytes }) => [name, bytes]));
+  if (listed.anonymous.length > 0 || listed.volumes.some(({ name }) => !sizes.has(name)))
+    return split(await inspectVolumes(deps, hostId, { ...query, withSizes: true }));
+  return {
+    ...listed,
+    volumes: listed.volumes.map((volume) => ({ ...volume, bytes: sizes.get(volume.name) ?? null })),
+  };
 };
 
 const findVolumeObstacle = (volume: VolumeDetails, group: Group): string | null => {
@@ -88,7 +123,7 @@ export const checkSource = async (
   view: ClusterView,
   group: Group,
   { node, resources }: Pick<Source, 'node' | 'resources'>,
-  target: NodeObservation | null,
+  { target, measuredVolumes }: { target: NodeObservation | null; measuredVolumes: PlannedMove['volumes'] },
 ): Promise<Source> => {
   const [requested] = group;
   const data = group.flatMap((member) =>
@@ -96,8 +131,13 @@ export const checkSource = async (
   );
   const distinct = [...new Map(data.map((item) => [item.source, item])).values()];
   const folder = data.find(({ kind }) => kind === 'BIND');
-  await assertNoAnonymousData(deps, view, group, node);
   if (folder) {
+    // The recipe stops the services too. It needs no agent that allows `volumes`, so the inventory decides.
+    const records = await deps.dataTracker.readAnonymousData(view.clusterId, [node]);
+    for (const member of group) {
+      const record = records.get(member.id)?.find(({ isExempt }) => !isExempt);
+      if (record) throw refuseAnonymousData(group, member, record);
+    }
     const folders = data.filter(({ kind, member }) => kind === 'BIND' && member === folder.member);
     throw createNotMovable(
       requested,
@@ -114,7 +154,10 @@ export const checkSource = async (
   const host = requireHost(deps, requested, node);
   assertAllowsVolumes([host]);
   const names = distinct.map(({ source }) => source);
-  const found = await inspectVolumes(deps, host.id, { volumes: names, withSizes: names.length > 0 });
+  const found = await inspectSource(deps, host.id, group, names, measuredVolumes);
+  const anonymous = found.anonymous.find(({ bytes }) => bytes !== 0);
+  if (anonymous)
+    throw refuseAnonymousData(group, anonymous.member, { ...anonymous, hostname: node.hostname });
   if (found.hasUsernsRemap && names.length > 0)
     throw createNotMovable(
       requested,

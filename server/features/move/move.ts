@@ -66,9 +66,14 @@ export const moveServiceAction = (deps: MoveDeps) => {
       const { clusterId, move } = plan;
       if (!move) predictUnchanged(operation, [{ id: operation.targets[0]?.id ?? '' }]);
       if (!move || operation.dryRun) return { effect: { analysis: null, warnings } };
-      // Anything may have changed while the operation waited for its locks.
+      // Anything may have changed while the operation waited for its locks. The sizes only serve as estimates.
       const serviceIds = move.services.slice(0, 1).map(({ id }) => id);
-      const current = await planOne({ clusterId, serviceIds, targetNodeId: move.target.nodeId });
+      const current = await planOne({
+        clusterId,
+        serviceIds,
+        targetNodeId: move.target.nodeId,
+        measuredVolumes: move.volumes,
+      });
       if (!current.move || listMoveLocks(current.move).join() !== listMoveLocks(move).join())
         throw new Failure(
           'CHANGED_BY_OTHERS',

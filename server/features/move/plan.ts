@@ -59,6 +59,8 @@ export type MoveRequest = {
   targetNodeId?: string | undefined;
   /** Nodes that must not be proposed, such as those that are being decommissioned. */
   excludedNodeIds?: readonly string[];
+  /** Sizes from an earlier plan. Measuring makes the engine walk all volumes of the host. */
+  measuredVolumes?: PlannedMove['volumes'];
 };
 
 export type MovePlanning = {

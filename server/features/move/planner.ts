@@ -59,7 +59,7 @@ const planMove = async (
   deps: MoveDeps,
   view: ClusterView,
   load: Load,
-  { targetNodeId, excludedNodeIds = [] }: MoveRequest,
+  { targetNodeId, excludedNodeIds = [], measuredVolumes = [] }: MoveRequest,
   serviceId: string,
 ): Promise<PlannedMove | null> => {
   const { clusterId, nodes } = view;
@@ -81,7 +81,13 @@ const planMove = async (
     assertMovable(deps, view, requested, member);
   }
   const resources = group.length > 1 ? await readResources(group) : own;
-  const source = await checkSource(deps, view, group, { node, resources }, requestedNode);
+  const source = await checkSource(
+    deps,
+    view,
+    group,
+    { node, resources },
+    { target: requestedNode, measuredVolumes },
+  );
   deps.change.assertAllowed(clusterId);
   for (const { read } of group) checkManagerAccess(deps, clusterId, () => true, toPinAccessRequest(read));
   const query = { view, group, source, load };

@@ -151,6 +151,26 @@ describe('moves that do not happen, on SIMULATED engines', () => {
     expect((await swarm.readService(name)).Spec.TaskTemplate.Placement.Constraints ?? []).toEqual([]);
   };
 
+  it('measures an anonymous volume again, however long that takes', async () => {
+    const Mounts = [mountVolume('cache'), mountVolume('', { Target: '/dump' })];
+    await startWithVolume('cache', { container: { Mounts } });
+    const engine = getSimulatedEngine(swarm.source.host);
+    const container = engine.listContainers().find(({ Names }) => String(Names).startsWith('/cache.'));
+    const volume = String(container?.Id);
+    writeVolume(swarm.source.host, volume, {});
+    expect((await swarm.move('cache', { dryRun: true })).failure).toBeNull();
+
+    writeVolume(swarm.source.host, volume, { rows: '1' });
+    // The inventory waits three seconds for a measurement, and then uses the previous one.
+    engine.fault({ match: 'GET /system/df', kind: 'delay', delayMs: 3_500 });
+    onTestFinished(engine.clearFaults);
+    await expectRefusal('cache', 'NOT_MOVABLE', 'has data in an anonymous volume at /dump on n2');
+    engine.clearFaults();
+    const labels = [{ key: 'skep.disposable-volumes', value: '/dump' }];
+    await swarm.perform('updateService', { service: 'cache', labels });
+    expect((await swarm.move('cache', { dryRun: true })).failure).toBeNull();
+  });
+
   it('puts everything back at the deadline', async () => {
     await startWithVolume('slow');
     const engine = getSimulatedEngine(swarm.target.host);
