@@ -40,6 +40,7 @@ import {
 } from '../features/maintenance/control.ts';
 import type { MaintenanceDeps } from '../features/maintenance/deps.ts';
 import { rollMaintenanceAction } from '../features/maintenance/roll.ts';
+import { withKeptCopy } from '../features/move/accept-kept-copy.ts';
 import { withMoveGuard } from '../features/move/activation-guard.ts';
 import type { MoveDeps } from '../features/move/deps.ts';
 import { finishMoveAction } from '../features/move/finish.ts';
@@ -266,7 +267,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     withDriftWarning(deps, scaleServiceAction(deps)),
     withPause(deps, rollbackServiceAction(deps), 'a service was rolled back'),
     withDriftWarning(deps, removeServiceAction(deps)),
-    acceptDataMoveAction(deps),
+    withKeptCopy(deps, acceptDataMoveAction(deps)),
     withCopyCheck(deps, moveServiceAction(deps)),
     finishMoveAction(deps),
     pinServiceAction(deps),

@@ -8,6 +8,7 @@ import { failpoint } from '../../platform/failpoints.ts';
 import { Failure } from '../../platform/failure.ts';
 import { hasNotEnded } from '../../swarm/nodes/tasks.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
+import { confirmSource, hasRunSinceStop, toStartKey } from './confirm-source.ts';
 import type { MoveDeps } from './deps.ts';
 import { assertHeld, findBrokenHold, setPaused, stopServices } from './hold.ts';
 import type { MoveNode } from './plan.ts';
@@ -15,7 +16,7 @@ import { createCopyReporter } from './progress.ts';
 import type { MoveRecord } from './store.ts';
 import { copyVolume } from './transfer/copy-volume.ts';
 import { digestVolume } from './transfer/digest-volume.ts';
-import { inspectVolumes } from './transfer/volume-commands.ts';
+import { holdVolumes, inspectVolumes } from './transfer/volume-commands.ts';
 
 const pollIntervalMs = 250;
 /** In addition to the stop grace period of the services. */
@@ -93,6 +94,15 @@ const watchHold = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<vo
   }
 };
 
+/** Docker creates an empty volume in place of a pruned one, and its copy would pass every other check. */
+const assertNotReplaced = async (deps: MoveDeps, move: MoveRecord, volume: string): Promise<void> => {
+  const { operationId, source } = move;
+  const [found] = (await inspectVolumes(deps, source.hostId, { volumes: [volume] })).volumes;
+  if (found?.heldBy.includes(operationId)) return;
+  await deps.moves.update(operationId, { lostVolumes: [volume] });
+  throw new Failure('NOT_FOUND', `volume ${volume} on ${source.hostname} was replaced with an empty one`);
+};
+
 const copyVolumes = async (
   deps: MoveDeps,
   run: Run,
@@ -101,22 +111,24 @@ const copyVolumes = async (
 ): Promise<void> => {
   const { operationId, source, target, volumes } = move;
   const createOnProgress = createCopyReporter(run, volumes);
-  const digests = new Map<string, string>();
-  for (const { name: volume } of volumes) {
+  const verifiedCopies: MoveRecord['verifiedCopies'][number][] = [];
+  for (const { name: volume, bytes: plannedBytes } of volumes) {
     const options = { sourceHostId: source.hostId, targetHostId: target.hostId, volume, operationId, signal };
-    const { digest } = await run.step(
+    const { digest, bytes } = await run.step(
       'copy',
       null,
       (updateStep) => copyVolume(deps, { ...options, onProgress: createOnProgress(volume, updateStep) }),
-      ({ bytes }) => `copied and checked ${volume}: ${formatBytes(bytes, 3)}`,
+      (summary) => `copied and checked ${volume}: ${formatBytes(summary.bytes, 3)}`,
     );
-    digests.set(volume, digest);
+    if (bytes === 0 && plannedBytes > 0) await assertNotReplaced(deps, move, volume);
+    verifiedCopies.push({ name: volume, digest });
+    await deps.moves.update(operationId, { verifiedCopies: [...verifiedCopies] });
     await failpoint('move.volumeCopied');
   }
-  // A container that was removed again leaves no trace, and the earlier volumes have been unobserved for a while.
-  for (const { name: volume } of volumes.slice(0, -1)) {
+  // A container may have written to an earlier volume while the later ones were copied, and been removed since.
+  for (const { name: volume, digest: copied } of verifiedCopies.slice(0, -1)) {
     const { digest } = await digestVolume(deps, { hostId: source.hostId, volume, signal });
-    if (digest !== digests.get(volume))
+    if (digest !== copied)
       throw new Failure(
         'VOLUME_CHANGED',
         `volume ${volume} on ${source.hostname} changed after it was copied`,
@@ -143,17 +155,9 @@ const copyWhileHeld = async (
   }
 };
 
-const assertUntouched = async (
-  deps: MoveDeps,
-  move: MoveRecord,
-  stopped: readonly VolumeContainer[],
-): Promise<void> => {
+const assertUntouched = async (deps: MoveDeps, move: MoveRecord): Promise<void> => {
   const { source, target, volumes, operationId } = move;
-  const user = (await listUsers(deps, move)).find(
-    ({ id, isRunning, startedAt }) =>
-      isRunning ||
-      (startedAt !== null && !stopped.some((old) => old.id === id && old.startedAt === startedAt)),
-  );
+  const user = (await listUsers(deps, move)).find((container) => hasRunSinceStop(move, container));
   if (user)
     throw new Failure(
       'IN_USE',
@@ -168,16 +172,13 @@ const assertUntouched = async (
       'try again',
     );
   const copies = (await inspect(deps, move, target.hostId)).volumes;
-  const damaged = volumes.find(({ name }) => {
-    const copy = copies.find((other) => other.name === name);
-    return copy?.copiedBy !== operationId || copy.containers.length > 0;
-  });
-  if (damaged)
-    throw new Failure(
-      'COPY_DAMAGED',
-      `the copy of volume ${damaged.name} on ${target.hostname} was removed or used during the move`,
-      'try again',
-    );
+  for (const { name } of volumes) {
+    const copy = copies.find((other) => other.name === name && other.copiedBy === operationId);
+    const [container] = copy?.containers ?? [];
+    if (copy && !container) continue;
+    const event = container ? `the container ${container.name} used` : 'something outside Skep removed';
+    throw new Failure('COPY_DAMAGED', `${event} the copy of ${name} on ${target.hostname}`, 'try again');
+  }
 };
 
 /**
@@ -190,6 +191,8 @@ export const copyData = async (deps: MoveDeps, run: Run, signal: AbortSignal): P
   if (run.resumed) await waitForAgents(deps, { clock: run.clock, signal }, [source, target]);
   signal.throwIfAborted();
   if (!move.isStopped) {
+    const volumes = move.volumes.map(({ name }) => name);
+    await holdVolumes(deps, { hostId: source.hostId, volumes, operationId });
     // The stop comes first: a task that failed on a paused source would be replaced on a third node.
     await run.step('stop', null, () => stopServices(deps, run, move));
     await failpoint('move.stopped');
@@ -205,12 +208,23 @@ export const copyData = async (deps: MoveDeps, run: Run, signal: AbortSignal): P
   });
   await failpoint('move.unused');
   signal.throwIfAborted();
-  await deps.moves.update(operationId, { isCopyStarted: move.volumes.length > 0 });
+  // The new copy replaces the one from before the restart.
+  if (move.isCopyStarted && !(await confirmSource(deps, operationId, signal)))
+    throw new Failure(
+      'CHANGED_BY_OTHERS',
+      `Skep could not confirm after its restart that the data on ${source.hostname} is unchanged`,
+      'see: skep problems',
+    );
+  await deps.moves.update(operationId, {
+    isCopyStarted: move.volumes.length > 0,
+    knownStarts: stopped.map(toStartKey),
+    verifiedCopies: [],
+  });
   await copyWhileHeld(deps, run, move, signal);
   await failpoint('move.copied');
   await run.step('confirm', null, async () => {
     await assertHeld(deps, run, move);
-    await assertUntouched(deps, move, stopped);
+    await assertUntouched(deps, deps.moves.get(operationId));
   });
   await failpoint('move.confirmed');
   signal.throwIfAborted();

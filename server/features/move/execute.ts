@@ -7,8 +7,8 @@ import { computeDeadline } from '../../operations/wait.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
 import { serviceSubject, withMessage } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
-import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import { converge } from '../../swarm/services/rollout/converge.ts';
 import { stallTimeoutMs } from '../../swarm/services/rollout/stuck.ts';
@@ -18,7 +18,7 @@ import { findLossFailure } from './lost-volumes.ts';
 import type { PlannedMove } from './plan.ts';
 import { settleMove } from './settle.ts';
 import { type MoveRecord, moveParts } from './store.ts';
-import { switchToCopy } from './switch.ts';
+import { recordChanges, switchToCopy } from './switch.ts';
 
 const convergeTimeoutSeconds = 600;
 const minDeadlineSeconds = 3_600;
@@ -40,6 +40,11 @@ const recordMove = async (deps: MoveDeps, run: Run, planned: PlannedMove): Promi
     strays: [],
     isStopped: false,
     isCopyStarted: false,
+    knownStarts: [],
+    verifiedCopies: [],
+    sourceDoubt: null,
+    isAccepted: false,
+    holderHostIds: planned.volumes.length > 0 ? [planned.source.hostId, planned.target.hostId] : [],
     isCopyUsed: false,
     lostVolumes: [],
     isRestored: false,
@@ -72,8 +77,11 @@ const copyAndSwitch = async (deps: MoveDeps, run: Run, deadlineSeconds: number):
     if (run.signal.aborted || error instanceof OperationStoppedError) throw error;
     if (deps.moves.get(id).phase === 'SWITCHED') return null;
     const revertReason = error instanceof Failure ? error.message : 'an error in Skep interrupted the move';
+    const isSourceChanged = error instanceof Failure && error.code === 'VOLUME_CHANGED';
     await deps.moves.update(id, {
       phase: 'REVERTING',
+      // Skep cannot tell a write from damage, which only a verified copy would have escaped.
+      ...(isSourceChanged && deps.moves.get(id).verifiedCopies.length > 0 && { sourceDoubt: 'CHANGED' }),
       revertReason: run.cancel.aborted ? null : revertReason,
     });
     return run.cancel.aborted ? null : error;
@@ -116,22 +124,12 @@ const waitUntilConverged = async (deps: MoveDeps, run: Run, move: MoveRecord): P
   }
 };
 
-const recordChanges = (run: Run, { services, volumes, source, target }: MoveRecord): void => {
-  if (run.operation.changes.some(({ path }) => path.endsWith('.data'))) return;
-  run.changed(
-    services[0]?.id ?? '',
-    volumes.map(({ name }) => ({
-      path: 'data',
-      old: formatLocalData({ kind: 'VOLUME', source: name, ...source }),
-      new: formatLocalData({ kind: 'VOLUME', source: name, ...target }),
-    })),
-  );
-};
-
 const addWarnings = (run: Run, { strays, services }: MoveRecord, obstacle: Failure | null): void => {
   for (const { serviceId, name, hostname } of strays) {
     const title = `a change outside Skep started ${name} on ${hostname}, without its data`;
-    const subjects = [serviceSubject({ serviceId, name }, `may have written to a new volume on ${hostname}`)];
+    const volumes = formatNames(services.find(({ id }) => id === serviceId)?.volumes ?? []);
+    const detail = `may have written to ${volumes || 'a new volume'} on ${hostname}, which Skep keeps`;
+    const subjects = [serviceSubject({ serviceId, name }, detail)];
     run.warn(
       withMessage({ code: 'STRAY_TASK', target: serviceId, title, subjects, nextSteps: [seeProblems] }),
     );

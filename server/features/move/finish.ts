@@ -12,9 +12,10 @@ import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { MoveDeps } from './deps.ts';
 import { listMoveLocks, listMoveTargets } from './move.ts';
+import { releaseHolders } from './release-holders.ts';
 import { settleMove } from './settle.ts';
 import { hasPartialCopy, type MoveRecord, mustKeepCopy } from './store.ts';
-import { listStrayData } from './stray-data.ts';
+import { hasUnreadStray, listStrayData, scanStrayNodes } from './stray-data.ts';
 import { inspectVolumes } from './transfer/volume-commands.ts';
 
 const actionName = 'finishMove';
@@ -79,7 +80,8 @@ const isOver = (deps: FinisherDeps, move: MoveRecord): boolean => {
   const { clusterId, target, pending, isRestored } = move;
   const cluster = deps.clusters.find(clusterId);
   if (!cluster || cluster.dissolvedAt) return true;
-  if (listStrayData(deps.dataTracker, move).length > 0 || awaitsLostData(deps, move)) return false;
+  if (listStrayData(deps.dataTracker, move).length > 0 || hasUnreadStray(deps, move)) return false;
+  if (awaitsLostData(deps, move)) return false;
   if (pending.length === 0) return true;
   if (isRestored) return isResolvedByHand(deps, move);
   const isTargetGone = !deps.hosts.find(target.hostId) && !cluster.nodes.has(target.nodeId);
@@ -88,14 +90,15 @@ const isOver = (deps: FinisherDeps, move: MoveRecord): boolean => {
 
 /** It only reads, so that an agent or a manager that stays away causes no operations. */
 const canProceed = async (deps: FinisherDeps, move: MoveRecord): Promise<boolean> => {
-  const { clusterId, operationId, target, volumes, pending, isRestored } = move;
+  const { clusterId, operationId, source, target, volumes, pending, isRestored } = move;
   if (isRestored || pending.length === 0 || !(await deps.services.reachable(clusterId))) return false;
   if (pending.includes('SERVICES') || !hasPartialCopy(move)) return true;
   const names = volumes.map(({ name }) => name);
-  const found = await inspectVolumes(deps, target.hostId, { volumes: names }).catch(ignoreFailure);
-  return (
-    found !== null && !(mustKeepCopy(move) && found.volumes.some(({ copiedBy }) => copiedBy === operationId))
-  );
+  const inspect = (hostId: string) => inspectVolumes(deps, hostId, { volumes: names }).catch(ignoreFailure);
+  const found = await inspect(target.hostId);
+  if (!found) return false;
+  if (!found.volumes.some(({ copiedBy }) => copiedBy === operationId)) return true;
+  return !mustKeepCopy(move) && (await inspect(source.hostId)) !== null;
 };
 
 /** @returns a function that stops it. */
@@ -115,12 +118,21 @@ export const startMoveFinisher = (deps: FinisherDeps): (() => Promise<void>) => 
         ({ id, action, plan }) => id === moveId || (action === actionName && Object(plan).moveId === moveId),
       );
 
+  /** While a host with holders is away, the record stays, without anything that a problem would report. */
+  const forget = async (move: MoveRecord): Promise<void> => {
+    const { operationId: moveId, pending, lostVolumes, strays } = move;
+    await scanStrayNodes(deps, move);
+    if (moves.get(moveId) !== move || !isOver(deps, move)) return;
+    retries.delete(moveId);
+    if (pending.length + lostVolumes.length + strays.length > 0)
+      await moves.update(moveId, { pending: [], lostVolumes: [], strays: [] });
+    await releaseHolders(deps, moveId);
+    if (moves.get(moveId).holderHostIds.length === 0) await moves.remove(moveId);
+  };
+
   const finish = async (move: MoveRecord): Promise<void> => {
     const moveId = move.operationId;
-    if (isOver(deps, move)) {
-      retries.delete(moveId);
-      return moves.remove(moveId);
-    }
+    if (isOver(deps, move)) return forget(move);
     const retry = retries.get(moveId);
     if ((retry && retry.atMs > clock.monotonicMs()) || !(await canProceed(deps, move))) return;
     if (loop.signal.aborted) return;

@@ -1,4 +1,4 @@
-// Notices that a move has lost a volume. No container refers to those of a stopped service, so a prune can remove them.
+// Notices that a move has lost a volume. A prune can remove one after it has removed the holder.
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
@@ -6,13 +6,13 @@ import type { MoveDeps } from './deps.ts';
 import { getHome, type MoveRecord } from './store.ts';
 import { inspectVolumes } from './transfer/volume-commands.ts';
 
-/** It records nothing if the host cannot be read. */
-export const recordLostVolumes = async (deps: MoveDeps, move: MoveRecord): Promise<void> => {
-  const { operationId, phase, volumes } = move;
+/** Checks the target after the switch. It records nothing if the host cannot be read. */
+export const recordLostCopies = async (deps: MoveDeps, move: MoveRecord): Promise<void> => {
+  const { operationId, target, volumes, isAccepted } = move;
   const names = volumes.map(({ name }) => name);
-  const found = await inspectVolumes(deps, getHome(move).hostId, { volumes: names }).catch(ignoreFailure);
+  const found = await inspectVolumes(deps, target.hostId, { volumes: names }).catch(ignoreFailure);
   if (!found) return;
-  const intact = found.volumes.filter(({ copiedBy }) => phase !== 'SWITCHED' || copiedBy === operationId);
+  const intact = found.volumes.filter(({ copiedBy }) => isAccepted || copiedBy === operationId);
   const lostVolumes = names.filter((name) => !intact.some((volume) => volume.name === name));
   if (lostVolumes.length > 0) await deps.moves.update(operationId, { lostVolumes });
 };

@@ -18,12 +18,15 @@ import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import { hasFailed } from '../../swarm/services/rollout/rollout-status.ts';
 import { writeSpec } from '../../swarm/services/write-housekeeping.ts';
 import { removeTemporary } from '../../swarm/services/write-temporary.ts';
+import { confirmSource } from './confirm-source.ts';
 import { waitForAgents } from './copy-data.ts';
 import type { MoveDeps } from './deps.ts';
 import { readMovedService, setPaused, toSourcePin, writeMoveParts } from './hold.ts';
-import { keepStoppedIfLost, recordLostVolumes } from './lost-volumes.ts';
+import { keepStoppedIfLost, recordLostCopies } from './lost-volumes.ts';
 import type { MoveNode } from './plan.ts';
-import { hasPartialCopy, type MovePart, type MoveRecord, mustKeepCopy } from './store.ts';
+import { releaseHolders } from './release-holders.ts';
+import { hasPartialCopy, type MovePart, type MoveRecord } from './store.ts';
+import { scanStrayNodes } from './stray-data.ts';
 import { inspectVolumes, removeVolumeCopy } from './transfer/volume-commands.ts';
 
 /** After this time the constraint alone keeps a task with its data, and problems say why it does not run. */
@@ -66,9 +69,17 @@ const placeServices = async (
   return isWritten ? null : reads;
 };
 
-const hasStarted = ({ service, tasks }: ServiceRead, { nodeId }: MoveNode, move: MoveRecord): boolean => {
+const hasStarted = (
+  { clusters }: MoveDeps,
+  { service, tasks }: ServiceRead,
+  { nodeId }: MoveNode,
+  move: MoveRecord,
+): boolean => {
   const atHome = tasks.filter((task) => task.nodeId === nodeId);
-  if (tasks.some((task) => task.nodeId !== null && task.nodeId !== nodeId && hasNotEnded(task))) return false;
+  // A node that is down never reports the end of its tasks.
+  const isUp = (id: string | null): boolean =>
+    clusters.find(move.clusterId)?.nodes.get(id ?? '')?.status.state === 'READY';
+  if (tasks.some((task) => task.nodeId !== nodeId && hasNotEnded(task) && isUp(task.nodeId))) return false;
   return (
     atHome.filter(isRunning).length >= (service.replicas ?? 0) ||
     atHome.some((task) => hasFailed(task) && !move.knownTaskIds.includes(task.id))
@@ -98,7 +109,7 @@ const waitForStart = async (
     const node = deps.clusters.find(move.clusterId)?.nodes.get(home.nodeId);
     const canStart = node?.availability === 'ACTIVE' && node.status.state === 'READY';
     if (!canStart) return placed;
-    const isStarted = placed?.every((read) => hasStarted(read, home, move));
+    const isStarted = placed?.every((read) => hasStarted(deps, read, home, move));
     return isStarted && !(await isEngineDown(deps, home)) ? placed : null;
   };
   const reads = (await waitFor(run, poll, { timeoutMs: startTimeoutMs, intervalMs: 250 })) ?? placed;
@@ -106,16 +117,24 @@ const waitForStart = async (
   throw new Failure('NOT_OBSERVED', `the constraint for ${home.hostname} did not stay in the services`);
 };
 
-/** A copy that a container has used may hold writes that exist nowhere else. */
-const removeCopies = async (deps: MoveDeps, { operationId, target, volumes }: MoveRecord): Promise<void> => {
+/** Refuses if a copy may hold data that exists nowhere else. */
+const removeCopies = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
+  const { operationId, source, target, volumes } = move;
   const found = await inspectVolumes(deps, target.hostId, { volumes: volumes.map(({ name }) => name) });
   const copies = found.volumes.filter(({ copiedBy }) => copiedBy === operationId);
   if (copies.some(({ containers }) => containers.length > 0))
     await deps.moves.update(operationId, { isCopyUsed: true });
   if (copies.length > 0 && deps.moves.get(operationId).isCopyUsed)
     throw new Failure('IN_USE', `a container has used the unfinished copy on ${target.hostname}`);
-  if (copies.length > 0 && mustKeepCopy(deps.moves.get(operationId)))
-    throw new Failure('IN_USE', `the copy on ${target.hostname} may be all that is left of the data`);
+  if (copies.length > 0 && !(await confirmSource(deps, operationId, run.signal))) {
+    await deps.moves.update(operationId, {
+      sourceDoubt: deps.moves.get(operationId).sourceDoubt ?? 'UNREACHABLE',
+    });
+    throw new Failure(
+      'IN_USE',
+      `the copy on ${target.hostname} is kept, because ${source.hostname} has not confirmed that its data is unchanged`,
+    );
+  }
   // This also ends an import that is still running, and so is needed for the volumes that were not found.
   for (const { name: volume } of volumes)
     await removeVolumeCopy(deps, { hostId: target.hostId, volume, operationId });
@@ -125,7 +144,12 @@ const putBack = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void
   const { clusterId, source, target } = move;
   const pin = toSourcePin(move);
   if (isPending(deps, move, 'SERVICES')) {
-    await recordLostVolumes(deps, move);
+    // This comes first, because it ends a task that a deployment with docker has started on a third node.
+    await placeServices(deps, run, move, {
+      home: source,
+      toDesired: (spec) => addTemporaryChange(spec, pin),
+    });
+    await confirmSource(deps, move.operationId, run.signal);
     const placement: Placement = {
       home: source,
       toDesired: (spec) =>
@@ -144,7 +168,7 @@ const putBack = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void
     }
   }
   await failpoint('move.restarted');
-  if (hasPartialCopy(move)) await run.step('remove copy', target.nodeId, () => removeCopies(deps, move));
+  if (hasPartialCopy(move)) await run.step('remove copy', target.nodeId, () => removeCopies(deps, run, move));
   await failpoint('move.copyRemoved');
   await restoreNode(deps, run, move, 'TARGET');
 };
@@ -155,7 +179,7 @@ const goForward = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<vo
     for (const { name } of services) await retryRead(run, () => writePinLabels(deps, run, clusterId, name));
     await failpoint('move.labelled');
     if (run.resumed) await waitForAgents(deps, run, [target]);
-    await recordLostVolumes(deps, move);
+    await recordLostCopies(deps, move);
     const placement: Placement = {
       home: target,
       toDesired: (spec) => keepStoppedIfLost(deps, move, withPin(stripTemporaryChanges(spec), 1)),
@@ -187,11 +211,8 @@ export const settleMove = async (deps: MoveDeps, run: Run, moveId: string): Prom
   const settle = move.phase === 'SWITCHED' ? goForward : putBack;
   const obstacle = (await settle(deps, run, move).catch(catchFailure)) ?? null;
   run.setUnknown(false);
-  const { strays, clusterId, volumes } = deps.moves.get(moveId);
-  const strayNodes = strays.flatMap(({ nodeId }) => deps.clusters.find(clusterId)?.nodes.get(nodeId) ?? []);
-  await deps.dataTracker.refresh(clusterId, strayNodes, ({ source }) =>
-    volumes.some(({ name }) => name === source),
-  );
+  await scanStrayNodes(deps, deps.moves.get(moveId));
+  if (!obstacle && deps.moves.get(moveId).lostVolumes.length === 0) await releaseHolders(deps, moveId);
   if (obstacle) await deps.moves.update(moveId, { obstacle: obstacle.message });
   return obstacle;
 };

@@ -20,6 +20,16 @@ export type MoveRecord = PlannedMove & {
   isStopped: boolean;
   /** Whether the target may have a copy. */
   isCopyStarted: boolean;
+  /** The containers on the source that had run before the copy began. See `toStartKey`. */
+  knownStarts: readonly string[];
+  /** The volumes whose copy is complete and was found equal to its source. */
+  verifiedCopies: readonly { name: string; digest: string }[];
+  /** Why the source's agent has not confirmed that the source still has the data. `CHANGED` is final. */
+  sourceDoubt: 'UNREACHABLE' | 'CHANGED' | null;
+  /** Whether a person has accepted a copy that Skep had kept. They may have replaced it by hand. */
+  isAccepted: boolean;
+  /** The hosts on which containers may still keep a prune from removing the volumes. */
+  holderHostIds: readonly string[];
   /** Whether a container has used the unfinished copy. */
   isCopyUsed: boolean;
   /** The volumes that another client removed from the node with the data, for example with a prune. */
@@ -90,8 +100,11 @@ export const hasPartialCopy = ({ phase, isCopyStarted, pending }: MoveRecord): b
   phase !== 'SWITCHED' && isCopyStarted && pending.includes('TARGET');
 
 /** Whether the unfinished copy may hold data that exists nowhere else, so that only a person may remove it. */
-export const mustKeepCopy = ({ isCopyUsed, lostVolumes }: MoveRecord): boolean =>
-  isCopyUsed || lostVolumes.length > 0;
+export const mustKeepCopy = ({ isCopyUsed, lostVolumes, sourceDoubt }: MoveRecord): boolean =>
+  isCopyUsed || lostVolumes.length > 0 || sourceDoubt === 'CHANGED';
+
+export const isCopyVerified = ({ volumes, verifiedCopies }: MoveRecord): boolean =>
+  verifiedCopies.length === volumes.length;
 
 /** Returns the node whose volumes are the data of the services. */
 export const getHome = ({ phase, source, target }: MoveRecord): MoveNode =>

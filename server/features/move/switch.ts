@@ -1,16 +1,21 @@
 // The switch: one transaction after which the copy is the data of the services, and the source is stale.
+import type { Run } from '../../operations/action.ts';
+import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
+import type { CompletedMove } from '../../swarm/services/inventory/stale-copies.ts';
 import type { MoveDeps } from './deps.ts';
 import type { MoveRecord } from './store.ts';
+
+export const listMovedData = ({ services }: MoveRecord): CompletedMove['data'] =>
+  services.flatMap(({ id: serviceId, name: serviceName, volumes }) =>
+    volumes.map((name) => ({ serviceId, serviceName, kind: 'VOLUME', source: name })),
+  );
 
 /** If it rejects, nothing was stored. */
 export const switchToCopy = ({ dataTracker, pins, moves }: MoveDeps, move: MoveRecord): Promise<void> => {
   const { clusterId, operationId, source, target, services } = move;
-  const data = services.flatMap(({ id: serviceId, name: serviceName, volumes }) =>
-    volumes.map((name) => ({ serviceId, serviceName, kind: 'VOLUME' as const, source: name })),
-  );
   const cacheUpdates: (() => void)[] = [];
   return dataTracker.recordMove(
-    { clusterId, operationId, from: source, to: target, data },
+    { clusterId, operationId, from: source, to: target, data: listMovedData(move) },
     {
       write: async (tx) => {
         for (const { name: serviceName } of services)
@@ -23,5 +28,17 @@ export const switchToCopy = ({ dataTracker, pins, moves }: MoveDeps, move: MoveR
         for (const update of cacheUpdates) update();
       },
     },
+  );
+};
+
+export const recordChanges = (run: Run, { services, volumes, source, target }: MoveRecord): void => {
+  if (run.operation.changes.some(({ path }) => path.endsWith('.data'))) return;
+  run.changed(
+    services[0]?.id ?? '',
+    volumes.map(({ name }) => ({
+      path: 'data',
+      old: formatLocalData({ kind: 'VOLUME', source: name, ...source }),
+      new: formatLocalData({ kind: 'VOLUME', source: name, ...target }),
+    })),
   );
 };

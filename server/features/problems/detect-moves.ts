@@ -6,7 +6,7 @@ import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { MovedService } from '../move/plan.ts';
 import { formatRemovalOnHost } from '../move/removal-command.ts';
-import { getHome, hasPartialCopy, type MoveRecord, type MoveStore } from '../move/store.ts';
+import { getHome, hasPartialCopy, isCopyVerified, type MoveRecord, type MoveStore } from '../move/store.ts';
 import { listStrayData } from '../move/stray-data.ts';
 import type { Finding, ProblemKind } from './problem.ts';
 
@@ -33,7 +33,7 @@ const describeRunning = (move: MoveRecord, { name }: MovedService): Description 
     REVERTING: `the move has ended early, and Skep starts it on ${move.source.hostname} again`,
     SWITCHED: `its data is on ${move.target.hostname} now, and Skep starts it there`,
   }[move.phase],
-  next: suggestWaiting(move),
+  next: move.isAccepted ? nextStep('Wait until it runs', sh`skep service ps ${name}`) : suggestWaiting(move),
 });
 
 const describeRestored = ({ source, target, services }: MoveRecord, name: string): Description => ({
@@ -46,6 +46,50 @@ const describeRestored = ({ source, target, services }: MoveRecord, name: string
     stepView('SERVICE'),
   ),
 });
+
+const suggestAccepting = ({ target }: MoveRecord, name: string, condition: string): NextStep =>
+  nextStep(
+    `${condition}, accept the copy. Skep then starts ${name} on ${target.hostname}`,
+    sh`skep service accept-move ${name} --to ${target.hostname}`,
+  );
+
+const suggestRemovingCopy = ({ target, volumes }: MoveRecord, condition: string): NextStep =>
+  nextStep(
+    `${condition}, run on ${target.hostname}`,
+    volumes.map(({ name }) => formatRemovalOnHost([name])).join('; '),
+  );
+
+const describeKeptCopy = (move: MoveRecord, name: string): Description => {
+  const { source, target, sourceDoubt } = move;
+  const isVerified = isCopyVerified(move);
+  const copy = isVerified ? `is complete up to the stop of ${name}` : 'may be incomplete';
+  const consequence = `Skep keeps ${target.hostname} paused with its copy, which ${copy}`;
+  const what = `${name} has data on both ${source.hostname} and ${target.hostname} after its move failed`;
+  if (sourceDoubt === 'CHANGED')
+    return {
+      severity: 'ERROR',
+      what,
+      cause: `its volumes on ${source.hostname} may have been changed or replaced during the move. ${consequence}`,
+      next: suggestRemovingCopy(move, `Check the data on ${source.hostname}. If nothing is missing`),
+      ...(isVerified && { alternative: suggestAccepting(move, name, 'If that data is damaged') }),
+    };
+  return {
+    severity: 'WARNING',
+    what,
+    cause: `${source.hostname} cannot confirm that it still has the data. ${consequence}`,
+    next: nextStep(
+      `Bring back the agent and Docker on ${source.hostname}. Skep then removes the copy and activates ${target.hostname}`,
+      'skep host ls',
+      stepView('NODE', source.nodeId),
+    ),
+    alternative: isVerified
+      ? suggestAccepting(move, name, `If ${source.hostname} is gone for good`)
+      : suggestRemovingCopy(
+          move,
+          `If ${source.hostname} is gone for good, save what you need from the copy. Then`,
+        ),
+  };
+};
 
 const describePartialCopy = (move: MoveRecord, name: string): Description => {
   const { target, source, volumes, isCopyUsed, obstacle } = move;
@@ -61,6 +105,7 @@ const describePartialCopy = (move: MoveRecord, name: string): Description => {
         formatRemovalOnHost(names),
       ),
     };
+  if (move.sourceDoubt !== null) return describeKeptCopy(move, name);
   return {
     severity: 'WARNING',
     what,
@@ -79,28 +124,28 @@ const describePartialCopy = (move: MoveRecord, name: string): Description => {
 };
 
 const describeLostVolumes = (move: MoveRecord, name: string): Description => {
-  const { source, target, services, volumes, lostVolumes } = move;
+  const { source, target, services, lostVolumes } = move;
   const [lost, { hostname }] = [formatNames(lostVolumes), getHome(move)];
   const commands = services.flatMap((service) => [
     sh`skep service pin ${service.name} --host ${hostname}`,
     ...(service.replicas > 0 ? [sh`skep service scale ${`${service.name}=${service.replicas}`}`] : []),
   ]);
+  const hasFullCopy = hasPartialCopy(move) && isCopyVerified(move);
   const otherCopy = hasPartialCopy(move)
-    ? `. It keeps ${target.hostname} paused until you remove the copy there, which may be incomplete`
+    ? `. It keeps ${target.hostname} paused with its copy, which ${hasFullCopy ? 'is complete' : 'may be incomplete'}`
     : move.phase === 'SWITCHED'
       ? `. The stale copy on ${source.hostname} has the data from before the move`
       : '';
+  const restore = nextStep(`Restore ${lost} on ${hostname}, then start it there`, commands.join(' && '));
+  const [next, alternative] = hasFullCopy
+    ? [suggestAccepting(move, name, 'To keep the data'), restore]
+    : [restore, suggestRemovingCopy(move, 'When you no longer need the copy')];
   return {
     severity: 'ERROR',
     what: `${name} lost data on ${hostname} during its move`,
     cause: `something outside Skep, such as a prune, removed ${lost}, so Skep did not start ${name} again${otherCopy}`,
-    next: nextStep(`Restore ${lost} on ${hostname}, then start it there`, commands.join(' && ')),
-    ...(hasPartialCopy(move) && {
-      alternative: nextStep(
-        `When you no longer need the copy, run on ${target.hostname}`,
-        volumes.map((volume) => formatRemovalOnHost([volume.name])).join('; '),
-      ),
-    }),
+    next,
+    ...(hasPartialCopy(move) && { alternative }),
   };
 };
 
@@ -136,8 +181,8 @@ const toFinding = (
 });
 
 const detectMove = ({ dataTracker }: MoveSources, move: MoveRecord, isOpen: boolean): Finding[] => {
-  const { services, pending } = move;
-  if (isOpen)
+  const { services, pending, isAccepted, obstacle } = move;
+  if (isOpen || (isAccepted && obstacle === null && pending.includes('SERVICES')))
     return services
       .filter(({ replicas }) => replicas > 0 && pending.includes('SERVICES'))
       .map((service) => ({

@@ -1,33 +1,20 @@
 // Injects every kind of fault at every step of a move. Real engines get a few of the cases.
-import { rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { readLog, reservePort, startServer } from '../../../../lab/processes.ts';
+import { reservePort, startServer } from '../../../../lab/processes.ts';
 import { moveFailpointNames } from '../../../../server/platform/failpoints.ts';
-import { listNodes } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { restartKilledServer } from '../../../support/kill-at-failpoint.ts';
-import {
-  readOperation,
-  startOperation,
-  waitForAgents,
-  waitForOperation,
-} from '../../../support/operations.ts';
+import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
 import { type Relay, startRelay } from '../../../support/relay.ts';
 import { repetitions } from '../../../support/repetitions.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
-import { archiveCalls, getSimulatedEngine } from '../../../support/volumes.ts';
-import {
-  failWithProblems,
-  listProblems,
-  waitForProblem,
-  waitForProblemToEnd,
-} from '../../../support/wait-for-problem.ts';
-import { allActive, type MoveSwarm, startMoveSwarm } from './fixture.ts';
+import { getSimulatedEngine } from '../../../support/volumes.ts';
+import { failWithProblems, listProblems } from '../../../support/wait-for-problem.ts';
+import { allActive } from './fixture.ts';
+import { inTransfer, type PausableSwarm, startPausableSwarm } from './pausable-swarm.ts';
 
 const isReal = engines.kind === 'real';
-const inTransfer = 'the transfer';
 const steps = [...Object.values(moveFailpointNames).flat(), inTransfer];
 
 type Scene = { id: string; name: string; deploy(): Promise<unknown>; resume(): void };
@@ -35,29 +22,19 @@ type Scene = { id: string; name: string; deploy(): Promise<unknown>; resume(): v
 type Fault = (scene: Scene) => Promise<(() => unknown) | undefined>;
 
 describe(`a move with a fault, ${enginesLabel}`, () => {
-  const env: NodeJS.ProcessEnv = {};
-  let swarm: MoveSwarm;
+  let swarm: PausableSwarm;
   let relay: Relay | undefined;
-  let failpointFile: string;
   let count = 0;
 
   beforeAll(async () => {
     const port = await reservePort();
     relay = await startRelay(port);
-    swarm = await startMoveSwarm({
-      processes: 'server',
-      env,
+    swarm = await startPausableSwarm({
       launch: (options) => startServer({ ...options, port }),
       // Real hosts cannot reach this loopback address.
       resolveAgentUrl: async (url, { index }) =>
         isReal || index === 1 ? url : `ws://127.0.0.1:${relay?.port}/agent`,
     });
-    const { server, dir, graphql } = swarm.system;
-    failpointFile = join(dir, 'failpoints');
-    await server.stop();
-    env.SKEP_FAILPOINTS = `file:${failpointFile}`;
-    await server.start();
-    await waitForAgents(graphql);
   });
   afterAll(async () => {
     await swarm?.system.stop();
@@ -106,53 +83,6 @@ describe(`a move with a fault, ${enginesLabel}`, () => {
     },
   };
 
-  const pauseAt = (failpoint: string): (() => Promise<unknown>) => {
-    const countHits = (): number =>
-      readLog(swarm.system.server.logPath).split(`"failpoint":"${failpoint}"`).length;
-    const before = countHits();
-    writeFileSync(failpointFile, `${failpoint}=pause`);
-    return () => until(() => countHits() > before, `the move has reached ${failpoint}`, 120_000);
-  };
-
-  /** Starts a move, and returns when it has stopped at the step. */
-  const runUntil = async (service: string, step: string): Promise<Pick<Scene, 'id' | 'resume'>> => {
-    const { system, cluster, target } = swarm;
-    const start = async (): Promise<string> => {
-      const input = { cluster, service, to: target.host.hostname };
-      const { id, failure } = await startOperation(system.graphql, 'moveService', input);
-      expect(failure).toBeNull();
-      return id;
-    };
-    if (step === inTransfer) {
-      const engine = getSimulatedEngine(target.host);
-      engine.fault({ match: archiveCalls.import, kind: 'hold', when: 'during', times: 1 });
-      const id = await start();
-      await until(() => engine.faultsLeft() === 0, 'the copy has begun');
-      return { id, resume: engine.clearFaults };
-    }
-    const isReverting = moveFailpointNames.reverting.some((name) => name === step);
-    const waitForPause = pauseAt(isReverting ? 'move.volumeCopied' : step);
-    const id = await start();
-    await waitForPause();
-    if (isReverting) {
-      await startOperation(system.graphql, 'cancelOperation', { id, waitSeconds: 60 });
-      await pauseAt(step)();
-    }
-    return { id, resume: () => rmSync(failpointFile, { force: true }) };
-  };
-
-  const waitForHealthySwarm = async (): Promise<void> => {
-    await waitForAgents(swarm.system.graphql);
-    const areReady = async (): Promise<boolean> => {
-      const { hosts } = await swarm.system.graphql('{ hosts { edges { node { engine { id } } } } }');
-      return (
-        hosts.edges.every(({ node }: any) => node.engine !== null) &&
-        (await listNodes(swarm.manager.host)).every(({ Status }) => Status.State === 'ready')
-      );
-    };
-    await until(areReady, 'all nodes are Ready', 120_000);
-  };
-
   const everyRun: [string, string][] = [
     ['a killed server', 'move.switched'],
     ['a killed server', 'move.volumeCopied'],
@@ -172,7 +102,7 @@ describe(`a move with a fault, ${enginesLabel}`, () => {
     const db = await swarm.startDatabase(name);
     const listOwnProblems = async () =>
       (await listProblems(system)).filter(({ what }) => what.split(' ').includes(name));
-    const { id, resume } = await runUntil(name, step);
+    const { id, resume } = await swarm.runUntil(name, step);
     onTestFinished(resume);
     const repair = await faults[fault]?.({ id, name, resume, deploy: db.deploy });
     resume();
@@ -191,7 +121,7 @@ describe(`a move with a fault, ${enginesLabel}`, () => {
     await until(runsOrIsExplained, `${name} runs, or a problem says why not`, 120_000);
     await repair?.();
     const { state, failure } = await waitForOperation(system.graphql, id);
-    await waitForHealthySwarm();
+    await swarm.waitForHealthySwarm();
     await until(
       async () => expect(await swarm.readAvailabilities()).toEqual(allActive) ?? true,
       'the nodes are active again',
@@ -224,6 +154,7 @@ describe(`a move with a fault, ${enginesLabel}`, () => {
       120_000,
     );
     await db.expectIntact(home);
+    await swarm.waitForNoHolders();
     if (isAtHome === 'no') return;
     await db.waitForRow(home);
 
@@ -237,38 +168,9 @@ describe(`a move with a fault, ${enginesLabel}`, () => {
     if (strayRows.length === 0 || mayHaveLeft) return;
     expect(fault).toBe('docker stack deploy');
     expect(operation.warnings).toContainEqual({ code: 'STRAY_TASK' });
-    await until(async () => (await listOwnProblems()).length > 0, 'the stray rows are reported');
-  });
-
-  it.skipIf(isReal)('does not switch if a container has used the source since it was copied', async () => {
-    const { system, source, target } = swarm;
-    const db = await swarm.startDatabase('touched');
-    const { id, resume } = await runUntil('touched', 'move.copied');
-    getSimulatedEngine(source.host).runContainer('restore', { volume: db.volumes[0], target: '/data' });
-    resume();
-    const { failure } = await waitForOperation(system.graphql, id);
-    expect(failure).toMatchObject({
-      code: 'IN_USE',
-      message: expect.stringContaining('restore used the data'),
-    });
-    expect(await db.readRows(target.host)).toBeNull();
-    await db.waitForRow(source.host);
-  });
-
-  it.skipIf(isReal)('keeps an unfinished copy that a container has used', async () => {
-    const { system, source, target } = swarm;
-    const db = await swarm.startDatabase('used');
-    const { id, resume } = await runUntil('used', 'move.copied');
-    const engine = getSimulatedEngine(target.host);
-    engine.runContainer('inspector', { volume: db.volumes[0], target: '/data' });
-    resume();
-    expect((await waitForOperation(system.graphql, id)).failure.code).toBe('COPY_DAMAGED');
-    await db.waitForRow(source.host);
-    await waitForProblem(system, 'MOVE_UNFINISHED', ({ cause }) => cause.includes('Skep keeps it'));
-    expect(await db.readRows(target.host)).not.toBeNull();
-    expect(await swarm.readAvailabilities()).toEqual(['active', 'active', 'pause']);
-    for (const volume of db.volumes) engine.disk.volumes.delete(volume);
-    await waitForProblemToEnd(system, 'MOVE_UNFINISHED');
-    expect(await swarm.readAvailabilities()).toEqual(allActive);
+    await until(
+      async () => (await listOwnProblems()).some(({ kind }) => kind === 'STRAY_DATA'),
+      'the stray rows are reported',
+    );
   });
 });

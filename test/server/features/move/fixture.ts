@@ -83,7 +83,11 @@ export const startMoveSwarm = async (options: Partial<Parameters<typeof startSys
       });
       return service?.constraints.includes(Placement.Constraints[0]) === false;
     }, `Skep knows ${name}`);
-    return { id, deploy };
+    const deployPinned = (): Promise<unknown> => {
+      const Constraints = [`node.labels.skep.pin.${name}==true`];
+      return writeSpec(name, { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: { Constraints } } });
+    };
+    return { id, deploy, deployPinned };
   };
 
   const startDatabase = async (name: string, labels: Record<string, string> = {}) => {
@@ -130,6 +134,17 @@ export const startMoveSwarm = async (options: Partial<Parameters<typeof startSys
     startDatabase,
     move: (service: string, input: Record<string, unknown> = {}) =>
       perform('moveService', { service, to: target.host.hostname, ...input }),
+    waitForNoHolders: (): Promise<unknown> =>
+      until(
+        async () => {
+          for (const host of hosts)
+            for (const path of ['/containers/json?all=1', '/images/json'])
+              expect(JSON.stringify(await callDocker(host, 'GET', path))).not.toContain('skep-holder');
+          return true;
+        },
+        'the holders are removed',
+        60_000,
+      ),
     /** Returns the availability of the manager, the source and the target. */
     readAvailabilities: async (): Promise<(string | undefined)[]> => {
       const nodes = await listNodes(manager.host);

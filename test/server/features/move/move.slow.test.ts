@@ -69,6 +69,7 @@ describe('moveService, on SIMULATED engines', () => {
     await db.waitForRow(target.host);
     await db.expectIntact(target.host);
     expect(await swarm.readAvailabilities()).toEqual(allActive);
+    await swarm.waitForNoHolders();
     expect(await swarm.listServiceTasks('backup')).toEqual([]);
     for (const [name, Replicas] of Object.entries({ db: 1, backup: 0 })) {
       const { Spec, PreviousSpec } = await swarm.readService(name);

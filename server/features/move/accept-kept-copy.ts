@@ -1,0 +1,98 @@
+// Lets acceptDataMove complete a failed move whose copy Skep has kept, for example because the source has died.
+import type { AnyAction, Run, ValidationResult } from '../../operations/action.ts';
+import type { Guard } from '../../operations/operation.ts';
+import { mergeGuards } from '../../operations/validation.ts';
+import { Failure } from '../../platform/failure.ts';
+import { serviceSubject, withMessage } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { nextStep } from '../../platform/next-step.ts';
+import { validateCopy } from '../../swarm/services/accept-copy.ts';
+import type { acceptDataMoveAction } from '../../swarm/services/accept-move.ts';
+import { hasRun } from '../../swarm/services/inventory/homes.ts';
+import type { MoveDeps } from './deps.ts';
+import { stopServices } from './hold.ts';
+import { listMoveLocks } from './move.ts';
+import { hasPartialCopy, isCopyVerified, type MoveRecord } from './store.ts';
+import { listMovedData, recordChanges, switchToCopy } from './switch.ts';
+
+type AcceptAction = ReturnType<typeof acceptDataMoveAction>;
+type Plan = Parameters<AcceptAction['execute']>[1] & { moveId?: string };
+
+const isKept = (move: MoveRecord): boolean =>
+  move.phase === 'REVERTING' && hasPartialCopy(move) && !move.isRestored;
+
+const listGuards = async (deps: MoveDeps, move: MoveRecord): Promise<Guard[]> => {
+  const { clusterId, source, target, services, volumes, knownTaskIds } = move;
+  const copy = `the copy of ${formatNames(volumes.map(({ name }) => name))} on ${target.hostname}`;
+  const guards: Guard[] = [];
+  for (const { id: serviceId, name } of services) {
+    const tasks = (await deps.services.one(clusterId, serviceId))?.tasks ?? [];
+    const isOutdated = tasks.some(
+      (task) => task.nodeId === source.nodeId && hasRun(task) && !knownTaskIds.includes(task.id),
+    );
+    if (isCopyVerified(move) && !isOutdated) continue;
+    const risk = isOutdated
+      ? `lacks what ${name} has written on ${source.hostname} since`
+      : 'may be incomplete';
+    guards.push(
+      withMessage({
+        guard: 'LOCAL_DATA',
+        title: `${copy} ${risk}`,
+        subjects: [serviceSubject({ serviceId, name }, `would use ${copy}, which ${risk}`)],
+        nextSteps: [nextStep(`Use the data on ${source.hostname} if you can`, 'skep problems')],
+      }),
+    );
+  }
+  return guards;
+};
+
+/** The copy is compared with its source as one that was made by hand, and finish.ts writes the pin. */
+const validateKeptCopy = async (deps: MoveDeps, move: MoveRecord | null): Promise<ValidationResult> => {
+  if (!move || !isKept(move))
+    throw new Failure(
+      'CHANGED_BY_OTHERS',
+      'the move that made this copy has ended meanwhile',
+      'see: skep problems',
+    );
+  const copy = { from: move.source, to: move.target, data: listMovedData(move) };
+  const { guards = [] } = await validateCopy(deps, move.clusterId, copy);
+  return { guards: mergeGuards([...(await listGuards(deps, move)), ...guards]) };
+};
+
+const acceptKeptCopy = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
+  if (move.phase !== 'SWITCHED') {
+    // This writes the labels again from which the replicas are restored.
+    if (move.lostVolumes.length > 0) await stopServices(deps, run, move);
+    const pending = [...new Set(['SERVICES' as const, ...move.pending])];
+    await switchToCopy(deps, { ...move, pending, isAccepted: true, lostVolumes: [], obstacle: null });
+  }
+  recordChanges(run, move);
+};
+
+/** Wraps acceptDataMove. The inventory cannot plan this case, because it forgets a source that has vanished. */
+export const withKeptCopy = (deps: MoveDeps, action: AcceptAction): AnyAction => {
+  const resolve: AcceptAction['resolve'] = async (input, requester) => {
+    const kept = deps.moves.list().filter(isKept);
+    if (!input.to || kept.length === 0) return action.resolve(input, requester);
+    const resolved = await action.resolve({ ...input, to: null, from: null }, requester);
+    const { clusterId, serviceId } = resolved.plan;
+    const { id: nodeId } = deps.find.one(input.to, clusterId, requester).node;
+    const move = kept.find(
+      ({ target, services }) => target.nodeId === nodeId && services.some(({ id }) => id === serviceId),
+    );
+    if (!move) return action.resolve(input, requester);
+    const plan: Plan = { clusterId, serviceId, moveId: move.operationId };
+    const stacks = [...new Set(move.services.map(({ stack }) => stack))];
+    return { ...resolved, plan, stacks, locks: listMoveLocks(move) };
+  };
+  const validate: NonNullable<AcceptAction['validate']> = async (plan: Plan, operation, transient) =>
+    plan.moveId
+      ? validateKeptCopy(deps, deps.moves.find(plan.moveId))
+      : action.validate?.(plan, operation, transient);
+  const execute: AcceptAction['execute'] = (run, plan: Plan, transient) => {
+    if (!plan.moveId) return action.execute(run, plan, transient);
+    const move = deps.moves.find(plan.moveId);
+    return run.forEachTarget(async () => (move ? acceptKeptCopy(deps, run, move) : undefined));
+  };
+  return { ...action, resolve, validate, execute } as AnyAction;
+};
