@@ -3,8 +3,8 @@
 // namespaces.
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../json.ts';
-import { hasPin, isPinConstraint } from '../service-pins.ts';
-import { isTemporaryConstraint, listTemporaryChanges } from '../temporary-changes.ts';
+import { isPinConstraint, removePin } from '../service-pins.ts';
+import { isTemporaryConstraint, stripTemporaryChanges } from '../temporary-changes.ts';
 import { serviceFields } from './fields.ts';
 import type { Finding } from './finding.ts';
 import { type EnginePathTest, isEnginePath as isUsualEnginePath } from './host-paths.ts';
@@ -65,21 +65,32 @@ export function classifyService(
   ].filter(({ isExempt }) => includeExempt || !isExempt);
 }
 
+function getReplicaLimit(spec: Json): number {
+  return Number(getAtPath(spec, 'TaskTemplate.Placement.MaxReplicas')) || Number.POSITIVE_INFINITY;
+}
+
 /**
- * What runs and where it may run. A pin or a temporary constraint only narrows the nodes that the others allow.
- * @param pinnedName the name of the service if it has or gets a pin, which can also limit its replicas per node.
- * @param isHeld whether it has or gets a temporary hold, which does that too.
+ * A pin or a hold lowers the replicas per node, and keeps the user's limit in a label. Any operator can write such a
+ * label, so the user's limit must stay the same, and the actual one must not rise above it.
  */
-function getTaskSettings(spec: Json, pinnedName: string | null, isHeld: boolean): unknown {
+function changesReplicaLimit(stored: Json, next: Json): boolean {
+  const getUserLimit = (spec: Json): number => getReplicaLimit(stripTemporaryChanges(removePin(spec)));
+  const userLimit = getUserLimit(stored);
+  return (
+    getUserLimit(next) !== userLimit || getReplicaLimit(next) > Math.max(userLimit, getReplicaLimit(stored))
+  );
+}
+
+/** What runs and where it may run. A pin or a temporary constraint only narrows the nodes that the others allow. */
+function getTaskSettings(spec: Json, name: string): unknown {
   const { ForceUpdate: _, Placement, ...template } = Object(spec.TaskTemplate);
-  const { Constraints, MaxReplicas, ...placement } = Object(Placement);
+  const { Constraints, MaxReplicas: __, ...placement } = Object(Placement);
   const constraints: readonly string[] = Constraints ?? [];
   return [
     template,
     placement,
-    pinnedName === null && !isHeld ? MaxReplicas : null,
     constraints.filter(
-      (constraint) => !isTemporaryConstraint(constraint) && !isPinConstraint(constraint, pinnedName ?? ''),
+      (constraint) => !isTemporaryConstraint(constraint) && !isPinConstraint(constraint, name),
     ),
     spec.Networks ?? [],
   ];
@@ -90,15 +101,9 @@ function getTaskSettings(spec: Json, pinnedName: string | null, isHeld: boolean)
  * temporary constraints, does not.
  */
 export function changesHostAccess(stored: Json, next: Json): boolean {
-  const pinnedName =
-    hasPin(stored) || hasPin({ ...next, Name: String(stored.Name) }) ? String(stored.Name) : null;
-  const isHeld = [stored.Labels, next.Labels]
-    .flatMap(listTemporaryChanges)
-    .some(({ kind }) => kind === 'HOLD');
-  if (
-    !isDeepStrictEqual(getTaskSettings(stored, pinnedName, isHeld), getTaskSettings(next, pinnedName, isHeld))
-  )
-    return true;
+  const name = String(stored.Name ?? '');
+  if (!isDeepStrictEqual(getTaskSettings(stored, name), getTaskSettings(next, name))) return true;
+  if (changesReplicaLimit(stored, next)) return true;
   if (classifyUnknownFields(serviceFields, next, stored).length > 0) return true;
   // A template can take a host path from the labels of the service.
   return (

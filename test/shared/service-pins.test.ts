@@ -1,10 +1,12 @@
 // The constraint of a pin, and the host access that changing it needs.
+
 import { expect, it } from 'vitest';
 import { capabilities } from '../../protocol/capabilities.ts';
 import { checkAccess } from '../../server/swarm/clusters/object-rules/host-access.ts';
 import { addPin, carryOverPin, removePin } from '../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../shared/service-spec.ts';
 import { changesHostAccess } from '../../shared/spec-policy/classify.ts';
+import { addTemporaryChange } from '../../shared/temporary-changes.ts';
 
 const toSpec = (Constraints: string[], MaxReplicas?: number): ServiceSpec => ({
   Name: 'Shop_db',
@@ -42,6 +44,43 @@ it.each([
 it('does not let a pin replace another constraint without host access', () => {
   expect(changesHostAccess(toSpec([worker]), addPin(toSpec([]), true))).toBe(true);
   expect(changesHostAccess(toSpec([worker]), addPin(toSpec([worker]), true))).toBe(false);
+});
+
+const withHold = (spec: ServiceSpec, maxReplicas: number, userMaxReplicas: number): ServiceSpec =>
+  addTemporaryChange(spec, {
+    kind: 'HOLD',
+    nodeId: 'a',
+    operationId: 'operation',
+    maxReplicas,
+    userMaxReplicas,
+    excludedNodeIds: ['b'],
+  });
+
+it.each([0, 2, 3])('lets a hold and a pin lower a limit of %s replicas per node, and restore it', (limit) => {
+  const spec = toSpec([worker], limit);
+  const held = withHold(spec, 2, limit);
+  for (const [a, b] of [
+    [spec, held],
+    [spec, addPin(spec, true)],
+    [held, addPin(held, true)],
+  ] as const)
+    expect([changesHostAccess(a, b), changesHostAccess(b, a)]).toEqual([false, false]);
+});
+
+it('needs host access to raise the limit of replicas per node, whatever the labels claim', () => {
+  const spec = toSpec([worker], 1);
+  const pinned = addPin(spec, false);
+  for (const [stored, next] of [
+    [spec, withHold(spec, 5, 1)],
+    [spec, withHold(spec, 5, 5)],
+    // The end of this hold would remove the limit.
+    [spec, withHold(spec, 1, 0)],
+    [withHold(spec, 1, 1), toSpec([worker])],
+    [spec, addPin(toSpec([worker], 5), false)],
+    [pinned, addPin(toSpec([worker]), false)],
+    [pinned, addPin(toSpec([worker]), true)],
+  ] as const)
+    expect(changesHostAccess(stored, next), JSON.stringify(next)).toBe(true);
 });
 
 it('needs updated agents to pin a service with host access', () => {
