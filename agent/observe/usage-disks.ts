@@ -63,7 +63,7 @@ export async function readVolumeDisk(
 ): Promise<StatsFs | null> {
   if (!DockerRootDir) return null;
   const volumes = join(DockerRootDir, 'volumes');
-  // Only root may enter the data-root, so the parent stands in for the folder unless that is a disk of its own.
+  // Only root can read the volumes folder. If that fails, measure its parent, unless the folder is a separate mount.
   const isMountPoint = readText('/proc/self/mountinfo').includes(` ${join(hostRoot, volumes)} `);
   const disk = await statfs(join(hostRoot, volumes))
     .catch(() =>
