@@ -1,5 +1,6 @@
 // The scaleService action: `docker service scale` for one or more services. It succeeds when the requested
-// number of tasks run. https://docs.docker.com/engine/swarm/swarm-tutorial/scale-service/
+// number of tasks run, and for 0 when all have stopped.
+// https://docs.docker.com/engine/swarm/swarm-tutorial/scale-service/
 
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
@@ -9,6 +10,7 @@ import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { getStackName } from '../clusters/object-rules/stack-scope.ts';
+import { awaitStoppedTasks } from './await-stopped.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
@@ -134,6 +136,8 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
             },
             (done, total) => reportProgress(serviceId, done, total),
           );
+          if (replicas[serviceId] === 0 && !detach)
+            await awaitStoppedTasks(deps, run, target, { clusterId, deadlineSeconds });
         },
         { parallel: true },
       );

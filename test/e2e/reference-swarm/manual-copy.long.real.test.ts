@@ -72,24 +72,24 @@ describe.skipIf(engines.kind !== 'real')(
         `mkdir -m 750 '${folder}'; cd '${folder}'; echo one > a; ln a b; ln -s a .c; chown -h 70:71 . a .c`,
       ]);
       await run(
-        `skep service create --name files --constraint node.hostname==${source.hostname} --mount 'type=bind,source=${folder},target=/data' 10.88.0.254:5000/busybox:1 sh -c 'trap exit TERM; sleep 86400 & wait'
+        `skep service create --name files --constraint node.hostname==${source.hostname} --mount 'type=bind,source=${folder},target=/data' 10.88.0.254:5000/busybox:1 sh -c 'trap "sleep 3; echo last >> /data/a; exit" TERM; sleep 86400 & wait'
        skep service update --constraint-rm node.hostname==${source.hostname} files`,
       );
       const { err } = await paste(`skep service move files --to ${target.hostname}`);
-      const commands = [...err.matchAll(/^Hint: .*?: ((?:skep|docker) .*)$/gm)].map((match) => match[1]);
+      const commands = [...err.matchAll(/^Hint: .*?: ((?:skep|! docker) .*)$/gm)].map((match) => match[1]);
       expect(commands, err).toHaveLength(3);
       const [stop = '', copy = '', accept = ''] = commands;
+      expect((await paste(copy)).out).toMatch(/^files\.1\.\w+ still uses it\n$/);
       await pasteAll([stop]);
-      await until(
-        async () => (await paste(accept)).err.includes(`${target.hostname} has no bind mount ${folder}`),
-        'the task has ended, and the missing copy is refused',
-      );
+      expect(await swarm.listContainers('files')).toEqual([]);
+      expect((await paste(accept)).err).toContain(`${target.hostname} has no bind mount ${folder}`);
       await target.exec(['sh', '-ec', `mkdir '${folder}'; echo mine > '${folder}/a'`]);
       expect((await paste(copy)).out).not.toContain('Copied');
       expect(await target.exec(['sh', '-ec', `cat '${folder}/a'; rm -r '${folder}'`])).toBe('mine\n');
 
       await pasteAll([copy, accept]);
       expect(await listFiles(target)).toBe(await listFiles(source));
+      expect(await listFiles(target)).toContain('one\nlast');
       expect((await swarm.listContainers('files')).map(({ host }) => host.hostname)).toEqual([
         target.hostname,
       ]);

@@ -27,8 +27,8 @@ const formatCopyCommand = ({ kind, source }: Mount, address: string): string => 
   const sendTo = (remote: string): string =>
     `${tar} -C ${path} -cf - . | ${sh`ssh ${`root@${address}`} ${remote}`}`;
   return [
-    // Scaling to 0 ends before the containers do, and a database writes while it shuts down.
-    sh`docker ps -q --filter ${`volume=${source}`} | xargs -r docker wait`,
+    // A copy of files that a container still writes to can be inconsistent.
+    sh`! docker ps --filter ${`volume=${source}`} --format ${'{{.Names}} still uses it'} | grep .`,
     sendTo(`${create} && ! ls -A ${path} | grep . && ${tar} -C ${path} -xpf - && sync`),
     sendTo(`tar --numeric-owner -C ${path} -df -`),
     'echo Copied',

@@ -83,7 +83,7 @@ operationMutation(updateServiceMutation, {
   }),
 });
 operationMutation(scaleServiceMutation, {
-  description: `Sets the number of tasks of replicated services and waits until they run. Warnings: SUBNET_FULL, SUBNET_NEARLY_FULL. ${deadlineNote} ${engineVersionNote}`,
+  description: `Sets the number of tasks of replicated services and waits until they run. With 0 replicas, it waits until the tasks have stopped. Warnings: SUBNET_FULL, SUBNET_NEARLY_FULL, STOP_NOT_CONFIRMED. ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     cluster: t.id({ required: true }),
     services: t.field({ type: [ServiceScaleInput], required: true }),
