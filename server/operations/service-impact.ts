@@ -46,8 +46,8 @@ export type ServiceImpact = {
   isTied: boolean;
   /** The hostnames of the nodes of its pin. It is absent if the service is not pinned. */
   pinnedTo?: string[];
-  /** Whether it has local data, and a pin could keep each replica with it. */
-  canPin?: boolean;
+  /** The hosts of a pin that would keep each replica with its local data. It is absent if no pin can. */
+  pinHosts?: string[];
   /** Whether the change can leave it without any task, although that was not requested. Earlier versions omit it. */
   staysDown?: boolean;
   /** Why replacements cannot run. */

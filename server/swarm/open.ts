@@ -46,6 +46,7 @@ import { getCachedImpactState } from './services/impact-state.ts';
 import { checkNodeChange } from './services/inventory/empty-start-warnings.ts';
 import { checkHold } from './services/inventory/hold.ts';
 import { createDataTracker } from './services/inventory/tracker.ts';
+import { findPinHosts } from './services/pins/offer.ts';
 import { createPinStore } from './services/pins/store.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
@@ -181,6 +182,10 @@ export const openSwarm = async ({
   const workload = createWorkloadReader({
     getLastObserved: (cluster) => getCachedImpactState(state, cluster),
     readAnonymousData: dataTracker.readAnonymousData,
+    findPinHosts: (clusterId, serviceId) => {
+      const cluster = clusters.find(clusterId);
+      return cluster ? findPinHosts({ state, dataTracker }, cluster, serviceId) : null;
+    },
     checkHold: (...args) => checkHold({ hosts, clusters, state, dataTracker }, ...args),
     checkWaitingTasks: (...args) => checkNodeChange({ hosts, clusters, state, dataTracker }, ...args),
     clusters,

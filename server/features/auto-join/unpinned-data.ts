@@ -1,17 +1,20 @@
 // Names the services whose data a new line puts at risk, because nothing keeps them off its nodes.
+
 import { followsPin } from '../../../shared/service-pins.ts';
 import type { JoinLineSettings } from '../../hosts/join-lines.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { predictNode } from '../../swarm/membership/future-node.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import type { EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
 import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
+import { findPinHosts } from '../../swarm/services/pins/offer.ts';
 
-export type UnpinnedDataDeps = Pick<EmptyStartDeps, 'state'>;
+export type UnpinnedDataDeps = EmptyStartDeps;
 
 const maxSteps = 10;
 
@@ -20,7 +23,7 @@ const isDecidable = (constraint: string): boolean =>
   /^\s*node\.(role|labels\.|id|hostname)/i.test(constraint);
 
 export const warnAboutUnpinnedData = (
-  { state }: UnpinnedDataDeps,
+  { state, dataTracker }: UnpinnedDataDeps,
   cluster: Cluster,
   labels: JoinLineSettings['labels'],
 ): Warning[] => {
@@ -52,9 +55,13 @@ export const warnAboutUnpinnedData = (
           name,
           detail: `could start on a new node without ${formatNames(local.map(({ source }) => source || 'its volume'))}`,
         })),
-        nextSteps: names
+        nextSteps: exposed
           .slice(0, maxSteps)
-          .map((name) => suggestPin(`Pin ${name} to its data`, name, [], cluster.id)),
+          .map(({ service: { id, name } }) =>
+            findPinHosts({ state, dataTracker }, cluster, id)
+              ? suggestPin(`Pin ${name} to its data`, name, [], cluster.id)
+              : nextStep(`Add a constraint that keeps ${name} on the nodes with its data`),
+          ),
       },
       `${title}, so Docker could start ${names.length === 1 ? 'it' : 'them'} empty on a node of this line`,
     ),

@@ -1,4 +1,5 @@
 // Detects the joins of install lines that keep failing, and the nodes that such a join has left drained.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import { maxQuietFailures } from '../../hosts/auto-join.ts';
 import { type AutoJoin, getHostClusterId, getHostNodeId, type Host } from '../../hosts/host.ts';
@@ -7,6 +8,7 @@ import { formatNames } from '../../platform/format-names.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
+import { findPinHosts } from '../../swarm/services/pins/offer.ts';
 import type { HoldDeps } from '../auto-join/holds.ts';
 import { type Explanation, type Finding, getProblemId } from './problem.ts';
 
@@ -57,7 +59,7 @@ const detectFailedJoin = ({ hosts, clusters }: HoldDeps, host: Host, autoJoin: A
 };
 
 const explainHold = (
-  { hosts, state }: HoldDeps,
+  { hosts, state, dataTracker }: HoldDeps,
   cluster: Cluster,
   host: Host,
   node: ObservedNode,
@@ -69,11 +71,22 @@ const explainHold = (
       sh`skep node update --availability active ${node.id}`,
       stepView('NODE_ACTIVATION', node.id),
     );
-  const names = heldFor.flatMap((id) => state.service(cluster.id, id)?.name ?? []);
-  if (cause?.code === 'LOCAL_DATA' && names[0])
+  const services = heldFor.flatMap((id) => state.service(cluster.id, id) ?? []);
+  const [[first], names] = [services, services.map(({ name }) => name)];
+  if (cause?.code === 'LOCAL_DATA' && first)
     return {
       cause: `${formatNames(names, 3)} would start there without ${names.length === 1 ? 'its' : 'their'} data`,
-      next: suggestPin(`Pin ${names[0]} to its data. Skep then activates the node`, names[0], [], cluster.id),
+      next: findPinHosts({ state, dataTracker }, cluster, first.id)
+        ? suggestPin(
+            `Pin ${first.name} to its data. Skep then activates the node`,
+            first.name,
+            [],
+            cluster.id,
+          )
+        : nextStep(
+            `Add a constraint that keeps ${first.name} off ${node.hostname}. Skep then activates the node`,
+            sh`skep service update --constraint-add ${`node.id!=${node.id}`} ${first.name}`,
+          ),
       alternative: activate('Activate the node, and let it start empty'),
     };
   const namesake = cause?.code === 'NAME_TAKEN' ? cluster.nodes.get(heldFor[0] ?? '') : undefined;

@@ -1,16 +1,14 @@
 // Builds the commands that tie a service to the nodes with its data: a pin, or a constraint if it cannot have one.
-import { isPinConstraint } from '../../../shared/service-pins.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { NextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import { matchesConstraint } from '../../swarm/nodes/constraints.ts';
 import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
-import { toSpecChange } from '../../swarm/services/options.ts';
 import { listOccupiedNodeIds } from '../../swarm/services/pins/data-places.ts';
 import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
-import { findMultiHostConflict, findRunRisk } from '../../swarm/services/pins/rules.ts';
+import { toPinnableHosts } from '../../swarm/services/pins/offer.ts';
+import { listConflictingConstraints } from '../../swarm/services/pins/rules.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 
 /** `mutation` is null unless it does all that the commands do. */
@@ -18,11 +16,6 @@ type Return = { commands: string[]; mutation: NextStep['mutation'] };
 
 export const formatNodeReferences = (cluster: Cluster, nodes: readonly NodeObservation[]): string =>
   nodes.map((node) => sh`${toNodeReference(node, cluster.nodes)}`).join(' ');
-
-const listConflicts = ({ name, constraints }: CachedService, targets: readonly NodeObservation[]): string[] =>
-  constraints.filter(
-    (text) => !isPinConstraint(text, name) && targets.some((node) => !matchesConstraint(text, node)),
-  );
 
 const formatUpdate = ({ name }: CachedService, flags: readonly string[]): string =>
   `skep service update ${flags.join(' ')} ${sh`${name}`}`;
@@ -42,7 +35,7 @@ const returnByPin = (
     targets.map((node) => toNodeReference(node, cluster.nodes)).sort(),
     cluster.id,
   );
-  const conflicts = listConflicts(service, targets);
+  const conflicts = listConflictingConstraints(service, targets);
   // Docker does not part replicas that already share a node.
   const running = tasks.filter(
     ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
@@ -69,7 +62,7 @@ const returnByConstraint = (
     : toNodeReference(only, cluster.nodes) === only.hostname
       ? `node.hostname==${only.hostname}`
       : `node.id==${only.id}`;
-  const conflicts = listConflicts(service, targets).filter((text) => text !== constraint);
+  const conflicts = listConflictingConstraints(service, targets).filter((text) => text !== constraint);
   const added = service.constraints.includes(constraint) ? [] : [constraint];
   const flags = [...toRemovalFlags(conflicts), ...added.map((text) => sh`--constraint-add ${text}`)];
   if (!only) {
@@ -89,13 +82,11 @@ export const planReturn = (
   tasks: readonly Task[],
   targets: readonly NodeObservation[],
 ): Return => {
-  const { mode, replicas, updateConfig, rollbackConfig } = service;
-  const canPin =
-    mode === 'REPLICATED' &&
-    targets.every(({ id }) => cluster.nodes.get(id)?.hostId) &&
-    !findRunRisk({ service, tasks: [...tasks] }) &&
-    !findMultiHostConflict(targets.length, toSpecChange({ replicas, updateConfig, rollbackConfig }));
-  return canPin
+  // The commands remove the conflicting constraints before they pin.
+  const conflicts = listConflictingConstraints(service, targets);
+  const constraints = service.constraints.filter((text) => !conflicts.includes(text));
+  const nodeIds = targets.map(({ id }) => id);
+  return toPinnableHosts(cluster, { service: { ...service, constraints }, tasks }, nodeIds)
     ? returnByPin(cluster, service, tasks, targets)
     : returnByConstraint(cluster, service, targets);
 };

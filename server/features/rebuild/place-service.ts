@@ -7,7 +7,7 @@ import { formatNames } from '../../platform/format-names.ts';
 import { matchesAllConstraints, matchesConstraint, parseConstraint } from '../../swarm/nodes/constraints.ts';
 import { classifyMounts, formatMount, hasLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { isPerSlot } from '../../swarm/services/inventory/find-missed-data.ts';
-import { findMultiHostConflict } from '../../swarm/services/pins/rules.ts';
+import { findPinObstacle, toPinCandidate } from '../../swarm/services/pins/rules.ts';
 import type { LostService } from '../recovery/lost-state.ts';
 import type { RebuildContext } from './context.ts';
 import { type DataPlace, type GetSourceState, getSource } from './data-places.ts';
@@ -54,9 +54,11 @@ const isActive = ({ availability, status }: FutureNode): boolean =>
 
 /** Returns null if the service cannot be pinned to these nodes, so that it needs constraints. */
 const toPinnedHosts = ({ spec }: LostService, nodes: readonly FutureNode[]): Host[] | null => {
-  const hosts = nodes.flatMap(({ host }) => host ?? []);
-  const canPin = spec.Mode?.Replicated && hosts.length === nodes.length;
-  return canPin && !findMultiHostConflict(hosts.length, spec) ? hosts : null;
+  // The rebuild replaces the constraints that rule these nodes out.
+  const service = { ...toPinCandidate(spec).service, constraints: [] };
+  const pinNodes = nodes.map((node) => ({ ...node, hostId: node.host?.id ?? null }));
+  if (service.mode !== 'REPLICATED' || findPinObstacle({ service, tasks: null }, pinNodes)) return null;
+  return nodes.flatMap(({ host }) => host ?? []);
 };
 
 const refuse = ({ name }: LostService, message: string, canStartEmpty = true): Failure =>

@@ -53,6 +53,7 @@ export const createWorkloadReader = ({
   readAnonymousData,
   checkWaitingTasks,
   checkHold,
+  findPinHosts,
   ...deps
 }: ManagerDeps &
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
@@ -62,6 +63,7 @@ export const createWorkloadReader = ({
       clusterId: string,
       nodes: readonly NodeObservation[],
     ): Promise<NonNullable<ImpactState['anonymousData']>>;
+    findPinHosts(clusterId: string, serviceId: string): string[] | null;
     /** Returns the guard against the activation of a node that a replacement holds back. */
     checkHold(clusterId: string, node: NodeObservation, host?: Host): Guard | null;
     /** Warns about the waiting tasks that `changed` lets start away from their data. */
@@ -156,6 +158,7 @@ export const createWorkloadReader = ({
         tasks,
         resources: await readResources({ nodes, tasks }, affected),
         anonymousData,
+        findPinHosts: (serviceId) => findPinHosts(clusterId, serviceId),
         unchecked,
       };
     },

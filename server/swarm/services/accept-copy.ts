@@ -15,6 +15,7 @@ import type { ServicesDeps } from './deps.ts';
 import { checkCopy, type DataCopy } from './inventory/check-copy.ts';
 import type { DataLocation } from './inventory/stale-copies.ts';
 import type { DataTracker } from './inventory/tracker.ts';
+import { toPinnableHosts } from './pins/offer.ts';
 
 export type AcceptDeps = ServicesDeps & { dataTracker: DataTracker };
 
@@ -101,7 +102,8 @@ export const validateCopy = async (
   copy: DataCopy,
 ): Promise<ValidationResult> => {
   const { from, to, data } = copy;
-  const { nodes } = requireCluster(deps.clusters, clusterId);
+  const cluster = requireCluster(deps.clusters, clusterId);
+  const { nodes } = cluster;
   const serviceIds = [...new Set(data.map(({ serviceId }) => serviceId))];
   const reads = (await Promise.all(serviceIds.map((id) => deps.services.one(clusterId, id)))).filter(
     (read) => read !== null,
@@ -122,7 +124,8 @@ export const validateCopy = async (
     tasks.some((task) => task.nodeId === to.nodeId && task.state === 'RUNNING'),
   );
   const { guards = [], warnings = [] } = await checkCopy(deps, copy, isInUse);
-  const pinWarnings = reads.flatMap(({ service: { id, name, constraints } }): Warning[] => {
+  const pinWarnings = reads.flatMap((read): Warning[] => {
+    const { id, name, constraints } = read.service;
     const allowed = [...nodes.values()].filter((node) => matchesAllConstraints(constraints, node));
     if (allowed.length === 1 && allowed[0]?.id === to.nodeId) return [];
     return [
@@ -130,7 +133,11 @@ export const validateCopy = async (
         code: 'NOT_PINNED',
         target: id,
         title: `${name} is not pinned to ${to.hostname} yet`,
-        nextSteps: [suggestKeepingWithData(name)],
+        nextSteps: [
+          toPinnableHosts(cluster, read, [to.nodeId])
+            ? suggestKeepingWithData(name)
+            : nextStep(`Change the constraints of ${name} so that it runs on ${to.hostname}`),
+        ],
       }),
     ];
   });

@@ -5,7 +5,6 @@ import { formatNames } from '../../../platform/format-names.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { listPinnedNodes } from '../constraints.ts';
 import { computePlacement, explainUnschedulable } from '../explain-placement.ts';
-import { canPin } from './can-pin.ts';
 import type { ClusterModel, ModelTask } from './cluster-model.ts';
 import { assessDataRisks, summarizeDataRisks } from './data-risks.ts';
 import type { Displacement } from './displace.ts';
@@ -166,6 +165,7 @@ export const assessService = (
   const isLeftWithoutNode = isGlobal(spec)
     ? candidates.length === 0
     : isRejectedEverywhere || (noRoom > 0 && noRoom === leaving.length);
+  const pinHosts = leftBehind.length > 0 && !otherData && model.state.findPinHosts?.(spec.id);
   const pinnedNodes = listPinnedNodes(spec, model.state.nodes);
   return {
     serviceId: spec.id,
@@ -186,7 +186,7 @@ export const assessService = (
     localData: dedupe([...listLocalData(model, displacement, stopping), ...leftBehind]),
     isTied: displacement.isTied,
     ...(pinnedNodes && { pinnedTo: pinnedNodes.map(({ hostname }) => hostname) }),
-    ...(leftBehind.length > 0 && !otherData && canPin(spec, service.tasks) && { canPin: true }),
+    ...(pinHosts && { pinHosts }),
     staysDown: service.running > 0 && minRunning === 0 && !displacement.isPinned && isLeftWithoutNode,
     reason,
     unchecked,

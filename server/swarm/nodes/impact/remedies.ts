@@ -1,8 +1,10 @@
 // The next steps of warnings and guards about data and drains. All functions are pure.
+
 import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { inOwnCluster, type NextStep, nextStep, repeatStep } from '../../../platform/next-step.ts';
+import { suggestPin } from '../../services/pins/next-steps.ts';
 import { concurrentWritersLabel, disposableLabel } from './local-data.ts';
 
 type NamedService = Pick<ServiceImpact, 'name'>;
@@ -51,12 +53,9 @@ export const suggestStartFirst = (name: string): NextStep =>
 
 export const moveDataStep = repeatStep('Move the volumes to other nodes first', '--move-data');
 
-export const suggestKeepingWithData = (name: string): NextStep =>
-  nextStep(
-    `Keep ${name} with its data`,
-    sh`skep service pin ${name}`,
-    inOwnCluster('pinService', { service: name }),
-  );
+/** @param hosts needed if the change moves the service, because Skep then no longer chooses them by itself. */
+export const suggestKeepingWithData = (name: string, hosts: readonly string[] = []): NextStep =>
+  suggestPin(`Keep ${name} with its data`, name, hosts);
 
 /**
  * Returns no step unless all tasks of the service have their data in named volumes on one node.

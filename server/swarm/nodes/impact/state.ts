@@ -1,7 +1,6 @@
 // The state that an impact is computed from, and its conversion from Docker's specs. All functions are pure.
 
 import type { WorkloadService } from '../../../../protocol/results/workload.ts';
-import { mayEndByItself } from '../../../../shared/kind-settings.ts';
 import type { RestartPolicy, ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { AnonymousData, ServiceImpact } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
@@ -24,14 +23,15 @@ export type ImpactService = TaskRequirements & {
   /** LIMITED: Docker stops replacing a task after a number of attempts, which it does not reveal. */
   restarts: 'ALWAYS' | 'LIMITED' | 'NEVER';
   isStartFirst: boolean;
-  /** Whether its spec suggests a periodic or one-time service, which cannot be pinned while it has replicas. */
-  mayEndByItself?: boolean;
   /** How many tasks an update replaces at a time. 0 means all. */
   parallelism: number;
 };
 
 /** A task whose desired state is running. */
 export type ImpactTask = PlacedTask & { slot: number | null };
+
+/** Returns the hosts of a pin that would keep the service with its data, or null if it cannot have one. */
+export type FindPinHosts = (serviceId: string) => string[] | null;
 
 export type ImpactState = {
   nodes: readonly NodeObservation[];
@@ -41,6 +41,7 @@ export type ImpactState = {
   resources: ReadonlyMap<string, HostResources>;
   /** The anonymous volumes of running tasks that may hold data, by service id. */
   anonymousData?: ReadonlyMap<string, readonly AnonymousData[]>;
+  findPinHosts?: FindPinHosts;
   /** What could not be read for the whole cluster. */
   unchecked: readonly string[];
 };
@@ -77,7 +78,6 @@ export const toImpactService = (id: string, spec: ServiceSpec): ImpactService =>
     disposable: spec.Labels?.[disposableLabel],
     hasPreferences: (template.Placement?.Preferences ?? []).length > 0,
     restarts: getRestarts(template.RestartPolicy ?? {}),
-    mayEndByItself: mayEndByItself(spec),
     isStartFirst: spec.UpdateConfig?.Order === 'start-first',
     parallelism: spec.UpdateConfig == null ? 1 : Number(spec.UpdateConfig?.Parallelism ?? 0),
   };

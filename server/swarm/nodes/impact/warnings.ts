@@ -50,8 +50,8 @@ export const toPinAdvice = (step: NextStep): DataAdvice => ({
 });
 
 /** Puts the pin before the other steps if the service can have one. */
-const withPinFirst = ({ name, canPin }: ServiceImpact, advice: DataAdvice): DataAdvice =>
-  canPin ? { ...advice, steps: [suggestKeepingWithData(name), ...advice.steps] } : advice;
+const withPinFirst = ({ name, pinHosts }: ServiceImpact, advice: DataAdvice): DataAdvice =>
+  pinHosts ? { ...advice, steps: [suggestKeepingWithData(name, pinHosts), ...advice.steps] } : advice;
 
 /** The guard and the warning LOCAL_DATA describe a service alike, so that clients show it once. */
 export const describeMissedData = (

@@ -1,15 +1,17 @@
 // Finds the services that would start without their data on a machine that is new to the cluster. It uses the cached
 // tasks, because only those include a task that waits out its restart delay, or is still assigned to a lost node.
+
 import type { LocalData } from '../../../operations/service-impact.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { matchesAllConstraints } from '../../nodes/constraints.ts';
 import type { StorageMount } from '../../nodes/impact/local-data.ts';
-import { type ImpactService, toImpactService } from '../../nodes/impact/state.ts';
+import { type FindPinHosts, type ImpactService, toImpactService } from '../../nodes/impact/state.ts';
 import type { DataAdvice } from '../../nodes/impact/warnings.ts';
 import { hasNotEnded, isEnding, type Task } from '../../nodes/tasks.ts';
 import { toCachedImpactService } from '../impact-state.ts';
 import { toSpecChange } from '../options.ts';
+import { findPinHosts } from '../pins/offer.ts';
 import type { CachedService, SwarmState } from '../state.ts';
 import { type DataRecord, holdsLocalData } from './record.ts';
 import type { DataTracker } from './tracker.ts';
@@ -61,6 +63,7 @@ const findEmptyStart = (
   { spec, mounts, tasks }: ServiceWithData,
   { node, predecessors }: NewMachine,
   records: readonly DataRecord[],
+  findHosts: FindPinHosts,
 ): EmptyStart | null => {
   const isPredecessor = (hostId: string | null): boolean => predecessors.some(({ id }) => id === hostId);
   const isPlaced = ({ nodeId }: Task): boolean => {
@@ -114,6 +117,7 @@ const findEmptyStart = (
       spec,
       desired.length,
       missed.map(({ record }) => record),
+      findHosts(spec.id),
     ),
     isAcceptable: missed.some(isAcceptable),
     needsOverride: unknown.length > 0 || hasOtherData || !missed.every(isAcceptable),
@@ -134,6 +138,7 @@ export const createEmptyStartFinder = (
     .filter(({ mounts }) => mounts.length > 0)
     .map((service) => toServiceWithData(service, state.tasks(cluster.id, service.id)))
     .filter(({ mounts }) => mounts.length > 0);
+  const findHosts: FindPinHosts = (id) => findPinHosts({ state, dataTracker }, cluster, id);
   return (machine) => {
     const eligible = services.filter(({ spec }) => matchesAllConstraints(spec.constraints, machine.node));
     if (eligible.length === 0) return [];
@@ -141,6 +146,6 @@ export const createEmptyStartFinder = (
     const records = dataTracker
       .listInCluster(cluster.id)
       .map((record) => (record.hostId === machine.hostId ? { ...record, nodeId: machine.node.id } : record));
-    return eligible.flatMap((service) => findEmptyStart(cluster, service, machine, records) ?? []);
+    return eligible.flatMap((service) => findEmptyStart(cluster, service, machine, records, findHosts) ?? []);
   };
 };

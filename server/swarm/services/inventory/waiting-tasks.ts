@@ -3,7 +3,6 @@ import type { Warning } from '../../../operations/operation.ts';
 import { warnAboutEach } from '../../../operations/task-effect.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
-import { canPin } from '../../nodes/impact/can-pin.ts';
 import {
   type ClusterModel,
   createEligibilityTest,
@@ -42,6 +41,7 @@ export const adviseWaitingService = (
   spec: ImpactService,
   replicas: number,
   data: readonly DataRecord[],
+  pinHosts: readonly string[] | null,
 ): DataAdvice => {
   const isOwnHome = ({ serviceId, role, move, hostId }: DataRecord): boolean =>
     serviceId === spec.id &&
@@ -49,9 +49,8 @@ export const adviseWaitingService = (
     move === null &&
     hostId !== null &&
     hostId === data[0]?.hostId;
-  if (replicas !== 1 || data.length === 0 || !data.every(isOwnHome) || !canPin(spec, []))
-    return waitingTaskAdvice;
-  const advice = toPinAdvice(suggestKeepingWithData(spec.name));
+  if (replicas !== 1 || data.length === 0 || !data.every(isOwnHome) || !pinHosts) return waitingTaskAdvice;
+  const advice = toPinAdvice(suggestKeepingWithData(spec.name, pinHosts));
   return { ...advice, text: `It waits for a node now. ${advice.text}` };
 };
 
@@ -109,7 +108,8 @@ export const warnAboutWaitingTasks = (
     // A task with reservations or host ports may not fit on the node.
     const isCertain = demands.length === 0 && missed.some((item) => item.isCertain);
     const localData = missed.map(({ record }) => record);
-    const advice = adviseWaitingService(spec, start.placed.length + start.waitingCount, localData);
+    const pinHosts = model.state.findPinHosts?.(spec.id) ?? null;
+    const advice = adviseWaitingService(spec, start.placed.length + start.waitingCount, localData, pinHosts);
     return [{ serviceId: spec.id, name: spec.name, isCertain, localData, advice }];
   });
   return warnAboutEach(

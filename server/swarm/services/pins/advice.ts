@@ -6,13 +6,12 @@ import type { Cluster } from '../../clusters/cluster.ts';
 import { suggestKeepingWithData } from '../../nodes/impact/remedies.ts';
 import { toImpactService } from '../../nodes/impact/state.ts';
 import { type DataAdvice, toPinAdvice } from '../../nodes/impact/warnings.ts';
-import { toNodeReference } from '../../nodes/node-reference.ts';
 import { isPerSlot } from '../inventory/find-missed-data.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import type { ServiceRead } from '../read.ts';
 import { isRecordOf, listDataPlaces } from './data-places.ts';
-import { suggestPin } from './next-steps.ts';
-import { findMultiHostConflict, findRunRisk } from './rules.ts';
+import { toPinnableHosts } from './offer.ts';
+import { toPinCandidate } from './rules.ts';
 
 /**
  * @param change `read` is null for a new service, and `spec` is the spec after the change.
@@ -26,18 +25,14 @@ export const advisePin = (
   nodeIds: readonly string[],
 ): DataAdvice | null => {
   const { name, mounts } = toImpactService('', spec);
-  const nodes = [...new Set(nodeIds)].flatMap((id) => cluster.nodes.get(id) ?? []);
-  const canPin = read
-    ? !findRunRisk(read) && !findMultiHostConflict(nodes.length, read.stored.spec)
+  const hosts = toPinnableHosts(cluster, toPinCandidate(spec), nodeIds);
+  const isPinnableNow = read
+    ? toPinnableHosts(cluster, read, nodeIds) !== null
     : dataTracker.listInCluster(cluster.id).some((record) => isRecordOf(name, record));
-  if (!canPin || hasPin(spec) || nodes.length === 0 || nodes.some(({ hostId }) => hostId === null))
-    return null;
-  if (findMultiHostConflict(nodes.length, spec) || (nodes.length > 1 && mounts.some(isPerSlot))) return null;
+  if (!hosts || !isPinnableNow || hasPin(spec) || (hosts.length > 1 && mounts.some(isPerSlot))) return null;
   const places = listDataPlaces(dataTracker, cluster, name, read);
   const isDefault =
     places.every(({ nodeId, move }) => move === null && nodeIds.includes(nodeId)) &&
-    nodes.every(({ id }) => places.some(({ nodeId }) => nodeId === id));
-  const step = suggestKeepingWithData(name);
-  const references = nodes.map((node) => toNodeReference(node, cluster.nodes));
-  return toPinAdvice(isDefault ? step : suggestPin(step.text, name, references));
+    nodeIds.every((id) => places.some(({ nodeId }) => nodeId === id));
+  return toPinAdvice(suggestKeepingWithData(name, isDefault ? [] : hosts));
 };

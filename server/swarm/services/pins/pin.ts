@@ -1,13 +1,11 @@
 // The pinService action: keeps a service on the hosts that have its data.
 import * as z from 'zod';
-import { hasPin } from '../../../../shared/service-pins.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
-import { nextStep } from '../../../platform/next-step.ts';
 import { findWritableCluster, getWritableCluster, requireCluster } from '../../clusters/find.ts';
 import { isSchedulable } from '../../nodes/impact/cluster-model.ts';
 import { deadlineSchema, serviceRefSchema } from '../input.ts';
@@ -16,7 +14,7 @@ import { applyPinToSpec, awaitTasks, checkPinWrites, readTarget, recordPinChange
 import { listOccupiedNodeIds } from './data-places.ts';
 import { listHostNames, listNodeIdsOfHosts, writePinLabels } from './labels.ts';
 import { findPinHost, type PinDeps, resolvePinTarget } from './resolve.ts';
-import { findRunRisk, refusePin } from './rules.ts';
+import { findPinObstacle, findRunRisk } from './rules.ts';
 import { chooseHostIds, validatePin } from './validate-pin.ts';
 
 export const pinServiceMutation = defineMutation(
@@ -80,13 +78,8 @@ export const pinServiceAction = (deps: PinDeps) => {
       const { clusterId, name } = plan;
       await deps.change.readForChange(clusterId);
       const read = await readTarget(deps, plan, operation.targets[0]);
-      if (read?.service.mode === 'GLOBAL')
-        throw refusePin(
-          `${name} is a global service, so each of its tasks stays on its node`,
-          nextStep('To run it on fewer nodes, give it a constraint'),
-        );
-      const runRisk = read && !hasPin(read.stored.spec) && findRunRisk(read);
-      if (runRisk) throw runRisk;
+      const obstacle = read && findPinObstacle(read, []);
+      if (obstacle) throw obstacle;
       const subject = { cluster: getWritableCluster(deps, clusterId), name, read };
       if (plan.hostIds.length === 0) plan.hostIds = chooseHostIds(deps, subject);
       plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);

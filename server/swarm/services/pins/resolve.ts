@@ -13,6 +13,7 @@ import { getServiceLock, type ServicesDeps } from '../deps.ts';
 import type { LocalDataDeps } from '../plan/local-data-warnings.ts';
 import { isRecordOf } from './data-places.ts';
 import { hasPinLabel } from './labels.ts';
+import { noHostFailure } from './rules.ts';
 
 export type PinDeps = ServicesDeps & LocalDataDeps & { change: NodeUpdater; find: FindNodes };
 
@@ -62,13 +63,6 @@ export const resolvePinTarget = async (
     locks: [id === null ? `service-name:${clusterId}:${name}` : getServiceLock(id)],
   };
 };
-
-export const noHostFailure = (hostname: string): Failure =>
-  new Failure(
-    'INVALID_ARGUMENT',
-    `${hostname} has no agent, and a pin can name only hosts`,
-    'install the agent there: skep host add',
-  );
 
 /**
  * Finds a member of the cluster by the id or name of its host or node.

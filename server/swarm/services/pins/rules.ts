@@ -1,13 +1,19 @@
 // What a pin allows: which services can get one, and which specs fit a pin on several hosts. All functions are pure.
 
 import { kindLabel } from '../../../../shared/kind-settings.ts';
-import { hasPin } from '../../../../shared/service-pins.ts';
+import { followsPin, hasPin, isPinConstraint } from '../../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
+import { isTemporaryConstraint } from '../../../../shared/temporary-changes.ts';
 import { Failure, remedy } from '../../../platform/failure.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import { matchesConstraint } from '../../nodes/constraints.ts';
+import type { Task } from '../../nodes/tasks.ts';
 import { getServiceKind } from '../kinds/service-kind.ts';
+import { toSpecChange } from '../options.ts';
 import type { ServiceRead } from '../read.ts';
+import { parseSettableFields, type SettableFields } from '../swarm-service.ts';
 import { suggestPin } from './next-steps.ts';
 import type { PinStore } from './store.ts';
 
@@ -15,7 +21,7 @@ export const refusePin = (message: string, ...steps: NextStep[]): Failure =>
   new Failure('INVALID_ARGUMENT', message, remedy(steps.map(formatNextStep).join('\n'), ...steps));
 
 /** Any update runs a job, and may run a service that ends by itself. Without replicas, nothing can run. */
-export const findRunRisk = (read: Pick<ServiceRead, 'service' | 'tasks'>): Failure | null => {
+export const findRunRisk = (read: { service: SettableFields; tasks: readonly Task[] }): Failure | null => {
   const { name, mode, replicas } = read.service;
   const { kind, isCertain, reason } = getServiceKind(read);
   if (kind === 'server' || (mode === 'REPLICATED' && replicas === 0)) return null;
@@ -55,7 +61,7 @@ const findStartFirstPolicy = (spec: ServiceSpec | null): 'update' | 'rollback' |
  * A pin on several hosts allows one task on each, so another replica or a task that starts first would wait forever.
  * @param before the current spec. A conflict that it has already does not block other changes.
  */
-export const findMultiHostConflict = (
+const findMultiHostConflict = (
   hostCount: number,
   spec: ServiceSpec,
   before: ServiceSpec | null = null,
@@ -75,6 +81,70 @@ export const findMultiHostConflict = (
         nextStep(`Use the ${policy} order stop-first`),
       )
     : null;
+};
+
+export const noHostFailure = (hostname: string): Failure =>
+  new Failure(
+    'INVALID_ARGUMENT',
+    `${hostname} has no agent, and a pin can name only hosts`,
+    'install the agent there: skep host add',
+  );
+
+/** `tasks` is null if the pin is written together with the spec, so that it causes no run of its own. */
+export type PinCandidate = { service: SettableFields; tasks: readonly Task[] | null };
+type PinNode = NodeObservation & { hostId: string | null };
+
+/** A requested spec may omit what Docker adds to it. */
+export const toPinCandidate = (spec: ServiceSpec): PinCandidate => ({
+  service: parseSettableFields({ ...spec, Mode: spec.Mode ?? {}, TaskTemplate: spec.TaskTemplate ?? {} }),
+  tasks: null,
+});
+
+export const listConflictingConstraints = (
+  { name, constraints }: Pick<SettableFields, 'name' | 'constraints'>,
+  nodes: readonly NodeObservation[],
+): string[] =>
+  constraints.filter(
+    (text) => !isPinConstraint(text, name) && nodes.some((node) => !matchesConstraint(text, node)),
+  );
+
+const findNodeObstacle = (service: SettableFields, node: PinNode): Failure | null => {
+  if (node.hostId === null) return noHostFailure(node.hostname);
+  const conflict = listConflictingConstraints(service, [node]).find((text) => !isTemporaryConstraint(text));
+  if (!conflict) return null;
+  return refusePin(
+    `${node.hostname} does not match the constraint ${conflict} of ${service.name}`,
+    nextStep(
+      'Remove the constraint first, also from its stack file if it has one',
+      sh`skep service update --constraint-rm ${conflict} ${service.name}`,
+    ),
+  );
+};
+
+/**
+ * Returns why a service cannot be pinned to these nodes. `pinService` and every hint that offers it decide by this.
+ * Without nodes, it checks only the service.
+ */
+export const findPinObstacle = (
+  { service, tasks }: PinCandidate,
+  nodes: readonly PinNode[],
+): Failure | null => {
+  const { name, mode, replicas, updateConfig, rollbackConfig } = service;
+  if (mode === 'GLOBAL')
+    return refusePin(
+      `${name} is a global service, so each of its tasks stays on its node`,
+      nextStep('To run it on fewer nodes, give it a constraint'),
+    );
+  return (
+    (tasks && !followsPin(service) ? findRunRisk({ service, tasks }) : null) ??
+    nodes.map((node) => findNodeObstacle(service, node)).find((obstacle) => obstacle !== null) ??
+    (nodes.length > 1
+      ? findMultiHostConflict(nodes.length, {
+          ...toSpecChange({ replicas, updateConfig, rollbackConfig }),
+          Name: name,
+        })
+      : null)
+  );
 };
 
 /** Like `findMultiHostConflict`, for the stored pin of a service whose spec changes. */

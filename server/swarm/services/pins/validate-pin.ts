@@ -1,7 +1,6 @@
 // Chooses the hosts of a pin, and checks them against the service's data, constraints and tasks.
-import { isPinConstraint, pinLabelValue, removePin, toPinLabel } from '../../../../shared/service-pins.ts';
+import { pinLabelValue, removePin, toPinLabel } from '../../../../shared/service-pins.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
-import { isTemporaryConstraint } from '../../../../shared/temporary-changes.ts';
 import type { ValidationWithEffect } from '../../../operations/action.ts';
 import type { Guard, Warning } from '../../../operations/operation.ts';
 import type { LocalData } from '../../../operations/service-impact.ts';
@@ -10,7 +9,6 @@ import { formatSubject, serviceSubject } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../clusters/cluster.ts';
-import { matchesConstraint } from '../../nodes/constraints.ts';
 import { formatLocalData } from '../../nodes/impact/local-data.ts';
 import { withLabels } from '../../nodes/label-moves.ts';
 import { toNodeReference } from '../../nodes/node-reference.ts';
@@ -20,8 +18,8 @@ import type { ServiceRead } from '../read.ts';
 import { type DataPlace, isRecordOf, listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
 import { listNodeIdsOfHosts } from './labels.ts';
 import { suggestPin, suggestPinToAnyHost } from './next-steps.ts';
-import { noHostFailure, type PinDeps } from './resolve.ts';
-import { findMultiHostConflict, refusePin } from './rules.ts';
+import type { PinDeps } from './resolve.ts';
+import { findPinObstacle, noHostFailure, refusePin } from './rules.ts';
 import { getPinSpecChange, withPin } from './write-spec.ts';
 
 /** `read` is null if the service was removed. */
@@ -70,7 +68,7 @@ export const chooseHostIds = (deps: PinDeps, { cluster, name, read }: PinSubject
 };
 
 /** @throws Failure INVALID_ARGUMENT */
-const requireNodes = ({ hosts }: PinDeps, { cluster, name, read }: PinSubject, hostIds: readonly string[]) =>
+const requireNodes = ({ hosts }: PinDeps, { cluster }: PinSubject, hostIds: readonly string[]) =>
   hostIds.map((hostId): ObservedNode => {
     const node = cluster.nodes.get(listNodeIdsOfHosts(hosts, [hostId])[0] ?? '');
     const hostName = hosts.find(hostId)?.name ?? hostId;
@@ -79,19 +77,7 @@ const requireNodes = ({ hosts }: PinDeps, { cluster, name, read }: PinSubject, h
         `host ${hostName} is not a node of ${cluster.name}`,
         nextStep('Join it first', sh`skep swarm join --host ${hostName}`),
       );
-    const conflict = read?.service.constraints.find(
-      (text) =>
-        !isPinConstraint(text, name) && !isTemporaryConstraint(text) && !matchesConstraint(text, node),
-    );
-    if (conflict)
-      throw refusePin(
-        `${node.hostname} does not match the constraint ${conflict} of ${name}`,
-        nextStep(
-          'Remove the constraint first, also from its stack file if it has one',
-          sh`skep service update --constraint-rm ${conflict} ${name}`,
-        ),
-      );
-    return node;
+    return { ...node, hostId };
   });
 
 export const toDataFinding = ({ name, read }: PinSubject, title: string, detail: string) => {
@@ -174,11 +160,12 @@ export const validatePin = async (
   hostIds: readonly string[],
 ): Promise<ValidationWithEffect> => {
   const { cluster, name, read } = subject;
-  const nodeIds = requireNodes(deps, subject, hostIds).map(({ id }) => id);
+  const nodes = requireNodes(deps, subject, hostIds);
+  const obstacle = read && findPinObstacle(read, nodes);
+  if (obstacle) throw obstacle;
+  const nodeIds = nodes.map(({ id }) => id);
   const { guards, warnings } = checkData(deps, subject, nodeIds);
   if (!read) return { guards, warnings, effect: noEffect };
-  const conflict = findMultiHostConflict(hostIds.length, read.stored.spec);
-  if (conflict) throw conflict;
   const swap: Warning = {
     code: 'REPLICAS_MAY_SWAP',
     message: `a replica of ${name} may start on any free one of its ${hostIds.length} hosts, and then uses the data there`,

@@ -1,0 +1,46 @@
+// Decides whether a hint may offer a pin: `pinService` must accept it, and it must bring each replica to its data.
+import { followsPin } from '../../../../shared/service-pins.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import { toNodeReference } from '../../nodes/node-reference.ts';
+import { toCachedImpactService } from '../impact-state.ts';
+import { isPerSlot } from '../inventory/find-missed-data.ts';
+import type { DataTracker } from '../inventory/tracker.ts';
+import type { SwarmState } from '../state.ts';
+import { listOccupiedNodeIds } from './data-places.ts';
+import { findPinObstacle, type PinCandidate } from './rules.ts';
+
+/** @returns the names of the nodes for the command, or null if a pin to them would be refused. */
+export const toPinnableHosts = (
+  cluster: Cluster,
+  candidate: PinCandidate,
+  nodeIds: readonly string[],
+): string[] | null => {
+  const ids = [...new Set(nodeIds)];
+  const nodes = ids.flatMap((id) => cluster.nodes.get(id) ?? []);
+  if (nodes.length === 0 || nodes.length < ids.length || findPinObstacle(candidate, nodes)) return null;
+  return nodes.map((node) => toNodeReference(node, cluster.nodes)).sort();
+};
+
+/**
+ * Like `toPinnableHosts`, for a pin that keeps a service with its data. It is also null if the service is pinned, or
+ * has left its data, because a problem then offers the choice.
+ * @param nodeIds default to the nodes with its data.
+ */
+export const findPinHosts = (
+  { state, dataTracker }: { state: SwarmState; dataTracker: DataTracker },
+  cluster: Cluster,
+  serviceId: string,
+  nodeIds?: readonly string[],
+): string[] | null => {
+  const service = state.service(cluster.id, serviceId);
+  const homes = (dataTracker.listHomes(cluster.id).get(serviceId) ?? []).filter(({ isShared }) => !isShared);
+  if (!service || followsPin(service) || homes.some(({ move }) => move !== null)) return null;
+  const tasks = state.tasks(cluster.id, serviceId);
+  const occupiedIds = listOccupiedNodeIds({ tasks: [...tasks] });
+  const hasAllTasks = occupiedIds.length >= Math.max(service.replicas ?? 1, 1);
+  const ids = nodeIds ?? [...occupiedIds, ...(hasAllTasks ? [] : homes.map(({ nodeId }) => nodeId))];
+  const hosts = toPinnableHosts(cluster, { service, tasks }, ids);
+  const maySwapData =
+    hosts && hosts.length > 1 && toCachedImpactService(service, tasks).mounts.some(isPerSlot);
+  return maySwapData ? null : hosts;
+};
