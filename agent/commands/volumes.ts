@@ -1,5 +1,7 @@
 // Lists this host's volumes and the containers that mount them, without measuring anything.
+
 import type { ResultOf } from '../../protocol/results.ts';
+import { copyLabel } from '../../protocol/volume-transfer.ts';
 import type { Engine } from '../engine/engine.ts';
 import { listContainers } from '../volumes/holders.ts';
 
@@ -11,7 +13,13 @@ export async function readVolumes(engine: Engine): Promise<ResultOf<'ReadVolumes
   const volumes = new Map(
     Volumes.map(({ Name, Driver, Labels }): [string, Volume] => [
       Name,
-      { name: Name, driver: Driver, stack: Labels['com.docker.stack.namespace'] ?? null, containers: [] },
+      {
+        name: Name,
+        driver: Driver,
+        stack: Labels['com.docker.stack.namespace'] ?? null,
+        copiedBy: Labels[copyLabel] ?? null,
+        containers: [],
+      },
     ]),
   );
   for (const { Id, Names, Labels, Mounts, State } of containers)

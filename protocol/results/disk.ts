@@ -71,6 +71,8 @@ export const readVolumesResult = z.object({
       name: z.string(),
       driver: z.nullable(z.string()),
       stack: z.nullable(z.string()),
+      /** The id of the move that created it as a copy. Agents up to 0.3.0 omit it. */
+      copiedBy: z.nullish(z.string()),
       /** Also stopped ones. `serviceId` is null if a container never belonged to a task. */
       containers: z.array(
         z.object({

@@ -5,22 +5,30 @@ import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { formatLocalData, formatMount } from '../../swarm/nodes/impact/local-data.ts';
-import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import type { EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
 import { listCurrentPlaces } from '../../swarm/services/inventory/homes.ts';
 import { findFilledVolumes, suggestAcceptingCopy } from '../../swarm/services/inventory/manual-copy.ts';
 import type { DataRecord } from '../../swarm/services/inventory/record.ts';
-import { findCurrentCopy, findStaleCopy, isStaleCopy } from '../../swarm/services/inventory/stale-copies.ts';
-import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
+import {
+  findCurrentCopy,
+  findStaleCopy,
+  isFromLaterMove,
+  isStaleCopy,
+} from '../../swarm/services/inventory/stale-copies.ts';
+import { hasPinLabel } from '../../swarm/services/pins/labels.ts';
+import type { PinStore } from '../../swarm/services/pins/store.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
+import { planReturn } from './plan-return.ts';
 import type { Finding } from './problem.ts';
+
+type Sources = EmptyStartDeps & { pins: PinStore };
 
 const listPlaces = (records: readonly DataRecord[]): string =>
   formatNames([...new Set(records.map(formatLocalData))], 3);
 
 const detectForService = (
-  { state, dataTracker }: EmptyStartDeps,
+  { state, dataTracker }: Sources,
   cluster: Cluster,
   service: CachedService,
   staleCopies: readonly DataRecord[],
@@ -42,8 +50,12 @@ const detectForService = (
   const current = copies.flatMap(
     (copy) => findCurrentCopy(dataTracker.listInCluster(cluster.id), copy) ?? [],
   );
-  const canReturn =
-    service.replicas === 1 && current.length > 0 && current.every((home) => homes.includes(home));
+  // The pin is refused while a constraint keeps the service off the node, so `planReturn` removes that first.
+  const targets = [...new Set(current.flatMap(({ nodeId }) => cluster.nodes.get(nodeId) ?? []))];
+  const way =
+    service.replicas === 1 && targets.length === 1 && current.every((home) => homes.includes(home))
+      ? planReturn(cluster, service, tasks, targets)
+      : null;
   const input = { cluster: cluster.id, service: name };
   return [
     {
@@ -55,17 +67,8 @@ const detectForService = (
       summary: 'runs on a stale copy',
       since: null,
       cause: `it started on the ${listPlaces(copies)}, which has been outdated since the data was moved${current[0] ? ` to ${current[0].hostname}` : ''}. What it writes now stays on ${first.hostname}`,
-      next: canReturn
-        ? suggestPin(
-            'Return it to the current data',
-            name,
-            [
-              ...new Set(
-                current.map(({ nodeId: id, hostname }) => toNodeReference({ id, hostname }, cluster.nodes)),
-              ),
-            ],
-            cluster.id,
-          )
+      next: way
+        ? nextStep('Return it to the current data', way.commands.join(' && '), way.mutation)
         : nextStep(
             `Keep ${name} off ${first.hostname}, also in its stack file`,
             sh`skep service update --constraint-add ${`node.id!=${first.nodeId}`} ${name}`,
@@ -112,9 +115,48 @@ const refineForFilledVolumes = (
   };
 };
 
+/**
+ * After Skep was restored from a backup, a service may run where a later move has put it, and going back would return
+ * it to older data. That move has left its id on the volume, and its pin on the node.
+ */
+const refineForLaterMove = ({ dataTracker, pins }: Sources, cluster: Cluster, finding: Finding): Finding => {
+  const { id, name } = finding.subject;
+  const leftBehind = (dataTracker.listHomes(cluster.id).get(id) ?? []).filter(({ move }) => move !== null);
+  const node = cluster.nodes.get(leftBehind[0]?.move?.nodeId ?? '');
+  if (!node || leftBehind.some(({ move }) => move?.nodeId !== node.id)) return finding;
+  const isPinUnknown =
+    hasPinLabel(node, name) && !pins.find(cluster.id, name)?.hostIds.includes(node.hostId ?? '');
+  const isCopyUnknown = dataTracker
+    .listOnNode(node.id)
+    // A record with a slot is an earlier home, so Skep knows the move that created it.
+    .filter(({ role, slot }) => role === 'STALE' || slot === null)
+    .some(
+      (record) =>
+        isFromLaterMove(record) &&
+        leftBehind.some(
+          ({ source, copiedBy = '' }) => source === record.source && copiedBy < (record.copiedBy ?? ''),
+        ),
+    );
+  if (!isPinUnknown && !isCopyUnknown) return finding;
+  const summary = 'may run on newer data than Skep knows of';
+  return {
+    ...finding,
+    what: `${name} ${summary}`,
+    summary,
+    cause: `Skep last saw its data in the ${listPlaces(leftBehind)}, but it was ${isCopyUnknown ? 'copied' : 'pinned'} to ${node.hostname} without a record, as after a restore of Skep from a backup. Keep both copies until you know which is the current one`,
+    next: nextStep(
+      `If it was moved to ${node.hostname}, accept that. Both copies stay`,
+      sh`skep service accept-move ${name}`,
+      { name: 'acceptDataMove', input: { cluster: cluster.id, service: name } },
+    ),
+    alternative: { ...finding.next, text: `If ${node.hostname} has old data: ${finding.next.text}` },
+    destinationNodeIds: [],
+  };
+};
+
 /** @param leftBehind the findings DATA_LEFT_BEHIND of the cluster. The result replaces them. */
 export const addCopyFindings = (
-  deps: EmptyStartDeps,
+  deps: Sources,
   cluster: Cluster,
   leftBehind: readonly Finding[],
 ): Finding[] => {
@@ -127,9 +169,12 @@ export const addCopyFindings = (
           .filter(({ mounts }) => mounts.length > 0)
           .flatMap((service) => detectForService(deps, cluster, service, staleCopies));
   return [
-    ...stale,
+    ...stale.map((finding) => refineForLaterMove(deps, cluster, finding)),
     ...leftBehind
       .filter(({ subject }) => !stale.some((finding) => finding.subject.id === subject.id))
-      .map((finding) => refineForFilledVolumes(deps, cluster.id, finding)),
+      .map((finding) => {
+        const refined = refineForLaterMove(deps, cluster, finding);
+        return refined === finding ? refineForFilledVolumes(deps, cluster.id, finding) : refined;
+      }),
   ];
 };

@@ -1,16 +1,13 @@
-// Finds the copies of a volume that are not the current one, and checks that the current one exists.
+// Finds the copies of a volume that are not the current one.
 import { sh } from '../../../shared/shell-quote.ts';
-import { allowsVolumes } from '../../hosts/agents/volume-access.ts';
 import type { Host } from '../../hosts/host.ts';
-import type { Guard, Warning } from '../../operations/operation.ts';
+import type { Warning } from '../../operations/operation.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
-import { readNodeResources } from '../../swarm/nodes/impact/read-resources.ts';
 import type { DataRecord } from '../../swarm/services/inventory/record.ts';
-import { findCurrentCopy, isStaleCopy } from '../../swarm/services/inventory/stale-copies.ts';
-import { inspectVolumes } from '../move/transfer/volume-commands.ts';
+import { isStaleCopy } from '../../swarm/services/inventory/stale-copies.ts';
 import type { VolumeDeps } from './volumes.ts';
 
 export type VolumeRef = { clusterId: string; volume: string };
@@ -77,46 +74,6 @@ export const findHostWithCopy = (deps: VolumeDeps, ref: VolumeRef, node: string 
   if (!host)
     throw new Failure('HOST_OFFLINE', `node ${first.hostname} has no agent`, 'add its host: skep host add');
   return host;
-};
-
-/** The copy may be all that is left of the data. */
-export const checkCurrentCopy = async (
-  deps: VolumeDeps,
-  ref: VolumeRef,
-  copy: DataRecord,
-): Promise<Guard[]> => {
-  const { volume } = ref;
-  const records = listRecords(deps, ref);
-  const current = isStaleCopy(copy)
-    ? findCurrentCopy(records, copy)
-    : records.find(({ role }) => role === 'HOME');
-  const resources =
-    current && (await readNodeResources(deps, current.nodeId, { volumes: [volume], paths: [], images: [] }));
-  if (resources?.volumes.some(({ name }) => name === volume)) return [];
-  const title = !current
-    ? `Skep knows no current copy of ${volume}, so the one on ${copy.hostname} may be the last`
-    : resources
-      ? `${current.hostname} no longer has ${volume}, so the copy on ${copy.hostname} may be the last`
-      : `Skep cannot confirm that ${current.hostname} still has the current copy of ${volume}`;
-  const step = nextStep('See where the volume is', sh`skep volume ls --filter ${`name=${volume}`}`);
-  return [withMessage({ guard: 'LOCAL_DATA', title, nextSteps: [step] })];
-};
-
-/**
- * A restored backup knows nothing of later moves, but each copy has the id of its move, and ids sort by time.
- * @throws Failure if the host cannot be read.
- */
-export const checkForLaterMove = async (
-  deps: VolumeDeps,
-  host: Host,
-  { source: volume, hostname, stale }: DataRecord,
-): Promise<Guard[]> => {
-  if (!allowsVolumes(host)) return [];
-  const { volumes } = await inspectVolumes(deps, host.id, { volumes: [volume] });
-  if ((volumes[0]?.copiedBy ?? '') <= (stale?.operationId ?? '')) return [];
-  const title = `a move copied ${volume} to ${hostname}, and Skep knows of no later move away from there, so it may be the current copy`;
-  const step = nextStep('Compare it with the other copies', sh`skep volume ls --filter ${`name=${volume}`}`);
-  return [withMessage({ guard: 'LOCAL_DATA', title, nextSteps: [step] })];
 };
 
 export const warnAboutDeletion = ({ source, hostname, hostId, serviceName, stale }: DataRecord): Warning => {

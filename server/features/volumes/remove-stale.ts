@@ -1,4 +1,5 @@
 // The removeStaleVolume action: deletes a copy of a volume that is not the current one.
+
 import * as z from 'zod';
 import { sh } from '../../../shared/shell-quote.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
@@ -13,9 +14,8 @@ import { listNodeIdsByName } from '../../swarm/nodes/reference.ts';
 import { getServiceLock } from '../../swarm/services/deps.ts';
 import type { DataRecord } from '../../swarm/services/inventory/record.ts';
 import { checkDiskCommandAllowed } from '../usage/disk.ts';
+import { checkLastCopy } from './check-last-copy.ts';
 import {
-  checkCurrentCopy,
-  checkForLaterMove,
   findHostWithCopy,
   listRecords,
   listRemovableCopies,
@@ -136,11 +136,7 @@ export const removeStaleVolumeAction = (deps: VolumeDeps & Pick<ClusterDeps, 'sc
       const copy = requireCopy(plan);
       const host = requireHost(plan);
       if (!(await readEndedContainers(host, plan.volume))) return {};
-      const guards = await Promise.all([
-        checkCurrentCopy(deps, plan, copy),
-        checkForLaterMove(deps, host, copy),
-      ]);
-      return { guards: guards.flat(), warnings: [warnAboutDeletion(copy)] };
+      return { guards: await checkLastCopy(deps, host, copy), warnings: [warnAboutDeletion(copy)] };
     },
     execute: (run, plan) => run.forEachTarget(() => remove(run, plan)),
   });

@@ -122,28 +122,30 @@ export const listVolumes = async (
           'add its host: skep host add',
         );
       const records = new Map(deps.dataTracker.listOnNode(node.id).map((record) => [record.source, record]));
-      const volumes = (await readHostVolumes(deps, host)).flatMap(({ containers, bytes, ...reported }) => {
-        const users = findUsers(node.id, reported.name, containers);
-        const record = records.get(reported.name);
-        const volume = {
-          ...reported,
-          ...users,
-          node,
-          hostId: host.id,
-          bytes: bytes ?? null,
-          isShared: record?.isShared ?? isNetworkVolume(reported.driver ?? '', {}),
-          lastService: record?.serviceName ?? null,
-          anonymousPath: record?.path ?? null,
-          stale: record?.stale
-            ? {
-                since: new Date(record.stale.since),
-                currentHostname:
-                  findCurrentCopy(deps.dataTracker.listInCluster(cluster.id), record)?.hostname ?? null,
-              }
-            : null,
-        };
-        return restrictToStacks(volume, stacks) ?? [];
-      });
+      const volumes = (await readHostVolumes(deps, host)).flatMap(
+        ({ containers, bytes, copiedBy: _, ...reported }) => {
+          const users = findUsers(node.id, reported.name, containers);
+          const record = records.get(reported.name);
+          const volume = {
+            ...reported,
+            ...users,
+            node,
+            hostId: host.id,
+            bytes: bytes ?? null,
+            isShared: record?.isShared ?? isNetworkVolume(reported.driver ?? '', {}),
+            lastService: record?.serviceName ?? null,
+            anonymousPath: record?.path ?? null,
+            stale: record?.stale
+              ? {
+                  since: new Date(record.stale.since),
+                  currentHostname:
+                    findCurrentCopy(deps.dataTracker.listInCluster(cluster.id), record)?.hostname ?? null,
+                }
+              : null,
+          };
+          return restrictToStacks(volume, stacks) ?? [];
+        },
+      );
       volumesByNode.push(volumes);
       isListed = true;
       if (!withSizes || volumes.length === 0 || !canListVolumes(host)) return;

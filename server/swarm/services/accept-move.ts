@@ -48,7 +48,7 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
   };
 
   const acceptCopy = async (run: Run, { clusterId, serviceId }: Plan, copy: DataCopy): Promise<void> => {
-    await deps.dataTracker.recordMove({ ...copy, clusterId, operationId: run.operation.id });
+    await deps.dataTracker.recordMove({ ...copy, clusterId, operationId: run.operation.id, isManual: true });
     run.changed(
       serviceId,
       copy.data

@@ -1,7 +1,9 @@
 // Checks a copy of a service's data that was made by hand, as far as the agents can.
+
 import type { ResultOf } from '../../../../protocol/results.ts';
 import { formatBytes } from '../../../../shared/format-bytes.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
+import type { Host } from '../../../hosts/host.ts';
 import type { ValidationResult } from '../../../operations/action.ts';
 import type { Guard, Warning } from '../../../operations/operation.ts';
 import { mergeGuards } from '../../../operations/validation.ts';
@@ -22,12 +24,11 @@ const measureTimeoutMs = 900_000;
 /** A copy can be larger than its source, because some tools split hard links. */
 const maxGrowthFactor = 2;
 
-/** Returns null if the node's agent cannot be asked. A size is null if the volume's driver cannot tell it. */
-const measureVolumes = async (
-  { hosts, commands }: ResourceDeps,
-  nodeId: string,
+/** Returns null if the host's agent cannot be asked. A size is null if the volume's driver cannot tell it. */
+export const measureVolumes = async (
+  { commands }: ResourceDeps,
+  host: Host | null,
 ): Promise<Map<string, number | null> | null> => {
-  const host = hosts.findByNode(nodeId);
   if (host?.status !== 'CONNECTED' || !host.report?.allow.includes('ReadDisk')) return null;
   const disk: ResultOf<'ReadDisk'> | null = await commands
     .read(host.id, { kind: 'ReadDisk' }, measureTimeoutMs)
@@ -69,7 +70,7 @@ export const checkCopy = async (deps: Deps, copy: DataCopy, isInUse: boolean): P
   const items = [...new Map(copy.data.map((item) => [item.source, item])).values()];
   const paths = items.filter(({ kind }) => kind === 'BIND').map(({ source }) => source);
   const measure = ({ nodeId }: DataLocation) =>
-    paths.length < items.length ? measureVolumes(deps, nodeId) : null;
+    paths.length < items.length ? measureVolumes(deps, deps.hosts.findByNode(nodeId)) : null;
   const [sourceSizes, sizes, resources] = await Promise.all([
     measure(from),
     measure(to),

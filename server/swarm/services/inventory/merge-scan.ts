@@ -77,8 +77,10 @@ export const mergeScan = (
   const saved = [...records, ...discovered].flatMap((record): DataRecord[] => {
     const volume = volumesByName.get(record.source);
     if (!volume) return [];
-    if (record.role === 'STALE') return [record];
-    const updated = { ...record, ...(record.role !== 'HOME' && describeUse(state, clusterId, volume)) };
+    const { copiedBy: _, ...unlabelled } = record;
+    const labelled = { ...unlabelled, ...(volume.copiedBy && { copiedBy: volume.copiedBy }) };
+    if (record.role === 'STALE') return [labelled];
+    const updated = { ...labelled, ...(record.role !== 'HOME' && describeUse(state, clusterId, volume)) };
     const mayHaveBeenFilled = updated.isEmpty && updated.role !== 'ANONYMOUS' && isMounted(volume);
     const isShared = sharing.get(record.source) ?? record.isShared;
     return [{ ...updated, isShared, isEmpty: mayHaveBeenFilled ? null : updated.isEmpty }];

@@ -17,8 +17,13 @@ export type DataRecord = DataHome & {
    * without its data.
    */
   role: 'HOME' | 'ANONYMOUS' | 'STALE' | 'OTHER';
-  /** Only a stale copy has it. `isModified` means that a task has run on the copy since. */
-  stale?: { since: string; operationId: string; isModified: boolean };
+  /**
+   * Only a stale copy has it. `isModified` means that a task has run on the copy since. `currentCopiedBy` is the move
+   * that created the current copy, and is absent if that was made by hand.
+   */
+  stale?: { since: string; operationId: string; isModified: boolean; currentCopiedBy?: string | undefined };
+  /** The id of the move that created the volume, by its label. */
+  copiedBy?: string | undefined;
   /** Null until it is measured. */
   isEmpty: boolean | null;
   /** The volume had data before any task used it, so someone may have copied it there. */

@@ -8,6 +8,8 @@ export type DataLocation = Pick<DataRecord, 'nodeId' | 'hostname' | 'hostId'>;
 export type CompletedMove = {
   clusterId: string;
   operationId: string;
+  /** Whether the user made the copy. It then lacks the label of the operation. */
+  isManual?: boolean;
   from: DataLocation;
   to: DataLocation;
   /** One item for each service and each of its copied volumes or folders. `source` has no templates. */
@@ -31,17 +33,32 @@ export const findCurrentCopy = (records: readonly DataRecord[], copy: DataRecord
       role === 'HOME' && source === copy.source && serviceName === copy.serviceName && nodeId !== copy.nodeId,
   );
 
+/**
+ * Whether a move created this volume after the last one that Skep knows to have left its node. That happens when Skep
+ * was restored from an older backup. The ids of operations sort by time.
+ */
+export const isFromLaterMove = ({ copiedBy = '', stale }: Pick<DataRecord, 'copiedBy' | 'stale'>): boolean =>
+  copiedBy > (stale?.operationId ?? '');
+
 /** Applying the same move again changes nothing that matters. @param records those of the cluster. */
 export const toMoveChange = (
   records: readonly DataRecord[],
-  { clusterId, operationId, from, to, data }: CompletedMove,
+  { clusterId, operationId, isManual, from, to, data }: CompletedMove,
   now: Date,
 ): InventoryChange => {
   const sources = new Set(data.map(({ source }) => source));
   const listAt = ({ nodeId }: DataLocation): DataRecord[] =>
     records.filter((record) => record.nodeId === nodeId && sources.has(record.source));
   const [atSource, atTarget] = [listAt(from), listAt(to)];
-  const stale = { since: now.toISOString(), operationId, isModified: false };
+  const currentCopiedBy = isManual ? undefined : operationId;
+  const stale = { since: now.toISOString(), operationId, isModified: false, currentCopiedBy };
+  const earlierCopies = records
+    .filter(isStaleCopy)
+    .filter(({ nodeId }) => nodeId !== from.nodeId && nodeId !== to.nodeId)
+    .filter((copy) =>
+      data.some(({ source, serviceName }) => source === copy.source && serviceName === copy.serviceName),
+    )
+    .map((copy) => ({ ...copy, stale: { ...copy.stale, currentCopiedBy } }));
   const saved = data.flatMap(({ serviceId, serviceName, kind, source }) => {
     const previous = [...atSource, ...atTarget].find(
       (record) => record.serviceId === serviceId && record.source === source,
@@ -72,7 +89,7 @@ export const toMoveChange = (
       move: null,
     }));
   return {
-    saved: [...saved, ...followers],
+    saved: [...saved, ...followers, ...earlierCopies],
     removed: [
       ...atSource.filter(({ id }) => !followers.some((follower) => follower.id === id)),
       ...atTarget.filter((record) => !isOfOtherService(record)),

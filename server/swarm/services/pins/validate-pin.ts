@@ -1,4 +1,5 @@
 // Chooses the hosts of a pin, and checks them against the service's data, constraints and tasks.
+
 import { pinLabelValue, removePin, toPinLabel } from '../../../../shared/service-pins.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { ValidationWithEffect } from '../../../operations/action.ts';
@@ -12,6 +13,7 @@ import type { Cluster, ObservedNode } from '../../clusters/cluster.ts';
 import { formatLocalData } from '../../nodes/impact/local-data.ts';
 import { withLabels } from '../../nodes/label-moves.ts';
 import { toNodeReference } from '../../nodes/node-reference.ts';
+import { isFromLaterMove } from '../inventory/stale-copies.ts';
 import { listTasksWithOlderCredentials } from '../moved-tasks.ts';
 import { predictSpecChanges } from '../plan/service-effect.ts';
 import type { ServiceRead } from '../read.ts';
@@ -97,12 +99,22 @@ const checkData = (
   const missed = places.filter((place) => !place.isDisposable && !isPinned(place) && !isPinned(place.move));
   const stale = deps.dataTracker
     .listInCluster(cluster.id)
-    .filter((record) => record.role === 'STALE' && isRecordOf(name, record) && isPinned(record));
+    .filter((record) => record.role === 'STALE' && isRecordOf(name, record) && isPinned(record))
+    .filter((record) => !isFromLaterMove(record));
   const newer = places.flatMap((place): DataPlace[] =>
     place.move && isPinned(place) && !isPinned(place.move) ? [{ ...place, ...place.move }] : [],
   );
   const isReachable = places.length > 0 && places.every(({ nodeId }) => cluster.nodes.has(nodeId));
+  const inUse = stale.find(({ nodeId }) => places.some(({ move }) => move?.nodeId === nodeId));
   const nextSteps = [
+    ...(inUse
+      ? [
+          nextStep(
+            `If the copy on ${inUse.hostname} is the current one, accept it first`,
+            sh`skep service accept-move ${name}`,
+          ),
+        ]
+      : []),
     isReachable
       ? suggestPin('Pin it to the hosts with its data', name, toReferences(cluster, places))
       : nextStep('Restore its data on that host first'),

@@ -10,10 +10,30 @@ import { createEligibilityTest, isSchedulable } from '../../nodes/impact/cluster
 import { formatLocalData } from '../../nodes/impact/local-data.ts';
 import { toImpactService } from '../../nodes/impact/state.ts';
 import { isOfMount } from '../inventory/empty-starts.ts';
-import { findCurrentCopy, isStaleCopy } from '../inventory/stale-copies.ts';
+import { findCurrentCopy, isFromLaterMove, isStaleCopy, type StaleCopy } from '../inventory/stale-copies.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import { suggestPin } from '../pins/next-steps.ts';
+import { toPinnableHosts } from '../pins/offer.ts';
 import { getReplicas, type ServiceChange } from './start-warnings.ts';
+
+const warnAboutLaterMove = (serviceId: string, name: string, copy: StaleCopy): Warning =>
+  withMessage({
+    code: 'LOCAL_DATA',
+    target: serviceId,
+    title: `Skep cannot tell whether the ${formatLocalData(copy)} is the current data of ${name}`,
+    subjects: [
+      serviceSubject(
+        { serviceId, name },
+        `was copied to ${copy.hostname} by a move that Skep has no record of`,
+      ),
+    ],
+    nextSteps: [
+      nextStep(
+        'Keep both copies until you have compared them',
+        sh`skep volume ls --filter ${`name=${copy.source}`}`,
+      ),
+    ],
+  });
 
 export const warnAboutStaleCopies = (
   dataTracker: DataTracker,
@@ -40,7 +60,12 @@ export const warnAboutStaleCopies = (
     if (!first) return [];
     const { name } = service;
     const current = findCurrentCopy(records, first);
-    const canPin = read !== null && current?.serviceId === service.id && getReplicas(spec) === 1;
+    if (isFromLaterMove(first)) return [warnAboutLaterMove(service.id || name, name, first)];
+    const canPin =
+      read !== null &&
+      current?.serviceId === service.id &&
+      getReplicas(spec) === 1 &&
+      toPinnableHosts(cluster, read, [current.nodeId]) !== null;
     const keep = canPin
       ? suggestPin(`Keep ${name} with its current data`, name)
       : nextStep(`Add the constraint node.hostname!=${first.hostname}`);

@@ -35,6 +35,12 @@ it('removes each stale copy in turn, but not one that a move unknown to Skep has
   }
 
   await moveTo(second);
+  // The volume was pruned, and the database has created a new one.
+  writeVolume(second.host, volume, { rows: 'no rows, but a schema' }, { labels: {} });
+  expect((await swarm.perform('removeStaleVolume', { volume })).failure).toMatchObject({
+    code: 'LOCAL_DATA',
+    message: expect.stringContaining('is not the volume that the move created'),
+  });
   // A server that was restored from a backup of this moment finds such a volume after a move back.
   writeVolume(first.host, volume, { rows: 'newer rows' }, { labels: { [copyLabel]: uuidv7() } });
   expect((await swarm.perform('removeStaleVolume', { volume })).failure).toMatchObject({

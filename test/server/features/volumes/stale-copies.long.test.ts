@@ -50,7 +50,7 @@ describe('a copy made by hand', () => {
       title: `db still runs on ${from}, so the copy is outdated`,
     });
     await scale('db', 0);
-    await until(async () => (await accept()).failure.code === 'NOT_FOUND', 'the task has ended');
+    expect((await accept()).failure.code).toBe('NOT_FOUND');
     expect(listCommands((await accept()).failure)).toEqual([`skep service move db --to ${to}`]);
     expect((await accept({ to: from })).failure.title).toBe(`the data of db is already on ${from}`);
     writeVolume(target.host, 'db_data', {});
@@ -138,7 +138,13 @@ describe('a stale copy', () => {
     await swarm.waitForTasks('db', source);
     await waitForProblem();
     expect(await swarm.listDataProblems()).toMatchObject([
-      { kind: 'STALE_DATA', severity: 'ERROR', nextStep: { command: `skep service pin db --host ${to}` } },
+      {
+        kind: 'STALE_DATA',
+        severity: 'ERROR',
+        nextStep: {
+          command: `skep service update --constraint-rm node.hostname==${from} db && skep service pin db --host ${to}`,
+        },
+      },
     ]);
     expect(await getCode('removeStaleVolume', { volume: 'db_data' })).toBe('IN_USE');
     await swarm.setConstraints('db', 'node.role==worker');
@@ -154,6 +160,17 @@ describe('a stale copy', () => {
     await target.agent.start();
     const dryRun = { volume: 'db_data', dryRun: true };
     await until(async () => (await getCode('removeStaleVolume', dryRun)) === undefined, 'the agent is back');
+    for (const [files, text] of [
+      [{ rows: '' }, 'is empty'],
+      [{ rows: 'r' }, 'has only 1 B'],
+    ] as const) {
+      writeVolume(target.host, 'db_data', files);
+      expect((await swarm.perform('removeStaleVolume', { volume: 'db_data' })).failure).toMatchObject({
+        code: 'LOCAL_DATA',
+        message: expect.stringContaining(`db_data on ${to} ${text}, so the 10 B on ${from} may be the last`),
+      });
+    }
+    writeVolume(target.host, 'db_data', { rows: 'rows of db' });
     expect(readVolume(source.host, 'db_data')).not.toBeNull();
 
     const { id, warnings } = await swarm.succeed('removeStaleVolume', { volume: 'db_data' });
