@@ -4,7 +4,10 @@
 import { isObject, type Json } from './json.ts';
 import type { ServiceSpec } from './service-spec.ts';
 
-/** EXCLUSION keeps tasks off a node, and PIN keeps them on it. */
+/**
+ * An exclusion keeps tasks off a node, and an affinity keeps them on it. The kind of an affinity is PIN, as in its stored
+ * label, but it has nothing to do with the pins of service-pins.ts.
+ */
 export type TemporaryConstraint = { kind: 'EXCLUSION' | 'PIN'; nodeId: string; operationId: string };
 /** One more replica than the user's `replicas`. */
 export type TemporaryReplica = { kind: 'REPLICA'; replicas: number; operationId: string };

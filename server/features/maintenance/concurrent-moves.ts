@@ -27,10 +27,10 @@ export const explainBlockedMoves = async (
   if (last?.key === key && atMs - last.atMs < recheckMs) return last.reason;
   const { actor, overrides } = run.operation;
   const request = { clusterId, actor, purpose: 'MAINTENANCE', nodes, batches: [[next]], leftData } as const;
-  const { guards, pinned } = await planMoves(deps, request);
+  const { guards, withAffinity } = await planMoves(deps, request);
   const obstacle =
     guards.find(({ guard }) => !overrides.includes(guard))?.message ??
-    (pinned.some((id) => leftData?.includes(id)) ? 'tasks that have moved there would stop' : null);
+    (withAffinity.some((id) => leftData?.includes(id)) ? 'tasks that have moved there would stop' : null);
   if (obstacle === null) return null;
   const hostnames = nodes.filter(({ id }) => inProgress.has(id)).map(({ hostname }) => hostname);
   const reason = `${next.hostname} waits for ${hostnames.join(', ')}: ${obstacle}`;

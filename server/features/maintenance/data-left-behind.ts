@@ -4,7 +4,7 @@ import type { Run } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
-import { wayBackHint } from '../../swarm/drain/pins.ts';
+import { wayBackHint } from '../../swarm/drain/affinities.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { toImpactService } from '../../swarm/nodes/impact/state.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';

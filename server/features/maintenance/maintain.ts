@@ -6,9 +6,9 @@ import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { catchFailure, Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
+import { removeAffinities } from '../../swarm/drain/affinities.ts';
 import { readBaseline, recordBaseline } from '../../swarm/drain/baseline.ts';
-import { planAndPin, startDrain } from '../../swarm/drain/graceful.ts';
-import { removePins } from '../../swarm/drain/pins.ts';
+import { planAndKeepData, startDrain } from '../../swarm/drain/graceful.ts';
 import { revertDrain } from '../../swarm/drain/revert-drain.ts';
 import { awaitEmpty, restoreAvailability } from '../../swarm/nodes/empty.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
@@ -28,7 +28,7 @@ import {
   waitForLoadBalancer,
   warnOfMissedReturnHook,
 } from './load-balancer.ts';
-import { pinForOutage } from './outage-pins.ts';
+import { addOutageAffinities } from './outage-affinities.ts';
 import type { MaintainedNode, MaintenancePhase, MaintenancePlan } from './plan.ts';
 
 /** The other nodes in progress may be why tasks fit nowhere, and the override would stop them. */
@@ -77,7 +77,7 @@ const drain = (
   });
 };
 
-/** Prepares a node that is not drained. Its tasks end with the restart, so those with local data still need pins. */
+/** Prepares a node that is not drained. Its tasks end with the restart, so those with local data still need affinities. */
 const prepareInPlace = async (
   deps: MaintenanceDeps,
   run: Run,
@@ -89,7 +89,7 @@ const prepareInPlace = async (
   for (const node of requireNodes(state, [nodeId])) {
     await recordBaseline(deps, run, plan, node);
     if (plan.graceful && state.nodes.length > 1)
-      await planAndPin(deps, run, plan, { node, earlier, purpose: 'MAINTENANCE', deadline });
+      await planAndKeepData(deps, run, plan, { node, earlier, purpose: 'MAINTENANCE', deadline });
   }
   run.skip('drain', nodeId, `${target.name} keeps its tasks until it restarts`);
   return null;
@@ -171,7 +171,8 @@ export const maintainNode = async (
       const restored = await (work.skipsDrain
         ? prepareInPlace(deps, run, plan, node)
         : drain(deps, run, plan, node, onDrained));
-      if (work.causesOutage && !restored && !run.cancel.aborted) await pinForOutage(deps, run, plan, node);
+      if (work.causesOutage && !restored && !run.cancel.aborted)
+        await addOutageAffinities(deps, run, plan, node);
       await waitForLoadBalancer(run, plan, node, 'remove');
       if (restored || run.cancel.aborted) return skipAsCancelled(restored ?? (await revert()));
       recordRestartMarkers(deps, plan, node);
@@ -189,7 +190,8 @@ export const maintainNode = async (
   const failure = await runPhases().catch(catchFailure);
   warnOfMissedReturnHook(run, plan, node);
   const scope = { nodeId, includesOtherNodes: work.causesOutage === true };
-  const unpinFailure = plan.graceful && (await removePins(deps, run, plan, scope).catch(catchFailure));
-  if (failure || unpinFailure) throw failure || unpinFailure;
+  const releaseFailure =
+    plan.graceful && (await removeAffinities(deps, run, plan, scope).catch(catchFailure));
+  if (failure || releaseFailure) throw failure || releaseFailure;
   if (target.state === 'RUNNING') await assertNoDataLeftBehind(deps, run, plan);
 };

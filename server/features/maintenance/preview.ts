@@ -7,7 +7,7 @@ import type { MovesRequest } from '../../swarm/drain/plan-moves.ts';
 import { validateDrain } from '../../swarm/drain/validate-drain.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain } from './outage.ts';
-import { previewOutagePins } from './outage-pins.ts';
+import { previewOutageAffinities } from './outage-affinities.ts';
 import { causesOutage } from './rules.ts';
 import { validateRestartPolicies } from './stopped-services.ts';
 
@@ -40,7 +40,7 @@ export const previewMaintenance = async (
   );
   const managerIds = batches.flat().flatMap((node) => (causesOutage(nodes, node) ? node.id : []));
   warnings.push(
-    ...(await previewOutagePins(deps, { clusterId, actor: request.actor, graceful, managerIds })),
+    ...(await previewOutageAffinities(deps, { clusterId, actor: request.actor, graceful, managerIds })),
   );
   return { effect: { ...effect, warnings: [...warnings, ...effect.warnings, ...policies.warnings] }, guards };
 };

@@ -45,7 +45,7 @@ const canForceUpdate = (
 export const validateRestartPolicies = async (
   deps: MaintenanceDeps,
   { clusterId, actor, nodes, batches }: MovesRequest,
-  moves: { moved: readonly string[]; pinned: readonly string[] } | null,
+  moves: { moved: readonly string[]; withAffinity: readonly string[] } | null,
 ): Promise<{ guards: Guard[]; warnings: Warning[] }> => {
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
@@ -62,7 +62,7 @@ export const validateRestartPolicies = async (
     if (!node) continue;
     const denial = await authorizeTemporary(deps, actor, clusterId, read).catch(catchFailure);
     const canRestart =
-      !denial && (moves?.pinned.includes(id) || canForceUpdate(deps, clusterId, node.id, read));
+      !denial && (moves?.withAffinity.includes(id) || canForceUpdate(deps, clusterId, node.id, read));
     if (canRestart && isKnownServer(read, deps.clock.now())) continue;
     const command = canRestart
       ? sh`skep service update --label-add ${`${kindLabel}=server`} ${name}`

@@ -9,7 +9,7 @@ import type { Run } from '../../operations/action.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
-import { canUnpin } from '../../swarm/drain/pins.ts';
+import { canRelease } from '../../swarm/drain/affinities.ts';
 import { hasNotEnded, isRunning } from '../../swarm/nodes/tasks.ts';
 import { writePinLabels } from '../../swarm/services/pins/labels.ts';
 import { getPinSpecChange, toPinAccessRequest, withPin } from '../../swarm/services/pins/write-spec.ts';
@@ -161,7 +161,7 @@ const putBack = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void
     const reads = await run.step('restart', null, () => waitForStart(deps, run, move, placement));
     await markDone(deps, move, 'SERVICES');
     // A constraint that has to stay is removed by swarm/drain/clean-up.ts as soon as the service runs.
-    for (const { service } of reads.filter((read) => canUnpin(deps.clusters, clusterId, pin, read))) {
+    for (const { service } of reads.filter((read) => canRelease(deps.clusters, clusterId, pin, read))) {
       const deadline = computeDeadline(run.clock, run.clock.now(), unpinTimeoutSeconds);
       const write = { clusterId, serviceId: service.id, change: pin, deadline };
       await removeTemporary(deps, run, write).catch(ignoreFailure);

@@ -16,7 +16,7 @@ import { ignoreFailure } from '../../platform/failure.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import { keepsData } from '../../swarm/drain/pins.ts';
+import { keepsData } from '../../swarm/drain/affinities.ts';
 import type { NodeChangeEntry, NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
 import { toNodeView } from '../../swarm/nodes/node.ts';
 import { toNodeReference } from '../../swarm/nodes/node-reference.ts';

@@ -6,9 +6,9 @@ import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { catchFailure, extendFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { removeAffinities } from '../../swarm/drain/affinities.ts';
 import type { DataMover } from '../../swarm/drain/data-mover.ts';
 import type { DrainDeps } from '../../swarm/drain/drain-plan.ts';
-import { removePins } from '../../swarm/drain/pins.ts';
 import { setAvailability } from '../../swarm/nodes/availability.ts';
 import { restoreAvailability } from '../../swarm/nodes/empty.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
@@ -26,7 +26,7 @@ import { assertNoDataStays, type PlanDeps, planDataMoves, type RetirementPlan } 
 type Deps = DrainDeps & PlanDeps;
 
 const lockTimeoutMs = 600_000;
-const pinTimeoutSeconds = 600;
+const affinityTimeoutSeconds = 600;
 
 const toChildKey = ({ services }: PlannedMove): string => `move ${services[0]?.id}`;
 const listNames = (moves: readonly PlannedMove[]): string =>
@@ -53,7 +53,7 @@ const withAvailabilityLock = async (
  */
 const pauseNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise<void> => {
   const { clusterId, nodeIds, earlier, dataMoves = [] } = plan;
-  const deadline = computeDeadline(run.clock, run.clock.now(), pinTimeoutSeconds);
+  const deadline = computeDeadline(run.clock, run.clock.now(), affinityTimeoutSeconds);
   for (const nodeId of nodeIds.filter((id) => earlier[id] === 'ACTIVE'))
     await run.step('pause', nodeId, async () => {
       const waiting = dataMoves
@@ -112,7 +112,7 @@ const restoreNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise
       await withAvailabilityLock(run, clusterId, () =>
         restoreAvailability(deps, run, clusterId, id, 'ACTIVE'),
       );
-    await removePins(deps, run, plan, { nodeId: id, includesOtherNodes: false });
+    await removeAffinities(deps, run, plan, { nodeId: id, includesOtherNodes: false });
   }
   const moved = dataMoves.filter(({ source, volumes }) =>
     volumes.some(({ name }) => deps.dataTracker.findStaleCopy(source.nodeId, name)),

@@ -1,4 +1,4 @@
-// Removes the temporary changes that outlived their operation, as soon as that is safe: a pin whose node has
+// Removes the temporary changes that outlived their operation, as soon as that is safe: an affinity whose node has
 // returned, or a constraint that a rollback with docker brought back. Each removal is an audited operation.
 import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
@@ -16,8 +16,8 @@ import type { ServiceRead } from '../services/read.ts';
 import { getRolloutStatus } from '../services/rollout/rollout-status.ts';
 import type { SwarmState } from '../services/state.ts';
 import { canRemoveNow, removeTemporary } from '../services/write-temporary.ts';
+import { canRelease, keepsData } from './affinities.ts';
 import { stableAfterFailureMs } from './await-workload.ts';
-import { canUnpin, keepsData } from './pins.ts';
 
 const actionName = 'removeTemporaryChanges';
 const intervalMs = 5_000;
@@ -56,7 +56,7 @@ const listRemovable = async (
       !isSafeToScaleDown(read, clock.now())
     )
       continue;
-    if (!keepsData(change) || canUnpin(clusters, clusterId, change, read)) removable.push(change);
+    if (!keepsData(change) || canRelease(clusters, clusterId, change, read)) removable.push(change);
   }
   return removable;
 };

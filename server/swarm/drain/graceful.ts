@@ -1,4 +1,4 @@
-// Sets a node to drain after its tasks have moved: pin local data, pause the node, move the tasks, drain it.
+// Sets a node to drain after its tasks have moved: keep local data, pause the node, move the tasks, drain it.
 // Docker's own drain stops all tasks at once and starts their replacements afterwards (docker/docs#9917).
 import {
   listTemporaryChanges,
@@ -41,7 +41,7 @@ export type GracefulPlan = BaselinePlan & {
   graceful?: boolean;
   /** Why a node's move failed, by node id. It is stored first, so that a restart continues to restore the node. */
   moveFailures?: Record<string, FailureInfo>;
-  /** The ids of the services that are pinned to a node, by node id. It reveals a pin that another client removed. */
+  /** The ids of the services with an affinity to a node, by node id. It reveals one that another client removed. */
   pins?: Record<string, string[]>;
   /** The ids of the services whose replicas wait for a node while the others run on, by node id. */
   heldServices?: Record<string, string[]>;
@@ -64,7 +64,7 @@ const isExclusionOf =
     change.kind === 'EXCLUSION' && change.nodeId === nodeId;
 
 /** @throws Failure like `addTemporary`. */
-export const addPin = async (
+export const addAffinity = async (
   deps: GracefulDeps,
   run: Run,
   plan: GracefulPlan,
@@ -100,8 +100,8 @@ const addHold = async (
   plan.heldServices = { ...plan.heldServices, [nodeId]: [...(plan.heldServices?.[nodeId] ?? []), serviceId] };
 };
 
-/** Decides what happens to each service of the node, and pins those with local data. */
-export const planAndPin = async (
+/** Decides what happens to each service of the node, and keeps those with local data there. */
+export const planAndKeepData = async (
   deps: GracefulDeps,
   run: Run,
   plan: GracefulPlan,
@@ -130,12 +130,12 @@ export const planAndPin = async (
   checkGuards(moves, run.operation);
   moves.warnings.forEach(run.warn);
   plan.leftData = [...new Set([...(plan.leftData ?? []), ...moves.leavingData])];
-  const pinned = plan.pins?.[nodeId] ?? [];
-  const unpinned = moves.pinned.filter((serviceId) => !pinned.includes(serviceId));
+  const added = plan.pins?.[nodeId] ?? [];
+  const withoutAffinity = moves.withAffinity.filter((serviceId) => !added.includes(serviceId));
   const unheld = moves.held.filter(({ serviceId }) => !plan.heldServices?.[nodeId]?.includes(serviceId));
-  if (unpinned.length + unheld.length === 0) return moves;
+  if (withoutAffinity.length + unheld.length === 0) return moves;
   await run.step('pin', nodeId, async () => {
-    for (const serviceId of unpinned) await addPin(deps, run, plan, serviceId, nodeId, deadline);
+    for (const serviceId of withoutAffinity) await addAffinity(deps, run, plan, serviceId, nodeId, deadline);
     for (const { serviceId, settings } of unheld)
       await addHold(deps, run, plan, serviceId, settings, deadline);
   });
@@ -151,14 +151,14 @@ const moveAndDrain = async (
   const { node, deadline } = start;
   const { clusterId } = plan;
   const nodeId = node.id;
-  // Pins come first, because a task that restarts while its node is paused starts on another one.
+  // Affinities come first, because a task that restarts while its node is paused starts on another one.
   if (node.availability === 'ACTIVE') {
-    await planAndPin(deps, run, plan, start);
+    await planAndKeepData(deps, run, plan, start);
     if (run.cancel.aborted) return;
     await setAvailability(deps, run, clusterId, nodeId, 'PAUSE');
   }
   // Only now can no further task arrive on the node.
-  const { moved } = await planAndPin(deps, run, plan, start);
+  const { moved } = await planAndKeepData(deps, run, plan, start);
   const services = await selectServicesToMove(deps, run, plan, node, moved);
   if (services.length > 0)
     await run.step('move tasks', nodeId, (updateStep) =>
@@ -232,7 +232,7 @@ export const failAndRestore = async (
 };
 
 /**
- * Records the node's baseline and sets it to drain, gracefully if the plan says so. Pins stay for the caller to remove.
+ * Records the node's baseline and sets it to drain, gracefully if the plan says so. Affinities stay for the caller to remove.
  * @returns null if the node is in drain. After a cancellation, a description of its restored state.
  * @throws Failure REPLACEMENT_FAILED, a guard, or that of a write. After a graceful attempt, the node is restored.
  */

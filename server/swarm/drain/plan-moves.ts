@@ -1,4 +1,4 @@
-// Decides for each service on a node what a graceful drain does with it: move it, pin or hold it, or leave it to the drain.
+// Decides for each service on a node what a graceful drain does with it: move it, keep it by an affinity or a hold, or leave it.
 
 import { followsPin } from '../../../shared/service-pins.ts';
 import type { Actor } from '../../audit/actor.ts';
@@ -34,7 +34,7 @@ export type DrainPurpose = 'DRAIN' | 'DECOMMISSION' | 'MAINTENANCE';
 /** The lists hold service ids. */
 export type Moves = {
   moved: string[];
-  pinned: string[];
+  withAffinity: string[];
   /** The services whose replicas on a node wait for it, while the others run on. */
   held: { serviceId: string; settings: HoldSettings }[];
   /** The services that a stored pin keeps on the node. */
@@ -74,8 +74,8 @@ const toLocalDataGuard = (impact: ServiceImpact, obstacle: string, steps: readon
   message: `${impact.name} would leave ${describeData(impact)} behind${obstacle}; if it needs no old data, label it in its stack file, or run: skep service update --label-add ${disposableLabel}=true ${impact.name}`,
 });
 
-/** Only access is missing for a pin, so the message does not suggest giving up the data. */
-const toPinDeniedGuard = (impact: ServiceImpact, { message, hint }: Failure): Guard => {
+/** Only access is missing for an affinity, so the message does not suggest giving up the data. */
+const toAffinityDeniedGuard = (impact: ServiceImpact, { message, hint }: Failure): Guard => {
   const remedy = nextStep(`To keep ${impact.name} with its data, ${hint}`);
   return {
     guard: 'LOCAL_DATA',
@@ -182,7 +182,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
   const { purpose, batches } = request;
   const moves: Moves = {
     moved: [],
-    pinned: [],
+    withAffinity: [],
     held: [],
     tied: [],
     plain: [],
@@ -255,25 +255,25 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     const candidate = await candidates.get(serviceId);
     if (!candidate) return;
     const { read, denial } = candidate;
-    // An earlier move may have gathered all replicas here. A pin would stop a service that was meant to stay up.
+    // An earlier move may have gathered all replicas here. An affinity would stop a service that was meant to stay up.
     const movesAgain =
       request.leftData?.includes(serviceId) && impact.tasksStopping > 1 && impact.tasksUnplaced === 0;
-    const needsPin = hasData && purpose === 'MAINTENANCE' && !movesAgain && runsOnlyOn(read, nodeIds);
-    const isPinned = needsPin && !denial;
+    const needsAffinity = hasData && purpose === 'MAINTENANCE' && !movesAgain && runsOnlyOn(read, nodeIds);
+    const isStaying = needsAffinity && !denial;
     const needsHold =
-      hasData && purpose === 'MAINTENANCE' && !needsPin && !request.leftData?.includes(serviceId);
+      hasData && purpose === 'MAINTENANCE' && !needsAffinity && !request.leftData?.includes(serviceId);
     const holds = needsHold ? await planHolds(deps, request, read, nodeIds) : null;
     if (Array.isArray(holds)) {
       moves.held.push(...holds.map((settings) => ({ serviceId, settings })));
       return;
     }
-    if (hasData && !isPinned) {
+    if (hasData && !isStaying) {
       moves.leavingData.push(serviceId);
       const cause = holds ?? denial ?? 'it has left its data on an earlier node';
       const obstacle = typeof cause === 'string' ? cause : cause.message;
       moves.guards.push(
-        (needsPin || needsHold) && typeof cause !== 'string' && cause.hint
-          ? toPinDeniedGuard(impact, cause)
+        (needsAffinity || needsHold) && typeof cause !== 'string' && cause.hint
+          ? toAffinityDeniedGuard(impact, cause)
           : toLocalDataGuard(
               impact,
               purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : '',
@@ -284,12 +284,12 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     if (denial) return leaveToDrain(impact, [denial.message, denial.hint].filter(Boolean).join('; '));
     // A new task may have to wait for the old one to release the volume, so a start-first move would never end.
     if (
-      !isPinned &&
+      !isStaying &&
       state.services.some(({ id, clusterVolumes }) => id === serviceId && clusterVolumes.length > 0)
     )
       return leaveToDrain(impact, 'its cluster volume may be usable on only one node at a time');
     // If the tasks may fit, the move is tried, because a failure restores the service.
-    if (!isPinned && impact.tasksUnplaced > 0 && impact.isCertain) {
+    if (!isStaying && impact.tasksUnplaced > 0 && impact.isCertain) {
       const reason = `no other node can take them${impact.reason ? ` (${impact.reason})` : ''}`;
       if (purpose === 'DECOMMISSION' || impact.tasksStopping >= impact.runningBefore)
         moves.guards.push({
@@ -303,7 +303,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     const hasLiveTask = read.tasks.some(
       ({ nodeId, state }) => nodeIds.has(nodeId ?? '') && ['STARTING', 'RUNNING'].includes(state),
     );
-    if (!isPinned && !hasLiveTask) return;
+    if (!isStaying && !hasLiveTask) return;
     const unfinished = findUnfinishedUpdate(read);
     if (unfinished) throw unfinished;
     const others = listTasksWithOlderCredentials(read, deps.registries.list(request.clusterId)).filter(
@@ -324,7 +324,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
         ],
       });
     }
-    moves[isPinned ? 'pinned' : 'moved'].push(serviceId);
+    moves[isStaying ? 'withAffinity' : 'moved'].push(serviceId);
   };
 
   const state = await readState(deps, request);

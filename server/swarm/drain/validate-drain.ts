@@ -68,8 +68,8 @@ export const validateDrain = async (
     ? {
         graceful,
         plainServiceIds: new Set(moves.plain),
-        pinnedServiceIds: new Set([
-          ...moves.pinned,
+        stayingServiceIds: new Set([
+          ...moves.withAffinity,
           ...moves.tied,
           ...moves.held.map(({ serviceId }) => serviceId),
         ]),

@@ -121,7 +121,7 @@ export const canRemoveNow = (read: ServiceRead, change: TemporaryChange): boolea
   const exclusions = isUpdateRunning(read) ? [change] : listTemporaryChanges(spec.Labels);
   return outdated.every(
     ({ nodeId, state }) =>
-      // A replacement that started just before a pin was written may stay.
+      // A replacement that started just before an affinity was written may stay.
       (change.kind === 'PIN' && nodeId !== change.nodeId && state === 'RUNNING') ||
       exclusions.some((other) => other.kind === 'EXCLUSION' && other.nodeId === nodeId),
   );
@@ -269,7 +269,7 @@ export const addTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite
  * @throws Failure BUSY or UPDATE_PAUSED if another client's update of the service has not finished.
  */
 export const removeTemporary = async (deps: ServicesDeps, run: Run, write: TemporaryWrite): Promise<void> => {
-  let pin: TemporaryChange | undefined;
+  let affinity: TemporaryChange | undefined;
   await repeatUntilDone(
     deps,
     run,
@@ -283,7 +283,7 @@ export const removeTemporary = async (deps: ServicesDeps, run: Run, write: Tempo
           previous !== null &&
           hasLabel(previous, change) &&
           isDeepStrictEqual(stripTemporaryChanges(previous), stripTemporaryChanges(spec));
-        if (pin || !isOwnWriteLast || isUpdatePaused(read)) return 'DONE';
+        if (affinity || !isOwnWriteLast || isUpdatePaused(read)) return 'DONE';
         await writeSpec(deps, run, clusterId, read, {}, {});
         return 'WRITTEN';
       }
@@ -293,10 +293,10 @@ export const removeTemporary = async (deps: ServicesDeps, run: Run, write: Tempo
         return updateInProgress(read);
       }
       const { without, within } = toSpecParts(change, spec, isInEffect(spec, change));
-      // A pin in place of the exclusion makes Swarm keep the running tasks and drop their replacements.
+      // An affinity in place of the exclusion makes Swarm keep the running tasks and drop their replacements.
       if (change.kind === 'EXCLUSION' && hasOnlyUnstartedReplacements(read, change.nodeId))
-        pin = { ...change, kind: 'PIN' };
-      const after = pin ? toSpecParts(pin, spec, true).within : without;
+        affinity = { ...change, kind: 'PIN' };
+      const after = affinity ? toSpecParts(affinity, spec, true).within : without;
       await writeSpec(
         deps,
         run,
@@ -311,5 +311,5 @@ export const removeTemporary = async (deps: ServicesDeps, run: Run, write: Tempo
     },
     () => false,
   );
-  if (pin) await removeTemporary(deps, run, { ...write, change: pin });
+  if (affinity) await removeTemporary(deps, run, { ...write, change: affinity });
 };

@@ -23,7 +23,7 @@ export type DrainOptions = {
   /** The services that a graceful drain moves the plain way. */
   plainServiceIds?: ReadonlySet<string>;
   /** The services whose tasks stop and return with their node. */
-  pinnedServiceIds?: ReadonlySet<string>;
+  stayingServiceIds?: ReadonlySet<string>;
 };
 
 export type ClusterChange =
@@ -42,7 +42,7 @@ export type Displacement = PlacementRequest & {
   isOptional: boolean;
   /** Whether the service's update policy paces the change. */
   isRolling: boolean;
-  isPinned: boolean;
+  isStaying: boolean;
   isTied: boolean;
   /** Why Docker creates no replacements at all. */
   blocker: string | null;
@@ -107,7 +107,7 @@ const displaceForUpdate = (
       candidates,
       isOptional: forced.length === 0,
       isRolling: true,
-      isPinned: false,
+      isStaying: false,
       isTied: eligible.every((position) => current.replicas.has(position)),
       blocker: null,
     },
@@ -181,13 +181,13 @@ export const findDisplacements = async (
       isTied &&= fitting.size === 0;
     }
     if (stopping.length === 0) return [];
-    const isPinned = options.pinnedServiceIds?.has(spec.id) ?? false;
+    const isStaying = options.stayingServiceIds?.has(spec.id) ?? false;
     const isRolling =
       options.graceful === true &&
       spec.mode === 'REPLICATED' &&
-      !isPinned &&
+      !isStaying &&
       !options.plainServiceIds?.has(spec.id);
-    const leaving = isGlobal(spec) || isPinned ? [] : stopping;
+    const leaving = isGlobal(spec) || isStaying ? [] : stopping;
     const blocker = findBlocker(spec, change, { hasQuorum, isRolling });
     const count = blocker === null ? leaving.length : 0;
     return [
@@ -199,7 +199,7 @@ export const findDisplacements = async (
         candidates,
         isOptional: false,
         isRolling,
-        isPinned,
+        isStaying,
         isTied,
         blocker,
       },

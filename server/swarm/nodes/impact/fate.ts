@@ -80,15 +80,15 @@ const getMinRunning = ({ service, stopping, isRolling }: Displacement): number =
 };
 
 const summarizeAvailability = (displacement: Displacement, minRunning: number): string => {
-  const { service, isPinned, isRolling } = displacement;
+  const { service, isStaying, isRolling } = displacement;
   if (minRunning === service.running && minRunning > 0)
     return isRolling ? 'New tasks start before the old ones stop' : `Its ${minRunning} running tasks stay`;
   if (minRunning > 0) {
     const waiting =
       service.running - minRunning === 1 ? 'The other waits with its' : 'The others wait with their';
-    return `${minRunning} of ${service.running} tasks ${minRunning === 1 ? 'keeps' : 'keep'} running${isPinned ? `. ${waiting} data until the node is back` : ''}`;
+    return `${minRunning} of ${service.running} tasks ${minRunning === 1 ? 'keeps' : 'keep'} running${isStaying ? `. ${waiting} data until the node is back` : ''}`;
   }
-  if (isPinned) return 'Down until its node is back';
+  if (isStaying) return 'Down until its node is back';
   if (isGlobal(service.spec) && !isRolling && displacement.candidates.length === 0)
     return 'Down: it runs one task per node, and on no other node';
   return 'Down until a new task has started';
@@ -187,7 +187,7 @@ export const assessService = (
     isTied: displacement.isTied,
     ...(pinnedNodes && { pinnedTo: pinnedNodes.map(({ hostname }) => hostname) }),
     ...(pinHosts && { pinHosts }),
-    staysDown: service.running > 0 && minRunning === 0 && !displacement.isPinned && isLeftWithoutNode,
+    staysDown: service.running > 0 && minRunning === 0 && !displacement.isStaying && isLeftWithoutNode,
     reason,
     unchecked,
     ...risks,

@@ -117,10 +117,10 @@ export const toDrainEffect = (
   options: DrainOptions = {},
   nodes: readonly NamedNode[] = [],
 ): TaskEffect => {
-  const { graceful = false, isTemporary, pinnedServiceIds, plainServiceIds } = options;
+  const { graceful = false, isTemporary, stayingServiceIds, plainServiceIds } = options;
   const withGap = analysis.services.filter(hasGap);
-  const pinned = withGap.filter(({ serviceId }) => pinnedServiceIds?.has(serviceId));
-  const moving = withGap.filter(({ serviceId }) => !pinnedServiceIds?.has(serviceId));
+  const pinned = withGap.filter(({ serviceId }) => stayingServiceIds?.has(serviceId));
+  const moving = withGap.filter(({ serviceId }) => !stayingServiceIds?.has(serviceId));
   const stopping = analysis.services.filter((item) => isGlobal(item) && item.minRunning === 0);
   // With start-first, two tasks would write to the same data at the next update. That includes anonymous data, once
   // it is in a named volume.

@@ -160,7 +160,7 @@ describe('placement', () => {
     const options = {
       graceful: true,
       plainServiceIds: new Set(['plain']),
-      pinnedServiceIds: new Set(['db']),
+      stayingServiceIds: new Set(['db']),
     };
     expect(await analyze(services, {}, { kind: 'DRAIN', nodeIds: ['a'], ...options })).toMatchObject({
       startFirst: { fate: 'UNAFFECTED' },

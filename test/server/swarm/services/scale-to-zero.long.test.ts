@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { type DataSwarm, startDataSwarm } from '../../../support/data-swarm.ts';
-import { readOperation, waitForOperation } from '../../../support/perform.ts';
+import { readOperation, waitForOperation } from '../../../support/operations.ts';
 import { until } from '../../../support/until.ts';
 
 let swarm: DataSwarm;

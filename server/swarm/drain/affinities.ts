@@ -1,5 +1,5 @@
-// Removes the pins and holds of a node. Each stays until its service runs there again, because Swarm would otherwise start
-// the service on another node, without its data.
+// Removes the affinities and holds of a node. An affinity is a temporary constraint that keeps a service on one node.
+// Each stays until its service runs there again, because Swarm would otherwise start it elsewhere, without its data.
 
 import { sh } from '../../../shared/shell-quote.ts';
 import {
@@ -22,14 +22,14 @@ import { removeTemporary } from '../services/write-temporary.ts';
 import type { GracefulPlan } from './graceful.ts';
 import { canReleaseHold } from './holds.ts';
 
-type PinDeps = ServicesDeps & { read: ClusterReader };
-/** The node whose maintenance ends. For a manager outage, services on the other nodes were pinned too. */
-type PinScope = { nodeId: string; includesOtherNodes: boolean };
+type AffinityDeps = ServicesDeps & { read: ClusterReader };
+/** The node whose maintenance ends. For a manager outage, services on the other nodes have affinities too. */
+type AffinityScope = { nodeId: string; includesOtherNodes: boolean };
 
 export const wayBackHint =
   'within a minute, this shows the way back: skep problems; then start the maintenance again for any remaining nodes';
 
-/** How long a node that is active again may take to start its pinned services. */
+/** How long a node that is active again may take to start the services that wait for it. */
 const startTimeoutMs = 60_000;
 
 const isActive = (clusters: Clusters, clusterId: string, nodeId: string): boolean => {
@@ -37,16 +37,16 @@ const isActive = (clusters: Clusters, clusterId: string, nodeId: string): boolea
   return node?.availability === 'ACTIVE' && node.status.state === 'READY';
 };
 
-type Pin = { kind: 'PIN'; nodeId: string; operationId: string };
+type Affinity = { kind: 'PIN'; nodeId: string; operationId: string };
 
 /** Whether the change keeps tasks with their data. */
-export const keepsData = (change: TemporaryChange): change is Pin | TemporaryHold =>
+export const keepsData = (change: TemporaryChange): change is Affinity | TemporaryHold =>
   change.kind === 'PIN' || change.kind === 'HOLD';
 
-export const canUnpin = (
+export const canRelease = (
   clusters: Clusters,
   clusterId: string,
-  change: Pin | TemporaryHold,
+  change: Affinity | TemporaryHold,
   read: Pick<ServiceRead, 'service' | 'tasks'>,
 ): boolean => {
   const { nodeId } = change;
@@ -75,102 +75,109 @@ export const releaseFullHold = async (
     .find(
       (found) => found.kind === 'HOLD' && found.nodeId === nodeId && found.operationId === run.operation.id,
     );
-  if (read && change && canUnpin(deps.clusters, clusterId, change, read))
+  if (read && change && canRelease(deps.clusters, clusterId, change, read))
     await removeTemporary(deps, run, { clusterId, serviceId, change, deadline: run.clock.now() });
 };
 
 /**
- * Warns of each service that has lost its pin.
+ * Warns of each service that has lost its affinity.
  * @returns those of them that have a task on another node.
  */
 const findMovedServices = async (
   deps: ServicesDeps,
   run: Run,
   clusterId: string,
-  pinned: readonly Service[],
-  pin: Pin,
+  services: readonly Service[],
+  affinity: Affinity,
 ): Promise<Service[]> => {
   const moved: Service[] = [];
-  for (const { id, name, constraints } of pinned) {
-    if (constraints.includes(toConstraint(pin))) continue;
+  for (const { id, name, constraints } of services) {
+    if (constraints.includes(toConstraint(affinity))) continue;
     const message = `a change outside Skep removed the pin of ${name}, so it may run without its data; check it: ${sh`skep service ps ${name}`}`;
     run.warn({ code: 'TEMPORARY_CHANGE_REMOVED', message, target: id });
     const read = await retryRead(run, () => deps.services.one(clusterId, id));
     const isElsewhere = read?.tasks.some(
-      (task) => hasNotEnded(task) && task.nodeId && task.nodeId !== pin.nodeId,
+      (task) => hasNotEnded(task) && task.nodeId && task.nodeId !== affinity.nodeId,
     );
     if (read && isElsewhere && read.service.mounts.length > 0) moved.push(read.service);
   }
   return moved;
 };
 
-const unpinServices = async (
-  deps: PinDeps,
+const releaseServices = async (
+  deps: AffinityDeps,
   run: Run,
   clusterId: string,
   services: readonly Service[],
-  { nodeId, includesOtherNodes }: PinScope,
+  { nodeId, includesOtherNodes }: AffinityScope,
 ): Promise<void> => {
-  const isPin = (change: TemporaryChange): change is Pin | TemporaryHold =>
+  const isOwnChange = (change: TemporaryChange): change is Affinity | TemporaryHold =>
     keepsData(change) &&
     change.operationId === run.operation.id &&
     (includesOtherNodes || change.nodeId === nodeId);
-  const findPin = (labels: unknown): Pin | TemporaryHold | undefined =>
-    listTemporaryChanges(labels).find(isPin);
-  if (!services.some(({ labels, previous }) => findPin(labels) ?? findPin(previous?.labels))) return;
+  const findAffinity = (labels: unknown): Affinity | TemporaryHold | undefined =>
+    listTemporaryChanges(labels).find(isOwnChange);
+  if (!services.some(({ labels, previous }) => findAffinity(labels) ?? findAffinity(previous?.labels)))
+    return;
   await run.step('unpin', nodeId, async () => {
-    const waiting = new Map<string, { service: Service; pin: Pin | TemporaryHold }>();
+    const waiting = new Map<string, { service: Service; affinity: Affinity | TemporaryHold }>();
     for (const service of services) {
-      const pin = findPin(service.labels);
-      if (pin) waiting.set(service.id, { service, pin });
+      const affinity = findAffinity(service.labels);
+      if (affinity) waiting.set(service.id, { service, affinity });
     }
     // After a manager outage, the cache may still list a node as Ready that has yet to reconnect.
     await retryRead(run, () => deps.read.fresh(clusterId));
     const poll = async (): Promise<true | null> => {
-      for (const [id, { pin }] of waiting) {
+      for (const [id, { affinity }] of waiting) {
         const read = await deps.services.one(clusterId, id).catch(ignoreFailure);
-        if (read && canUnpin(deps.clusters, clusterId, pin, read)) waiting.delete(id);
+        if (read && canRelease(deps.clusters, clusterId, affinity, read)) waiting.delete(id);
       }
       return (
-        [...waiting.values()].every(({ pin }) => !isActive(deps.clusters, clusterId, pin.nodeId)) || null
+        [...waiting.values()].every(({ affinity }) => !isActive(deps.clusters, clusterId, affinity.nodeId)) ||
+        null
       );
     };
     await waitFor(run, poll, { timeoutMs: startTimeoutMs, intervalMs: 500 });
-    for (const { service, pin } of waiting.values())
+    for (const { service, affinity } of waiting.values())
       warnOfLeftover(
         run,
         service,
-        pin,
+        affinity,
         'it stays pinned to the node with its data until it runs there again',
       );
-    await removeAllTemporary(deps, run, clusterId, (change, { id }) => isPin(change) && !waiting.has(id));
+    await removeAllTemporary(
+      deps,
+      run,
+      clusterId,
+      (change, { id }) => isOwnChange(change) && !waiting.has(id),
+    );
   });
 };
 
 /**
- * Pins that have to stay become warnings.
- * @throws Failure LOCAL_DATA if a service lost its pin and left its node.
+ * Affinities that have to stay become warnings.
+ * @throws Failure LOCAL_DATA if a service lost its affinity and left its node.
  */
-export const removePins = async (
-  deps: PinDeps,
+export const removeAffinities = async (
+  deps: AffinityDeps,
   run: Run,
   plan: GracefulPlan,
-  scope: PinScope,
+  scope: AffinityScope,
 ): Promise<void> => {
   const { clusterId } = plan;
   const services = await retryRead(run, () => deps.services.all(clusterId));
   const moved: Service[] = [];
-  for (const [nodeId, pinnedIds] of Object.entries(plan.pins ?? {})) {
-    if (pinnedIds.length === 0 || !(scope.includesOtherNodes || nodeId === scope.nodeId)) continue;
-    const pin: Pin = { kind: 'PIN', nodeId, operationId: run.operation.id };
-    const pinned = services.filter(({ id }) => pinnedIds.includes(id));
-    const found = await findMovedServices(deps, run, clusterId, pinned, pin);
+  for (const [nodeId, serviceIds] of Object.entries(plan.pins ?? {})) {
+    if (serviceIds.length === 0 || !(scope.includesOtherNodes || nodeId === scope.nodeId)) continue;
+    const affinity: Affinity = { kind: 'PIN', nodeId, operationId: run.operation.id };
+    const withAffinity = services.filter(({ id }) => serviceIds.includes(id));
+    const found = await findMovedServices(deps, run, clusterId, withAffinity, affinity);
     moved.push(...found);
-    // After a restart, only these are checked again. The others are about to lose their pin on purpose.
+    // After a restart, only these are checked again. The others are about to lose their affinity on purpose.
     plan.pins = { ...plan.pins, [nodeId]: found.map(({ id }) => id) };
     await run.persist();
   }
-  await unpinServices(deps, run, clusterId, services, scope);
+  await releaseServices(deps, run, clusterId, services, scope);
   if (moved.length > 0)
     throw new Failure(
       'LOCAL_DATA',

@@ -1,4 +1,4 @@
-// Pins the services with local data on all nodes for a manager outage. A manager that has restarted marks each node
+// Gives each service with local data an affinity for a manager outage. A manager that has restarted marks each node
 // that does not reconnect in time as Down, and Swarm then starts that node's tasks elsewhere
 // (swarmkit manager/dispatcher, markNodesUnknown).
 
@@ -12,7 +12,7 @@ import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts'
 import { serviceSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
-import { addPin } from '../../swarm/drain/graceful.ts';
+import { addAffinity } from '../../swarm/drain/graceful.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { listTasksWithOlderCredentials } from '../../swarm/services/moved-tasks.ts';
 import {
@@ -64,8 +64,8 @@ const toNotPinnedWarning = (
   };
 };
 
-/** Returns the warnings about one service. It can be pinned unless one of them is NOT_PINNED. */
-const checkPin = async (
+/** Returns the warnings about one service. It can get an affinity unless one of them is NOT_PINNED. */
+const checkAffinity = async (
   deps: MaintenanceDeps,
   { clusterId, actor, graceful }: OutageRequest,
   { service, homes }: ServiceWithData,
@@ -92,19 +92,19 @@ const checkPin = async (
 };
 
 /** A failed read yields no warning, because the preview of the drain reports it. */
-export const previewOutagePins = async (
+export const previewOutageAffinities = async (
   deps: MaintenanceDeps,
   request: OutageRequest,
 ): Promise<Warning[]> => {
   if (request.managerIds.length === 0) return [];
   const warnings: Warning[] = [];
   for (const item of (await readServicesWithData(deps, request.clusterId).catch(ignoreFailure)) ?? [])
-    if (isAtRisk(deps, request, item)) warnings.push(...(await checkPin(deps, request, item)));
+    if (isAtRisk(deps, request, item)) warnings.push(...(await checkAffinity(deps, request, item)));
   return warnings;
 };
 
-/** A service that cannot be pinned causes a warning. One that has left its data by an override may move again. */
-export const pinForOutage = async (
+/** A service that cannot get one causes a warning. One that has left its data by an override may move again. */
+export const addOutageAffinities = async (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
@@ -112,19 +112,19 @@ export const pinForOutage = async (
 ): Promise<void> => {
   const { clusterId, graceful = false } = plan;
   const request = { clusterId, actor: run.operation.actor, graceful, managerIds: [nodeId] };
-  const pinnable: ServiceWithData[] = [];
+  const eligible: ServiceWithData[] = [];
   for (const item of await retryReadServicesWithData(deps, run, clusterId, plan.leftData)) {
     if (!isAtRisk(deps, request, item)) continue;
-    const warnings = await checkPin(deps, request, item);
+    const warnings = await checkAffinity(deps, request, item);
     warnings.forEach(run.warn);
-    if (!warnings.some(({ code }) => code === 'NOT_PINNED')) pinnable.push(item);
+    if (!warnings.some(({ code }) => code === 'NOT_PINNED')) eligible.push(item);
   }
-  if (pinnable.length === 0) return;
+  if (eligible.length === 0) return;
   const deadline = computeDeadline(run.clock, run.clock.now(), plan.drainDeadlineSeconds);
   await run.step('pin', nodeId, async () => {
-    for (const { service, homes } of pinnable)
+    for (const { service, homes } of eligible)
       for (const homeId of listHomeNodeIds(homes)) {
-        const failure = await addPin(deps, run, plan, service.id, homeId, deadline).catch(catchFailure);
+        const failure = await addAffinity(deps, run, plan, service.id, homeId, deadline).catch(catchFailure);
         if (failure) run.warn(toNotPinnedWarning(deps, clusterId, service, failure.message));
       }
   });
