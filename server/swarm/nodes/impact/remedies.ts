@@ -4,7 +4,6 @@ import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { inOwnCluster, type NextStep, nextStep, repeatStep } from '../../../platform/next-step.ts';
-import { suggestPin } from '../../services/pins/next-steps.ts';
 import { concurrentWritersLabel, disposableLabel } from './local-data.ts';
 
 type NamedService = Pick<ServiceImpact, 'name'>;
@@ -55,7 +54,11 @@ export const moveDataStep = repeatStep('Move the volumes to other nodes first', 
 
 /** @param hosts needed if the change moves the service, because Skep then no longer chooses them by itself. */
 export const suggestKeepingWithData = (name: string, hosts: readonly string[] = []): NextStep =>
-  suggestPin(`Keep ${name} with its data`, name, hosts);
+  nextStep(
+    `Keep ${name} with its data`,
+    [sh`skep service pin ${name}`, ...hosts.map((host) => sh`--host ${host}`)].join(' '),
+    inOwnCluster('pinService', { service: name, ...(hosts.length > 0 && { hosts: [...hosts] }) }),
+  );
 
 /**
  * Returns no step unless all tasks of the service have their data in named volumes on one node.

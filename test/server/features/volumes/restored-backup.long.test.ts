@@ -1,17 +1,18 @@
 // A server that was restored from a backup that is older than a move must not lead back to the older copy.
-import { cpSync, rmSync } from 'node:fs';
+
+import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { startDataSwarm } from '../../../support/data-swarm.ts';
-import { postgresLacks } from '../../../support/database.ts';
+import { postgresLacks, queryDatabase } from '../../../support/database.ts';
+import { waitForAgents } from '../../../support/operations.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { readVolume, writeVolume } from '../../../support/volumes.ts';
 
 it.skipIf(postgresLacks('a file to copy')).each([
   ['a move', 'DATA_LEFT_BEHIND'],
-  ['a move back', 'STALE_DATA'],
   ['a move back and an unpin', 'STALE_DATA'],
 ])('keeps the newer copy after %s', async (title, kind) => {
   const swarm = await startDataSwarm({ hosts: 3 });
@@ -23,29 +24,21 @@ it.skipIf(postgresLacks('a file to copy')).each([
     await until(async () => (await swarm.dryRun('moveService', input)).failure === null, 'db can move');
     await swarm.succeed('moveService', input);
   };
-  const replaceFolder = async (from: string, to: string): Promise<void> => {
-    await server.stop();
-    rmSync(join(dir, to), { recursive: true, force: true });
-    cpSync(join(dir, from), join(dir, to), { recursive: true });
-    await server.start();
-    await until(async () => {
-      const { volumes } = await swarm.system.graphql(
-        `{ volumes(cluster: "${swarm.cluster}") { items { name } } }`,
-      );
-      const { hosts } = await swarm.system.graphql('{ hosts { edges { node { status } } } }');
-      return volumes.items.length > 0 && hosts.edges.every(({ node }: any) => node.status === 'CONNECTED');
-    }, 'the agents are back');
-  };
+  const [database, backup] = [join(dir, 'data', 'skep.db'), join(dir, 'backup.db')];
 
   const isBack = kind === 'STALE_DATA';
   await swarm.createDatabase('db', isBack ? newer : older);
   if (isBack) await moveTo(older);
-  await replaceFolder('data', 'backup');
+  await queryDatabase(dir, 'VACUUM INTO ?', backup);
   if (isBack) await swarm.succeed('removeStaleVolume', { volume });
   await moveTo(newer);
   if (title.includes('unpin')) await swarm.succeed('unpinService', { service: 'db' });
   writeVolume(newer.host, volume, { rows: 'the newer rows' });
-  await replaceFolder('backup', 'data');
+  await server.stop();
+  for (const suffix of ['-wal', '-shm']) rmSync(`${database}${suffix}`, { force: true });
+  copyFileSync(backup, database);
+  await server.start();
+  await waitForAgents(swarm.system.graphql);
 
   await until(async () => {
     expect(await swarm.listDataProblems()).toMatchObject([

@@ -29,10 +29,10 @@ it('waits for a task that is slow to stop', async () => {
   expect(await swarm.listRunningHostnames('db')).toEqual([]);
 });
 
-it('warns of a task on a node that is cut off', async () => {
+it('warns of a task on a node that is down', async () => {
   const worker = at(swarm.system.members, 1);
-  await swarm.createDatabase('cut', worker);
-  await worker.host.cut();
-  const { warnings } = await swarm.succeed('scaleService', toInput('cut'));
+  await swarm.createDatabase('lost', worker);
+  await worker.host.powerOff();
+  const { warnings } = await swarm.succeed('scaleService', toInput('lost'));
   expect(warnings.map(({ code }: any) => code)).toContain('STOP_NOT_CONFIRMED');
 });
