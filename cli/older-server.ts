@@ -35,6 +35,7 @@ export const fieldsAfter030 = [
   'stepsAfterRebuild',
   'unchanged',
   'isSkipped',
+  'skippedLineHosts',
   'isSuperseded',
   'memberships',
   'renames',

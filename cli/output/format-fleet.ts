@@ -36,9 +36,12 @@ const unchangeableLabel = 'none: remove it first';
 export const formatQuietDifference = ({ kind, name, path }: Difference): string =>
   toSingleLine([kind.toLowerCase(), name, path].join(' ').trimEnd());
 
-export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: FleetPlan): string => {
+export const formatFleetPlan = (plan: FleetPlan): string => {
+  // Servers up to 0.3.0 do not have the last field.
+  const { inSync, differences, steps, undeclared, skippedLineHosts = [] } = plan;
   const formatStep = (difference: Difference): string => {
     if (!difference.changeable) return unchangeableLabel;
+    if (difference.path === 'namedBy') return 'none: name it by its id';
     if (difference.isSkipped)
       return difference.actual === 'COPIED' ? 'none: see skep problems' : 'none: it does not answer';
     const step = steps.find((candidate) =>
@@ -65,6 +68,16 @@ export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: Flee
               ]),
             ),
       ].flat();
+  if (skippedLineHosts.length > 0) {
+    const rows = skippedLineHosts.map(({ hostId, name }) => [name, hostId]);
+    sections.push(
+      [
+        'Skipped, because a machine that joins by an install line can choose its name and engine labels.',
+        'To manage one, check it, then give it a `host` entry with its id:',
+        formatTable(['NAME', 'ID'], rows),
+      ].join('\n'),
+    );
+  }
   if (undeclared.length > 0) {
     const rows = undeclared.map(({ kind, name }) => [capitalize(kind), name]);
     sections.push(`Not in the document (left unchanged):\n${formatTable(['KIND', 'NAME'], rows)}`);

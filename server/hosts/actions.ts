@@ -118,7 +118,11 @@ export const renameHostAction = (deps: HostActionDeps) =>
     validate: async ({ id, name }) => {
       if ((deps.hosts.findByName(name)?.id ?? id) !== id) throw nameTaken(name, 'host');
     },
-    work: ({ id, name }, operationId) => deps.hosts.change(id, { name }, operationId),
+    work: ({ id, name }, operationId) => {
+      const autoJoin = deps.hosts.find(id)?.autoJoin;
+      const change = { name, ...(autoJoin && { autoJoin: { ...autoJoin, isNamedByUser: true as const } }) };
+      return deps.hosts.change(id, change, operationId);
+    },
   });
 
 export const revokeHost = async (

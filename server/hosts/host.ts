@@ -60,6 +60,13 @@ export type HostRename = { field: 'HOSTNAME' | 'ADDRESS'; old: string; new: stri
 /** A machine's hostname and main address. Null means unknown. */
 export type MachineNames = { hostname: string | null; address: HostAddress | null };
 
+export type StartedRemoval = {
+  /** Null if the host has vanished, and has not asked to leave. */
+  leave: { bootId: string; deadlineSeconds: number } | null;
+  /** The node's availability before the removal. */
+  availability: NodeSettings['availability'];
+};
+
 /** The join that an install line makes for one of its hosts. */
 export type AutoJoin = {
   /**
@@ -75,10 +82,15 @@ export type AutoJoin = {
   cause?: { code: string; message: string; operationId?: string } | undefined;
   /** If it is HELD: the ids of the waiting services, or that of the node with the same hostname. */
   heldFor?: string[] | undefined;
-  /** The first operation that sent the join token to the host. */
+  /** The latest operation that sent the join token to the host, and the one before it. */
   operationId?: string | undefined;
-  /** The node that appeared in this join. */
+  earlierOperationId?: string | undefined;
+  /** The node that appeared in this join, or the one that a rebuild has made in its place. */
   nodeId?: string | undefined;
+  /** Set once a user has named the host. Until then, the machine may have chosen its name. */
+  isNamedByUser?: true | undefined;
+  /** Set while the removal of an ephemeral host has begun, so that Skep finishes it after a failure. */
+  removal?: StartedRemoval | undefined;
   isReturning?: boolean | undefined;
   isDrained?: boolean | undefined;
 };

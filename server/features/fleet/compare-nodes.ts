@@ -4,7 +4,7 @@
 import { getHostClusterId, getUnreachableFailure, type Host, isRetiredAndOffline } from '../../hosts/host.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { DeclaredHost } from './declared-hosts.ts';
-import type { Difference, UndeclaredObject } from './fleet-plan.ts';
+import type { Difference, SkippedLineHost, UndeclaredObject } from './fleet-plan.ts';
 import type { FleetState } from './state.ts';
 
 export type NodeComparison = DeclaredHost & {
@@ -86,6 +86,29 @@ export const compareNodes = (
         : [compareHost(declaredHost)],
     };
   });
+
+/**
+ * Lists the hosts that an entry would have changed, each once. A `host` entry that selects nothing is also a
+ * difference, because the machine that the document means may be missing.
+ */
+export const compareSkippedHosts = (
+  entries: readonly DeclaredHost[],
+  state: FleetState,
+): { hosts: SkippedLineHost[]; differences: Difference[] } => {
+  const affected = compareNodes(entries, state).filter(
+    ({ entry, differences }) => entry.host !== null || differences.some(({ isSkipped }) => !isSkipped),
+  );
+  const byId = new Map(affected.map(({ host: { id, name } }) => [id, { id, name }]));
+  const namedIds = new Set(affected.flatMap(({ host, entry }) => (entry.host === null ? [] : host.id)));
+  const values = { path: 'namedBy', declared: 'USER', actual: 'INSTALL_LINE', changeable: true, ...skipped };
+  const hosts = [...byId.values()];
+  return {
+    hosts,
+    differences: hosts
+      .filter(({ id }) => namedIds.has(id))
+      .map((host) => ({ kind: 'HOST', ...host, ...values })),
+  };
+};
 
 /** Returns the nodes that no entry covers, and the undeclared hosts that are in no swarm and could join. */
 export const findUndeclaredNodes = (

@@ -8,6 +8,9 @@ import type { FleetDocument, NodeEntry } from './document.ts';
 
 export type DeclaredHost = { host: Host; entry: NodeEntry };
 
+/** `skipped` has the hosts of joining install lines that an entry fits only by what their machines can choose. */
+export type HostSelection = { declared: DeclaredHost[]; skipped: DeclaredHost[] };
+
 /** Whether the text matches a pattern in which `*` stands for any characters. */
 export const matchesPattern = (pattern: string, text: string): boolean => {
   const [first = '', ...others] = pattern.split('*');
@@ -23,10 +26,18 @@ export const matchesPattern = (pattern: string, text: string): boolean => {
   return text.length - last.length >= offset && text.endsWith(last);
 };
 
-/** The host of an install line that joins chooses its own name and engine labels, so no pattern makes it a manager. */
-const matchesHost = ({ match, role }: NodeEntry, { name, report, autoJoin }: Host): boolean =>
+/** An install line that joins may leak, and whoever has it chooses the names and engine labels of its hosts. */
+const hasTrustedName = ({ autoJoin }: Host): boolean => !autoJoin || autoJoin.isNamedByUser === true;
+
+const maySelect = (entry: NodeEntry, host: Host): boolean => {
+  const { match, role } = entry;
+  if (!host.autoJoin || entry.host === host.id) return true;
+  if (!hasTrustedName(host)) return false;
+  return match === null || (role !== 'MANAGER' && Object.keys(match.engineLabels).length === 0);
+};
+
+const matchesHost = ({ match }: NodeEntry, { name, report }: Host): boolean =>
   match !== null &&
-  !(autoJoin && role === 'MANAGER') &&
   (match.name === null || matchesPattern(match.name, name)) &&
   Object.entries(match.engineLabels).every(([key, value]) =>
     report?.engine?.labels.includes(`${key}=${value}`),
@@ -61,12 +72,20 @@ const mergeEntries = (host: Host, entry: NodeEntry, other: NodeEntry): NodeEntry
   };
 };
 
-const findNamedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): Host => {
-  const found = hosts.find(({ id }) => id === ref) ?? hosts.find(({ name }) => name === ref);
-  if (found) return found;
-  const all = hosts.filter(({ name }) => isSameMachine(name, ref ?? ''));
+const listByName = (hosts: readonly Host[], ref: string): Host[] => {
+  const found = hosts.find(({ name }) => name === ref);
+  if (found) return [found];
+  const all = hosts.filter(({ name }) => isSameMachine(name, ref));
   const active = all.filter(({ retiredAt }) => !retiredAt);
-  const similar = active.length > 0 ? active : all;
+  return active.length > 0 ? active : all;
+};
+
+const findNamedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): Host => {
+  const found = hosts.find(({ id }) => id === ref);
+  if (found) return found;
+  // A machine that chooses its name must not take the entry away from another host.
+  const trusted = listByName(hosts.filter(hasTrustedName), ref ?? '');
+  const similar = trusted.length > 0 ? trusted : listByName(hosts, ref ?? '');
   if (similar[0] && similar.length === 1) return similar[0];
   const suggestion = suggestName(
     ref ?? '',
@@ -86,13 +105,16 @@ const findNamedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): 
  * @param hosts sorted by name.
  * @throws Failure NOT_FOUND for an unknown host, or BAD_USER_INPUT.
  */
-export const resolveDeclaredHosts = (
-  { nodes }: FleetDocument,
-  hosts: readonly Host[],
-): readonly DeclaredHost[] => {
+export const resolveDeclaredHosts = ({ nodes }: FleetDocument, hosts: readonly Host[]): HostSelection => {
   const namedEntries = new Map<string, NodeEntry>();
+  const skipped: DeclaredHost[] = [];
   for (const entry of nodes.filter(({ host }) => host !== null)) {
-    const { id, name } = findNamedHost(hosts, entry);
+    const host = findNamedHost(hosts, entry);
+    if (!maySelect(entry, host)) {
+      skipped.push({ host, entry });
+      continue;
+    }
+    const { id, name } = host;
     const earlier = namedEntries.get(id);
     if (earlier)
       throw new Failure(
@@ -108,8 +130,12 @@ export const resolveDeclaredHosts = (
       const namedEntry = namedEntries.get(host.id);
       if (namedEntry === entry) found.set(host.id, { host, entry });
       if (namedEntry || isRetiredAndOffline(host) || !matchesHost(entry, host)) continue;
+      if (!maySelect(entry, host)) {
+        skipped.push({ host, entry });
+        continue;
+      }
       const earlier = found.get(host.id)?.entry;
       found.set(host.id, { host, entry: earlier ? mergeEntries(host, earlier, entry) : entry });
     }
-  return [...found.values()];
+  return { declared: [...found.values()], skipped };
 };

@@ -23,7 +23,10 @@ export type Difference = {
   actual: unknown;
   /** False if Skep cannot resolve the difference; the object must be removed and recreated manually. */
   changeable: boolean;
-  /** Set if no step resolves it now, because the machine does not answer or was copied. It blocks no other step. */
+  /**
+   * Set if no step resolves it now, because the machine does not answer, was copied, or may have chosen its name. It
+   * blocks no other step.
+   */
   isSkipped?: true;
 };
 
@@ -56,12 +59,16 @@ export type FleetStep = PlannedStep & { kind: FleetKind; id: string | null; diff
 /** An existing object that the document does not mention. It is left unchanged. */
 export type UndeclaredObject = { kind: FleetKind; id: string; name: string };
 
+/** A host of a joining install line that an entry fits, but may not select. */
+export type SkippedLineHost = { id: string; name: string };
+
 export type FleetPlan = {
   /** Null if the cluster does not exist yet. */
   clusterId: string | null;
   differences: Difference[];
   steps: FleetStep[];
   undeclared: UndeclaredObject[];
+  skippedLineHosts: SkippedLineHost[];
   /** The subset of `differences` that no step resolves. */
   unchangeable: Difference[];
 };

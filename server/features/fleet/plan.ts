@@ -3,7 +3,12 @@ import { LRUCache } from 'lru-cache';
 import { namespaceLabel } from '../../../stack-file/conversion.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { compareNetworks } from './compare-networks.ts';
-import { compareNodes, findUndeclaredNodes, type NodeComparison } from './compare-nodes.ts';
+import {
+  compareNodes,
+  compareSkippedHosts,
+  findUndeclaredNodes,
+  type NodeComparison,
+} from './compare-nodes.ts';
 import { compareServices } from './compare-services.ts';
 import { type DeclaredHost, resolveDeclaredHosts } from './declared-hosts.ts';
 import type { FleetDocument } from './document.ts';
@@ -49,7 +54,9 @@ const findUndeclaredObjects = (
  */
 const compareFleet = (document: FleetDocument, state: FleetState): FleetPlan => {
   const { cluster, networks, services, stacks } = state;
-  const nodeComparisons = compareNodes(resolveDeclaredHosts(document, state.hosts), state);
+  const selection = resolveDeclaredHosts(document, state.hosts);
+  const nodeComparisons = compareNodes(selection.declared, state);
+  const skipped = compareSkippedHosts(selection.skipped, state);
   const founder = cluster ? null : findFounder(nodeComparisons);
   const missingCluster: Difference = {
     kind: 'CLUSTER',
@@ -76,7 +83,7 @@ const compareFleet = (document: FleetDocument, state: FleetState): FleetPlan => 
   );
   const differences = [
     ...(cluster ? [] : [missingCluster]),
-    ...[...completed, ...networkComparisons, ...serviceComparisons, ...stacks].flatMap(
+    ...[...completed, skipped, ...networkComparisons, ...serviceComparisons, ...stacks].flatMap(
       (comparison) => comparison.differences,
     ),
   ];
@@ -112,6 +119,7 @@ const compareFleet = (document: FleetDocument, state: FleetState): FleetPlan => 
         document.services,
       ),
     ],
+    skippedLineHosts: skipped.hosts,
     unchangeable: differences.filter(({ changeable }) => !changeable),
   };
 };

@@ -1,12 +1,15 @@
-// Warns about the declared hosts that an apply leaves as they are, because their machines do not answer or were copied.
+// Warns about the declared hosts that an apply leaves as they are, because their machines do not answer, were copied,
+// or came from an install line that joins.
 
+import { maxSubjects } from '../../../shared/max-subjects.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
 import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { withMessage } from '../../platform/finding.ts';
+import { hostSubject, withMessage } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
-import type { Difference, FleetPlan } from './fleet-plan.ts';
+import type { Difference, FleetPlan, SkippedLineHost } from './fleet-plan.ts';
 
 const warnAboutCopy = ({ kind, id, name }: Difference): Warning =>
   withMessage({
@@ -48,9 +51,23 @@ const warnAboutSkipped = ({ kind, id, name, path }: Difference, hosts: readonly 
   });
 };
 
-export const warnAboutSkippedHosts = ({ differences }: FleetPlan, hosts: readonly Host[]): Warning[] =>
-  differences
-    .filter(({ isSkipped }) => isSkipped)
+const warnAboutLineHosts = (hosts: readonly SkippedLineHost[]): Warning =>
+  withMessage({
+    code: 'HOST_SKIPPED',
+    target: null,
+    title: `the document skips ${formatNames(hosts.map(({ name }) => name))}, because a machine that joins by an install line can choose its name and engine labels`,
+    subjects: hosts.slice(0, maxSubjects).map((host) => hostSubject(host, `has the id ${host.id}`)),
+    nextSteps: [nextStep('To manage such a host, check it, then give it a `host` entry with its id')],
+  });
+
+export const warnAboutSkippedHosts = (
+  { differences, skippedLineHosts }: FleetPlan,
+  hosts: readonly Host[],
+): Warning[] => [
+  ...differences
+    .filter(({ isSkipped, path }) => isSkipped && path !== 'namedBy')
     .map((difference) =>
       difference.actual === 'COPIED' ? warnAboutCopy(difference) : warnAboutSkipped(difference, hosts),
-    );
+    ),
+  ...(skippedLineHosts.length > 0 ? [warnAboutLineHosts(skippedLineHosts)] : []),
+];

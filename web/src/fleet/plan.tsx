@@ -14,7 +14,8 @@ export type FleetPlan = NonNullable<PlanFleetQuery['planFleet']>;
 export const describePlanStep = ({ mutation, kind, name }: FleetPlan['steps'][number]): string =>
   capitalize(describeAction(mutation, [{ kind, name }], 'base'));
 
-export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared } }: { plan: FleetPlan }) => {
+export const FleetPlanView = ({ plan }: { plan: FleetPlan }) => {
+  const { inSync, steps, differences, undeclared, skippedLineHosts } = plan;
   const checkPermission = usePermission();
   const findPermissionError = ({ permission, additionalPermissions }: FleetPlan['steps'][number]) =>
     [permission, ...additionalPermissions]
@@ -22,7 +23,7 @@ export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared }
       .map((name) => checkPermission(name))
       .find(Boolean);
   const unchangeable = differences.filter(({ changeable }) => !changeable);
-  const skipped = differences.filter(({ isSkipped }) => isSkipped);
+  const skipped = differences.filter(({ isSkipped, path }) => isSkipped && path !== 'namedBy');
   const kinds = [...new Set(undeclared.map(({ kind }) => kind))];
   return (
     <div className="group" data-in-sync={inSync}>
@@ -52,6 +53,16 @@ export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared }
               'Several machines run the same node. Its problem says how to take the copy out.'}
           </p>
           <FleetDifferences differences={skipped} label="Differences that Skep skips" />
+        </div>
+      )}
+      {skippedLineHosts.length > 0 && (
+        <div className="warning">
+          <b>{plural(skippedLineHosts.length, 'host')} that Skep skips</b>
+          <p>
+            A machine that joins by an install line can choose its name and engine labels. To manage one,
+            check it, then give it a <code>host</code> entry with its id:{' '}
+            {skippedLineHosts.map(({ hostId, name }) => `${name} (${hostId})`).join(', ')}.
+          </p>
         </div>
       )}
       {steps.map((step) => (

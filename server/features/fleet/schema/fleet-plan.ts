@@ -1,6 +1,6 @@
 // GraphQL types for a fleet plan, its differences and its steps.
 import { builder, deprecateId } from '../../../graphql/builder.ts';
-import type { Difference, FleetPlan, FleetStep, UndeclaredObject } from '../fleet-plan.ts';
+import type { Difference, FleetPlan, FleetStep, SkippedLineHost, UndeclaredObject } from '../fleet-plan.ts';
 import { FleetKindEnum } from './enums.ts';
 
 export const FleetDifferenceRef = builder.objectRef<Difference>('FleetDifference').implement({
@@ -30,7 +30,7 @@ export const FleetDifferenceRef = builder.objectRef<Difference>('FleetDifference
     }),
     isSkipped: t.boolean({
       description:
-        'True if applyFleet leaves it and warns: a host that a pattern matches does not answer, the node of a named host is Down, or several hosts report a node (both `status`).',
+        'True if applyFleet leaves it and warns: a host that a pattern matches does not answer, the node of a named host is Down, several hosts report a node (both `status`), or a host of a joining install line has the name in a `host` entry (`namedBy`).',
       resolve: ({ isSkipped = false }) => isSkipped,
     }),
   }),
@@ -69,6 +69,14 @@ const FleetUndeclaredRef = builder.objectRef<UndeclaredObject>('FleetUndeclared'
   }),
 });
 
+const FleetSkippedHostRef = builder.objectRef<SkippedLineHost>('FleetSkippedHost').implement({
+  description: 'A host that a fleet document fits, but does not select.',
+  fields: (t) => ({
+    hostId: t.exposeID('id', { description: 'A `host` entry with this id selects it.' }),
+    name: t.exposeString('name'),
+  }),
+});
+
 export const FleetPlanRef = builder.objectRef<FleetPlan>('FleetPlan').implement({
   description: 'A fleet document compared with the cluster, read live.',
   fields: (t) => ({
@@ -89,6 +97,11 @@ export const FleetPlanRef = builder.objectRef<FleetPlan>('FleetPlan').implement(
       description:
         'What applyFleet would do, in this order: create the cluster, join managers, join workers, set labels, activate nodes, promote, demote, networks, services, pause and drain nodes. Safety checks run only when you apply.',
       resolve: ({ steps }) => steps.map((step, index) => ({ ...step, position: index + 1 })),
+    }),
+    skippedLineHosts: t.expose('skippedLineHosts', {
+      type: [FleetSkippedHostRef],
+      description:
+        'The hosts of joining install lines that an entry would change, but fits only by a name or engine label that the machine can choose. No pattern promotes such a host either.',
     }),
     undeclared: t.expose('undeclared', {
       type: [FleetUndeclaredRef],

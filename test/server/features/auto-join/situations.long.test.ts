@@ -78,18 +78,6 @@ it('changes only the agent of a swarm member', async () => {
   expect(at(await listNodes(host), 0).Spec.Labels).not.toHaveProperty('pool');
 });
 
-it('is not made a manager by a pattern of a fleet document', async () => {
-  const host = fixture.takeMachine();
-  await fixture.waitForStatus(await fixture.boot(host, await fixture.createLine({}, 'boss')), /^joined$/);
-  const nodes = [
-    { host: 'm1', role: 'manager' },
-    { match: { name: 'boss*' }, role: 'manager' },
-  ];
-  const document = JSON.stringify({ skepFleet: 1, cluster: 'test', nodes });
-  expect(await fixture.perform('applyFleet', { document })).toMatchObject({ state: 'SUCCEEDED' });
-  await fixture.expectJoinedOnce(host);
-});
-
 it('starts no database on a re-created machine with its hostname', async () => {
   const { system, cluster, manager, perform, problems, engine, listNodes } = fixture;
   const old = await system.enrol(fixture.takeMachine());

@@ -25,7 +25,7 @@ const declaredOf = (...nodes: object[]) =>
       JSON.stringify({ skepFleet: 1, cluster: 'c', nodes: [{ host: 'alpha', role: 'manager' }, ...nodes] }),
     ),
     hosts,
-  ).map(({ host, entry }) =>
+  ).declared.map(({ host, entry }) =>
     [host.name, entry.role, ...entry.labels.map(({ key, value }) => `${key}=${value}`)].join(' '),
   );
 
@@ -83,5 +83,36 @@ describe('declared hosts', () => {
     const entry = { match: { name: 'web-*' }, role: 'worker', labels: { a: '1' } };
     expect(() => declaredOf(entry, { match: { name: '*-1' }, ...other })).toThrow(message);
     expect(() => declaredOf({ match: { name: '*-1' }, ...other }, entry)).toThrow(`both match host web-1`);
+  });
+});
+
+describe('the host of an install line that joins', () => {
+  const resolve = (entry: object, autoJoin: object, ...others: Host[]) => {
+    const nodes = [
+      { host: 'alpha', role: 'manager' },
+      { role: 'worker', ...entry },
+    ];
+    const { declared, skipped } = resolveDeclaredHosts(
+      parseDocument(JSON.stringify({ skepFleet: 1, cluster: 'c', nodes })),
+      [hostOf('alpha'), { ...hostOf('db', 'disk=ssd'), autoJoin } as Host, ...others],
+    );
+    return [declared.slice(1), skipped].map((list) => list.map(({ host }) => host.name));
+  };
+
+  it.each([
+    [{ host: 'id-db', role: 'manager' }, true, true],
+    [{ host: 'db', role: 'manager' }, false, true],
+    [{ host: 'DB.example.com' }, false, true],
+    [{ match: { name: 'd*' } }, false, true],
+    [{ match: { name: 'd*' }, role: 'manager' }, false, false],
+    [{ match: { engineLabels: { disk: 'ssd' } } }, false, false],
+  ])('is selected by %j: %s, and after a rename: %s', (entry, before, after) => {
+    const toResult = (isSelected: boolean) => (isSelected ? [['db'], []] : [[], ['db']]);
+    expect(resolve(entry, {})).toEqual(toResult(before));
+    expect(resolve(entry, { isNamedByUser: true })).toEqual(toResult(after));
+  });
+
+  it('does not take an entry away from another host', () => {
+    expect(resolve({ host: 'db' }, {}, hostOf('db.example.com'))).toEqual([['db.example.com'], []]);
   });
 });
