@@ -6,6 +6,7 @@ import { updateAutoJoin } from '../../hosts/auto-join.ts';
 import type { AutoJoin, Host } from '../../hosts/host.ts';
 import type { JoinLines } from '../../hosts/join-lines.ts';
 import type { Run } from '../../operations/action.ts';
+import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -35,6 +36,8 @@ type JoinSteps = {
 };
 
 const lockTimeoutMs = 10_000;
+/** The time at which a node was created comes from the leader's clock, which may differ from the server's. */
+export const maxClockSkewMs = 30_000;
 
 export const isInstallLine = ({ kind }: Actor): boolean => kind === 'INSTALL_LINE';
 
@@ -64,6 +67,25 @@ const rejectNode = async ({ hosts }: LineJoinDeps, hostId: string, nodeId: strin
   throw new Failure('FORBIDDEN', message);
 };
 
+/** Returns the attempts that sent the token to the host, and before which the node did not exist. */
+const listPossibleOrigins = async (
+  deps: LineJoinDeps,
+  run: Run,
+  plan: JoinPlan,
+  { autoJoin }: Host,
+  nodeId: string,
+): Promise<Pick<Operation, 'endedAt'>[]> => {
+  // An attempt can start before the host has reported the node of the one before it.
+  const attempts = await Promise.all(
+    [autoJoin?.operationId, autoJoin?.earlierOperationId].map((id) =>
+      id === run.operation.id ? { plan, endedAt: null } : id ? deps.operations().find(id) : null,
+    ),
+  );
+  return attempts.flatMap((attempt) =>
+    attempt && (attempt.plan as JoinPlan | null)?.knownNodeIds?.includes(nodeId) === false ? [attempt] : [],
+  );
+};
+
 /** Joins the host unless an earlier attempt has, and checks that the node is its own. @returns the node's id. */
 const claimNode = async (
   deps: LineJoinDeps,
@@ -73,21 +95,22 @@ const claimNode = async (
   steps: JoinSteps,
 ): Promise<string> => {
   const { hosts } = deps;
-  const firstId = host.autoJoin?.operationId;
-  const attemptedId = findAttemptedNodeId(host);
+  const earlierOperationId = host.autoJoin?.operationId;
   const nodeId =
-    attemptedId ??
+    findAttemptedNodeId(host) ??
     (await steps.join(async () => {
-      if (!firstId) await updateAutoJoin(hosts, host.id, { operationId: run.operation.id });
+      if (earlierOperationId !== run.operation.id)
+        await updateAutoJoin(hosts, host.id, { operationId: run.operation.id, earlierOperationId });
       await failpoint('autoJoin.beforeToken');
       assertMayJoin(deps, run, host.id);
     }));
   await failpoint('autoJoin.joined');
-  const first = firstId && attemptedId ? await deps.operations().find(firstId) : null;
-  const { knownNodeIds } = (first?.plan as JoinPlan | undefined) ?? plan;
-  if (knownNodeIds?.includes(nodeId) ?? true) return rejectNode(deps, host.id, nodeId);
+  const origins = await listPossibleOrigins(deps, run, plan, findHost(hosts, host.id, null), nodeId);
+  if (origins.length === 0) return rejectNode(deps, host.id, nodeId);
   await steps.waitUntilReady(nodeId);
-  const { hostId, role, availability, labels } = requireNode(deps, plan.cluster, nodeId);
+  const { hostId, role, availability, labels, joinedAt } = requireNode(deps, plan.cluster, nodeId);
+  if (!origins.some(({ endedAt }) => !endedAt || Date.parse(joinedAt) <= endedAt.getTime() + maxClockSkewMs))
+    return rejectNode(deps, host.id, nodeId);
   // A node stays with the host that reported it first.
   const isOwn = (hostId ?? hosts.findByMember(nodeId)?.id ?? host.id) === host.id;
   if (!isOwn || role !== 'WORKER' || availability !== 'DRAIN' || Object.keys(labels).length > 0)
