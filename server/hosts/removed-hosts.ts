@@ -101,6 +101,8 @@ export const createRemovedHosts = ({ db, events, audit, hosts, clock }: AuditDep
             }),
             isEphemeral: true,
             autoJoin: removed.autoJoin ?? createAutoJoin(now, { isReturning: true, isDrained }),
+            // Only the hosts of nodes are scanned, and this one had no data when it was removed.
+            volumesReadAt: removed.isTakenOut ? removed.removedAt : null,
             retiredAt: removed.isTakenOut ? removed.removedAt : null,
           });
           await audit.append(tx, emit, {

@@ -25,7 +25,8 @@ export const toReturnJson = (host: Host, terms: ReturnTerms | null): string | nu
     engineId,
     enrolmentId,
     enrolledAt: enrolledAt.toISOString(),
-    ...(terms.isTakenOut && autoJoin && { autoJoin }),
+    ...(terms.isTakenOut &&
+      autoJoin && { autoJoin: { ...autoJoin, removal: undefined, isNamedByUser: undefined } }),
   };
   return JSON.stringify(ticket);
 };

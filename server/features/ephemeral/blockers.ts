@@ -47,6 +47,12 @@ const listNodesInMaintenance = (operations: readonly Operation[]): Set<string | 
       .map(({ id }) => id),
   );
 
+/** A host whose node is gone still has the raft log, if that node was not demoted first. */
+const isManager = ({ memberships: [newest], report }: Host, node: NodeObservation | null): boolean => {
+  if (node) return node.role === 'MANAGER' || Boolean(node.managerStatus);
+  return newest?.settings ? newest.settings.role === 'MANAGER' : report?.swarm?.controlAvailable === true;
+};
+
 /**
  * Returns a function for one pass over hosts, because it caches what is the same for all of them. Its `node` is the
  * one that the host's line made, if the cluster lists it.
@@ -62,7 +68,7 @@ export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Oper
     nodeId: string,
   ) => {
     if (volumesReadAt === null) return false;
-    if (status === 'CONNECTED') return true;
+    if (status === 'CONNECTED') return !dataTracker.isScanFailing(nodeId);
     const starts = taskStarts.get(clusterId) ?? mapLastTaskStarts(state, clusterId);
     taskStarts.set(clusterId, starts);
     const knownUntilMs = Math.max(volumesReadAt.getTime(), lastSeenAt?.getTime() ?? 0) + unscannedAfterMs;
@@ -85,7 +91,8 @@ export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Oper
     const data = dataTracker.listStoredData(node?.id ?? host.memberships[0]?.nodeId ?? '');
     if (data.length > 0)
       return { code: 'LOCAL_DATA', reason: `it has data: ${formatNames(data.map(formatRecord))}` };
-    return node && !isUnfinishedJoin(node) && !isInventoryKnown(host, clusterId, node.id)
+    const nodeId = node && isUnfinishedJoin(node) ? null : getLineNodeId(host);
+    return nodeId !== null && !isInventoryKnown(host, clusterId, nodeId)
       ? { code: 'LOCAL_DATA', reason: 'its volumes are unknown, so it may have data' }
       : null;
   };
@@ -96,8 +103,7 @@ export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Oper
       return { code: 'NOT_FOUND', reason: 'the cluster of its install line is gone' };
     if (hasForeignNode(host))
       return { code: 'NOT_IN_SWARM', reason: 'its install line did not make its node' };
-    if (node && (node.role === 'MANAGER' || node.managerStatus))
-      return { code: 'NODE_IS_MANAGER', reason: 'it is a manager' };
+    if (isManager(host, node)) return { code: 'NODE_IS_MANAGER', reason: 'it is a manager' };
     if (node && inMaintenance.has(node.id)) return { code: 'BUSY', reason: 'it is part of a maintenance' };
     if (node && guards.hostsServer(node.id)) return { code: 'LOCAL_DATA', reason: 'the server runs on it' };
     return findDataBlocker(host, cluster.id, node);

@@ -55,6 +55,10 @@ export const createLeaveHandler = ({
     if (operation.state === 'SUCCEEDED') return { hasLeft: true };
     const { code = 'CANCELLED', message = `operation ${operation.id} was cancelled` } =
       operation.failure ?? {};
-    throw new Failure(code, message);
+    const isRetried = Boolean(hosts.find(hostId)?.autoJoin?.removal);
+    throw new Failure(
+      code,
+      isRetried ? `${message}. If its node is already drained, Skep finishes the leave later` : message,
+    );
   };
 };

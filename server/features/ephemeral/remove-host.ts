@@ -4,13 +4,14 @@
 import * as z from 'zod';
 import { hostRemovedCloseCode } from '../../../protocol/messages.ts';
 import { findHost } from '../../hosts/actions.ts';
-import { getLineNodeId } from '../../hosts/auto-join.ts';
-import { type Host, hostOffline } from '../../hosts/host.ts';
+import { getLineNodeId, updateAutoJoin } from '../../hosts/auto-join.ts';
+import { getHostNodeId, type Host, hostOffline } from '../../hosts/host.ts';
 import { defineAction, type ResolvedAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { noEffect } from '../../operations/task-effect.ts';
+import { markUnchanged } from '../../operations/unchanged.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { Availability, NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { GracefulDeps, GracefulPlan } from '../../swarm/drain/graceful.ts';
@@ -30,12 +31,15 @@ const inputSchema = z.object({
   host: z.string(),
   /** Set if the host has asked to leave. */
   leave: optional(z.object({ bootId: z.string(), deadlineSeconds: z.int() })),
+  /** Finishes the removal that is stored with the host. */
+  isRetry: optional(z.boolean(), false),
 });
 
 type Plan = GracefulPlan & {
   hostId: string;
   leave: z.infer<typeof inputSchema>['leave'];
-  /** The node's availability at validation. */
+  isRetry: boolean;
+  /** The node's availability before the first attempt. */
   earlier?: Availability | undefined;
 };
 
@@ -58,23 +62,34 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
     return blocker && new Failure(blocker.code, `Skep keeps ${host.name}, because ${blocker.reason}`);
   };
 
+  const abandonRemoval = (hostId: string): Promise<void> =>
+    updateAutoJoin(hosts, hostId, { removal: undefined });
+
+  /** Whether the drain of a failed leave never took effect, or a user has reverted it. */
+  const isInService = (host: Host, { id, status, availability }: NodeObservation): boolean =>
+    status.state === 'READY' && availability !== 'DRAIN' && getHostNodeId(host) === id;
+
   /** @returns false if it was cancelled. */
   const takeOutNode = async (run: Run, plan: Plan, node: NodeObservation): Promise<boolean> => {
     const { clusterId, hostId, leave, earlier } = plan;
-    if (leave && node.status.state === 'READY' && node.role === 'WORKER')
+    await updateAutoJoin(hosts, hostId, { removal: { leave, availability: earlier ?? node.availability } });
+    // A retry skips the checks of the validation, and must not drain a manager or a host with data.
+    const mayDrain = !plan.isRetry || !findRefusal(findHost(hosts, hostId, null), node);
+    if (leave && mayDrain && node.status.state === 'READY' && node.role === 'WORKER')
       await evacuateNode(deps, run, plan, node, leave.deadlineSeconds);
     // A drain takes time, and so does a restart of the server.
     const host = findHost(hosts, hostId, null);
     const current = leave || run.resumed ? (await readNode(plan, host)).node : node;
-    if (!current) return true;
-    if (!leave && current.status.state === 'READY') throw hostIsBack(host);
-    const refusal = findRefusal(host, current);
+    const refusal =
+      !leave && current?.status.state === 'READY' ? hostIsBack(host) : findRefusal(host, current);
     if (refusal || run.cancel.aborted) {
-      if (leave && earlier && current.availability !== earlier)
+      if (leave && earlier && current && current.availability !== earlier)
         await restoreAvailability(deps, run, clusterId, node.id, earlier);
+      await abandonRemoval(hostId);
       if (refusal) throw refusal;
       return false;
     }
+    if (!current) return true;
     // An engine that is switched off first leaves when its host returns.
     if (leave && agentConnections.get(hostId))
       await leaveHost(deps, run, hostId, node.id).catch(ignoreFailure);
@@ -98,13 +113,21 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
     permission: 'node:remove',
     input: inputSchema,
     writesServerData: true,
-    resolve: async ({ host: hostId, leave }): Promise<ResolvedAction<Plan>> => {
+    resolve: async ({ host: hostId, leave, isRetry }): Promise<ResolvedAction<Plan>> => {
       const host = findHost(hosts, hostId, null);
       const clusterId = host.isEphemeral ? joinLines.findByHost(host)?.clusterId : undefined;
       if (clusterId === undefined) throw new Failure('FORBIDDEN', `host ${host.name} is not ephemeral`);
+      const started = host.autoJoin?.removal;
+      if (isRetry && !started) throw hostIsBack(host);
       return {
         clusterId,
-        plan: { clusterId, hostId, leave },
+        plan: {
+          clusterId,
+          hostId,
+          leave: isRetry ? (started?.leave ?? null) : leave,
+          isRetry,
+          earlier: started?.leave ? started.availability : undefined,
+        },
         targets: [{ kind: 'HOST', id: hostId, name: host.name }],
         locks: [`host:${hostId}`],
       };
@@ -116,10 +139,11 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
       const { nodes, node } = await readNode(plan, findHost(hosts, hostId, null));
       if (node && leave) await deps.dataTracker.refresh(clusterId, [node], ({ isExempt }) => !isExempt);
       const host = findHost(hosts, hostId, null);
-      if (!leave && !hasVanished({ host, node })) throw hostIsBack(host);
-      const refusal = findRefusal(host, node);
+      if (!leave && (node || !plan.isRetry) && !hasVanished({ host, node })) throw hostIsBack(host);
+      // A retry is refused in `execute`, which also reverts the drain.
+      const refusal = plan.isRetry ? null : findRefusal(host, node);
       if (refusal) throw refusal;
-      plan.earlier = node?.availability;
+      plan.earlier ??= node?.availability;
       return {
         effect: node && leave ? await previewDrain(deps.workload, clusterId, nodes, [node]) : noEffect,
       };
@@ -129,6 +153,15 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
         const host = hosts.find(plan.hostId);
         if (!host) return;
         const { node } = await readNode(plan, host);
+        if (node && plan.isRetry && isInService(host, node)) {
+          await abandonRemoval(host.id);
+          return markUnchanged(run, target);
+        }
+        const refusal = node ? null : findRefusal(host, null);
+        if (refusal) {
+          await abandonRemoval(host.id);
+          throw refusal;
+        }
         if (node && !(await takeOutNode(run, plan, node)))
           return skipTarget(target, `cancelled; ${host.name} stays in its cluster`);
         await run.step('forget', host.id, () => removeHost(run, plan));

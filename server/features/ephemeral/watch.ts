@@ -1,5 +1,6 @@
 // Watches the ephemeral hosts: removes those that have been gone for their line's time, and prepares those that return.
 import { plural } from '../../../shared/wording.ts';
+import { updateAutoJoin } from '../../hosts/auto-join.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Operation } from '../../operations/operation.ts';
@@ -81,6 +82,18 @@ export const createEphemeralHosts = (
     }
   };
 
+  /** A host whose node was drained or removed would otherwise stay connected, and never join again. */
+  const finishRemovals = async (entries: readonly EphemeralHost[], operations: Operations): Promise<void> => {
+    for (const entry of entries) {
+      const { host, cluster, node } = entry;
+      const removal = host.autoJoin?.removal;
+      if (!removal || !isReadable(cluster)) continue;
+      const input = { host: host.id, isRetry: true, reason: 'its removal was interrupted' };
+      if (removal.leave || !node) actions.start(operations, entry, removeActionName, input);
+      else if (node.status.state === 'READY') await updateAutoJoin(hosts, host.id, { removal: undefined });
+    }
+  };
+
   /** A returned engine may still run the tasks of its removed node. Leaving stops them, and its line then joins it. */
   const runsRemovedNode = ({ status, autoJoin, report, memberships }: Host): boolean => {
     const swarm = report?.swarm;
@@ -116,6 +129,7 @@ export const createEphemeralHosts = (
     for (const { host } of entries)
       if (host.autoJoin?.state === 'SKIPPED' && host.report?.swarm?.nodeId)
         await hosts.change(host.id, { isEphemeral: false });
+    await finishRemovals(entries, operations);
     await readNewVolumes(entries);
     return intervalMs;
   };

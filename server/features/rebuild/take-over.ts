@@ -10,6 +10,7 @@ import { listLostHosts } from '../recovery/lost-hosts.ts';
 import { type RebuildContext, replaceIds } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
 import { getConstraints, listFollowUps, pauseReason } from './follow-ups.ts';
+import { moveJoinLines } from './join-lines.ts';
 import { movePins } from './pins.ts';
 
 /**
@@ -136,7 +137,7 @@ export const takeOver = async (deps: RebuildDeps, run: Run, context: RebuildCont
   await extendWebhooks(deps, run, context);
   await moveGrants(deps, run, context);
   await moveRepositories(deps, run, context);
-  await deps.joinLines.moveToCluster(from.id, into.id);
+  await moveJoinLines(deps, context);
   await takeName(deps, run, context);
   await deps.rebuilds.update(
     from.id,

@@ -33,6 +33,8 @@ const rescanMs = 600_000;
 const pauseFactor = 100;
 const maxConcurrentScans = 8;
 const scanTimePrecisionMs = 60_000;
+/** Scans also fail while a machine goes away, until Skep notices that. This is longer. */
+const maxFailingMs = 60_000;
 
 export const createHostScanner = (deps: Deps) => {
   const { hosts, commands, state, inventory, update, clock, log } = deps;
@@ -40,6 +42,8 @@ export const createHostScanner = (deps: Deps) => {
   const lastScans = new Map<string, { taskIds: ReadonlySet<string>; atMs: number }>();
   /** The earliest time of the next background measurement, by node id. */
   const measureAfterMs = new Map<string, number>();
+  /** Since when the scans of an ephemeral host have failed although it was there, by node id. */
+  const failingSinceMs = new Map<string, number>();
   const limit = createConcurrencyLimit(maxConcurrentScans);
 
   const logUnexpected = (err: unknown): null => {
@@ -83,6 +87,23 @@ export const createHostScanner = (deps: Deps) => {
       .filter(({ role, source }) => role === 'ANONYMOUS' || unmounted.has(source));
   };
 
+  /** The volumes of an ephemeral host become unknown if its scans keep failing. */
+  const recordFailure = async ({ id, status }: NodeObservation): Promise<void> => {
+    const host = hosts.findByNode(id);
+    if (!host?.isEphemeral || host.status !== 'CONNECTED' || status.state !== 'READY') return;
+    const sinceMs = failingSinceMs.get(id) ?? clock.monotonicMs();
+    failingSinceMs.set(id, sinceMs);
+    if (host.volumesReadAt !== null && clock.monotonicMs() - sinceMs >= maxFailingMs)
+      await hosts.change(host.id, { volumesReadAt: null });
+  };
+
+  const tryListVolumes = async (clusterId: string, node: NodeObservation): Promise<DataRecord[] | null> => {
+    const records = await listVolumes(clusterId, node).catch(logUnexpected);
+    if (records) failingSinceMs.delete(node.id);
+    else await recordFailure(node).catch(logUnexpected);
+    return records;
+  };
+
   const measure = async (nodeId: string, records: readonly DataRecord[]): Promise<void> => {
     const host = findHost(nodeId, 'ReadDisk');
     if (!host) return;
@@ -114,8 +135,10 @@ export const createHostScanner = (deps: Deps) => {
     tasks: readonly Task[],
   ): Promise<void> => {
     const [last, atMs] = [lastScans.get(node.id), clock.monotonicMs()];
-    if (last?.taskIds.size === tasks.length && tasks.every(isScanned) && atMs - last.atMs < rescanMs) return;
-    const records = await listVolumes(clusterId, node).catch(logUnexpected);
+    const isCurrent =
+      last?.taskIds.size === tasks.length && tasks.every(isScanned) && atMs - last.atMs < rescanMs;
+    if (isCurrent && !failingSinceMs.has(node.id)) return;
+    const records = await tryListVolumes(clusterId, node);
     if (!records) return;
     lastScans.set(node.id, { taskIds: new Set(tasks.map(({ id }) => id)), atMs });
     const isNeeded = records.some(
@@ -128,6 +151,8 @@ export const createHostScanner = (deps: Deps) => {
   return {
     /** Whether the inventory has the volumes of this running task. */
     isScanned,
+    /** Whether the last scan of an ephemeral host has failed although it was there. */
+    isFailing: (nodeId: string): boolean => failingSinceMs.has(nodeId),
     knowsNode: (nodeId: string): boolean => lastScans.has(nodeId),
     /** Never rejects. A host that cannot be read keeps its records. */
     scanNode: async (
@@ -135,12 +160,12 @@ export const createHostScanner = (deps: Deps) => {
       node: NodeObservation,
       shouldMeasure: RecordFilter,
     ): Promise<void> => {
-      const records = await listVolumes(clusterId, node).catch(logUnexpected);
+      const records = await tryListVolumes(clusterId, node);
       if (records?.some(shouldMeasure)) await measure(node.id, records).catch(logUnexpected);
     },
     /** Scans the nodes whose tasks have changed, or whose last scan is old. */
     scanDueNodes: async (clusters: readonly Cluster[]): Promise<void> => {
-      for (const byNode of [lastScans, measureAfterMs])
+      for (const byNode of [lastScans, measureAfterMs, failingSinceMs])
         for (const id of byNode.keys()) if (!hosts.findByNode(id)) byNode.delete(id);
       for (const { id, nodes } of clusters) {
         const running = new Map([...nodes.keys()].map((nodeId): [string, Task[]] => [nodeId, []]));

@@ -123,6 +123,7 @@ export const createDataTracker = async (
       return inventory.listInCluster(clusterId);
     },
     refresh,
+    isScanFailing: scanner.isFailing,
     /** Reads only the nodes on which these tasks may have anonymous data that the inventory lacks. */
     refreshTasks: (cluster: Cluster, tasks: readonly Task[]): Promise<void> => {
       const running = tasks.filter((task) => task.state === 'RUNNING');
