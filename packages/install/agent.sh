@@ -300,6 +300,9 @@ wait_until_connected() {
     check_agent
     [ -z "$reason" ] || say_once "waiting for the server: $reason"
     if ! pause; then
+      case $reason in
+        *'install line is full'*) fail "Not joined within $wait_seconds seconds, because the install line is full. The agent keeps trying, and this host joins when Skep removes one of the others. Run the line again to wait longer; to give up, uninstall the agent." ;;
+      esac
       sed -n 's/^failed \([^ ]*\) /skep: \1: /p' "$status" >&2 2> /dev/null || true
       fail "The agent runs, but did not connect within $wait_seconds seconds. It keeps trying. See its log: $show_log"
     fi

@@ -56,6 +56,13 @@ const isEd25519 = (publicKey: string): boolean => {
   }
 };
 
+// The install script recognizes "install line is full", and waits.
+const lineIsFull = (id: string): Failure =>
+  new Failure(
+    'NOT_FOUND',
+    `the install line is full (enrolment ${id}), so this host waits until Skep removes one of the others`,
+  );
+
 export type Enrolments = ReturnType<typeof createEnrolments>;
 
 export const createEnrolments = ({
@@ -306,11 +313,10 @@ export const createEnrolments = ({
       );
       if (!enrolled) {
         await assertNotRevoked(id, sha256(token));
-        const failure = await explainRejection(id, sha256(token), now);
         // A machine that waits for a free use retries with the right secret, and must not lock out its neighbours.
         const where = { id, hash: sha256(token), ...whereUsable(now) };
-        if ((await db.read.enrolment.count({ where })) > 0) throw failure;
-        return rejectSecret(failure);
+        if ((await db.read.enrolment.count({ where })) > 0) throw lineIsFull(id);
+        return rejectSecret(await explainRejection(id, sha256(token), now));
       }
       await failpoint('enrolment.beforeAnswer');
       return enrolled;
