@@ -15,7 +15,7 @@ import { startHeartbeat } from './features/notifications/heartbeat.ts';
 import { openFeatures } from './features/open.ts';
 import { bootstrapAdmin, type FirstStart } from './first-start.ts';
 import { createAgentInstall } from './hosts/agents/install.ts';
-import { toLineTrust } from './hosts/agents/line-trust.ts';
+import { createLineTrustReader } from './hosts/agents/line-trust.ts';
 import type { Operations } from './operations/operations.ts';
 import { startOperationRetention } from './operations/retention.ts';
 import { storeActiveServer } from './platform/database/metadata.ts';
@@ -114,7 +114,7 @@ export const createApp = async ({
     clock,
     log,
   });
-  const getLineTrust = () => toLineTrust(config.behindProxy ? null : tls.certificate());
+  const getLineTrust = createLineTrustReader(() => (config.behindProxy ? null : tls.certificate()));
   const features = await openFeatures({
     config,
     wasRestored: isRestored,

@@ -154,7 +154,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
           ...(enrolment?.join
             ? [
                 `Each host joins ${formatJoinSettings(enrolment.join)} as a worker.`,
-                'Whoever has the line gets the worker token, and the secrets of the tasks on such a node.',
+                'Keep this line secret: anyone who has it can add a worker, and read the secrets of its tasks.',
               ]
             : []),
           `To revoke the install line: skep enrolment revoke ${enrolment?.id}`,

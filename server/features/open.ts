@@ -16,6 +16,7 @@ import { createSeal } from '../platform/seal.ts';
 import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import { startCleanUp } from '../swarm/drain/clean-up.ts';
 import type { Swarm } from '../swarm/open.ts';
+import { watchCaTrust } from './auto-join/ca-trust.ts';
 import { startAutoJoin } from './auto-join/join-loop.ts';
 import { preserveRevocations } from './auto-join/revocation-file.ts';
 import { openBackupHistory } from './backup/history.ts';
@@ -323,6 +324,7 @@ export const openFeatures = async ({
       });
       const stopReleases = watchReleases({ ...swarm, commands, clock, log }, operations.listOpen);
       await preserveRevocations({ dataDir: config.dataDir, joinLines, log }, operations);
+      watchCaTrust({ hosts, joinLines, getLineTrust, log });
       const stopAutoJoin = startAutoJoin(
         { ...swarm, hosts, agentConnections, joinLines, clock, log },
         operations,

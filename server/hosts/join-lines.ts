@@ -5,6 +5,7 @@ import { installLineIdPrefix, type Principal, toActor } from '../access/principa
 import type { Actor, Requester } from '../audit/actor.ts';
 import type { Database } from '../platform/database/database.ts';
 import { uuidv7 } from '../platform/ids.ts';
+import type { LineTrust } from './agents/line-trust.ts';
 import type { Host, NodeSettings } from './host.ts';
 
 export type JoinLineSettings = {
@@ -13,8 +14,12 @@ export type JoinLineSettings = {
   availability: NodeSettings['availability'];
   /** How long a host may be gone before it is removed. Null if its hosts are not ephemeral. */
   ephemeralMinutes: number | null;
-  /** The pin of the server's certificate, if the line accepts no other certificate. */
-  requiredPin: string | null;
+  /** The server's certificate when the line was created. */
+  trust: LineTrust;
+  /** Set once a host has used the line although its pin no longer matched, so its machines trust the private CA. */
+  isCaTrusted?: true;
+  /** Set if a rotation of the server's key made the line expire. */
+  isEndedByKeyRotation?: true;
 };
 
 export type JoinLine = JoinLineSettings &
@@ -69,6 +74,15 @@ export const openJoinLines = async (db: Database) => {
   };
   for (const row of await db.read.enrolment.findMany({ where: { joinJson: { not: null } } })) cache(row);
 
+  const update = async (id: string, change: Partial<JoinLineSettings>): Promise<void> => {
+    const updated = await db.write(async (tx) => {
+      const settings = parseJoinSettings(await tx.enrolment.findUniqueOrThrow({ where: { id } }));
+      const joinJson = JSON.stringify({ ...settings, ...change });
+      return tx.enrolment.update({ where: { id }, data: { joinJson } });
+    });
+    cache({ ...updated, revokedAt: updated.revokedAt ?? lines.get(id)?.revokedAt ?? null });
+  };
+
   return {
     /** @param id the id of the enrolment. */
     find: (id: string): JoinLine | null => lines.get(id) ?? null,
@@ -82,16 +96,10 @@ export const openJoinLines = async (db: Database) => {
     cache,
     /** Makes the lines of a lost cluster join the one that it was rebuilt into. */
     moveToCluster: async (from: string, into: string): Promise<void> => {
-      for (const { id, clusterId } of [...lines.values()]) {
-        if (clusterId !== from) continue;
-        const moved = await db.write(async (tx) => {
-          const settings = parseJoinSettings(await tx.enrolment.findUniqueOrThrow({ where: { id } }));
-          const joinJson = JSON.stringify({ ...settings, clusterId: into });
-          return tx.enrolment.update({ where: { id }, data: { joinJson } });
-        });
-        cache({ ...moved, revokedAt: moved.revokedAt ?? lines.get(id)?.revokedAt ?? null });
-      }
+      for (const { id, clusterId } of [...lines.values()])
+        if (clusterId === from) await update(id, { clusterId: into });
     },
+    markCaTrusted: (id: string): Promise<void> => update(id, { isCaTrusted: true }),
     onChange: (listener: () => void): void => void listeners.push(listener),
   };
 };

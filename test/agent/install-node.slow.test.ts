@@ -1,5 +1,5 @@
-// The install line gets Node.js for the host's platform. A local server stands in for nodejs.org, and its archives hold
-// shell scripts, so no ARM program runs here.
+// The install line downloads Node.js for the host's platform. The tests use a local mock of nodejs.org, whose archives
+// contain shell scripts instead of ARM binaries.
 import { execFile, execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';

@@ -100,7 +100,6 @@ export const createEnrolmentAction = (deps: CreateEnrolmentDeps) =>
       runSingleTarget(run, async () => {
         // An enrolment that was already created expires on its own.
         assertCallerPresent(run, 'enrolment secret');
-        const { pin, isFromCa } = deps.getLineTrust();
         const { secret } = await deps.enrolments.create({
           id,
           hostName: name,
@@ -112,7 +111,7 @@ export const createEnrolmentAction = (deps: CreateEnrolmentDeps) =>
             labels: join.labels,
             availability: join.availability,
             ephemeralMinutes: join.ephemeralMinutes,
-            requiredPin: isFromCa ? null : pin,
+            trust: deps.getLineTrust(),
           },
         });
         return { id, secret, allow, isJoining: Boolean(join) };

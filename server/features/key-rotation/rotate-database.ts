@@ -13,6 +13,7 @@ import {
   verifyHeadSignature,
 } from '../../audit/signing-keys.ts';
 import type { ServerKey } from '../../hosts/agents/server-identity.ts';
+import { parseJoinSettings } from '../../hosts/join-lines.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { readSetting, writeSetting } from '../../platform/database/metadata.ts';
 import { createEvents } from '../../platform/events/events.ts';
@@ -67,6 +68,12 @@ export const rotateDatabase = async ({
     const now = clock.now();
     const sessions = await tx.session.count({ where: { endedAt: null, expiresAt: { gt: now } } });
     await tx.session.deleteMany();
+    for (const line of await tx.enrolment.findMany({
+      where: { joinJson: { not: null }, expiresAt: { gt: now } },
+    })) {
+      const joinJson = JSON.stringify({ ...parseJoinSettings(line), isEndedByKeyRotation: true });
+      await tx.enrolment.update({ where: { id: line.id }, data: { joinJson } });
+    }
     // The secret of an enrolment contains the pin of the old key. A line with ephemeral hosts gets its uses back.
     await tx.enrolment.updateMany({
       where: { OR: [{ usedAt: null }, { joinJson: { not: null } }], expiresAt: { gt: now } },

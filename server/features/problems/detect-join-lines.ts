@@ -1,5 +1,5 @@
-// Detects the install lines that join hosts and are about to stop working. Such a line sits in a launch template, where
-// nobody sees it fail.
+// Detects joining install lines that are broken or expire soon. Machines run them unattended, so no user would see the
+// error.
 import { formatTime } from '../../../shared/format-time.ts';
 import type { LineTrust } from '../../hosts/agents/line-trust.ts';
 import type { JoinLine, JoinLines } from '../../hosts/join-lines.ts';
@@ -11,7 +11,6 @@ export type JoinLineSources = {
   joinLines: JoinLines;
   clusters: Clusters;
   getLineTrust: () => LineTrust;
-  keyRotatedAt: Date | null;
 };
 
 const dayMs = 86_400_000;
@@ -44,8 +43,13 @@ const toFinding = (
 
 const findBreakage = ({ clusters, getLineTrust }: JoinLineSources, line: JoinLine): string | null => {
   if (!clusters.find(line.clusterId)) return 'its cluster was forgotten';
-  if (line.requiredPin === null || line.requiredPin === getLineTrust().pin) return null;
-  return 'it accepts only the certificate that the server had when the line was created';
+  const { pin, issuer } = getLineTrust();
+  if (line.trust.pin === null || line.trust.pin === pin) return null;
+  if (line.trust.issuer === 'SELF' || issuer === 'SELF')
+    return 'the server’s certificate has a new key, and the line has the pin of the old one';
+  return issuer === 'PUBLIC_CA' || line.isCaTrusted
+    ? null
+    : 'the server’s certificate has a new key and is from a private CA, so the line works only on machines that trust this CA. If yours do, this ends when the next one joins';
 };
 
 const detectLineProblem = (sources: JoinLineSources, line: JoinLine, now: Date): Finding[] => {
@@ -53,9 +57,7 @@ const detectLineProblem = (sources: JoinLineSources, line: JoinLine, now: Date):
   const remainingMs = expiresAt.getTime() - now.getTime();
   if (revokedAt || line.isUsedUp || remainingMs <= -afterExpiryMs) return [];
   const broken = (cause: string) => [toFinding(line, 'INSTALL_LINE_BROKEN', 'no longer works', cause)];
-  // A rotation of the server's key lets every open line expire.
-  if (Math.abs(expiresAt.getTime() - (sources.keyRotatedAt?.getTime() ?? 0)) < 60_000)
-    return broken('it contains the pin of the server’s key, which was rotated');
+  if (line.isEndedByKeyRotation) return broken('it contains the pin of the server’s key, which was rotated');
   const breakage = remainingMs > 0 && findBreakage(sources, line);
   if (breakage) return broken(breakage);
   const lifetimeMs = expiresAt.getTime() - createdAt.getTime();

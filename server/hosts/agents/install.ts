@@ -9,7 +9,7 @@ import { computePin } from '../../../shared/certificate-pin.ts';
 import { createEndpoint, type Endpoint } from '../../platform/endpoint.ts';
 import type { Log } from '../../platform/log.ts';
 import { toAllowVariables } from './allow-input.ts';
-import { toLineTrust } from './line-trust.ts';
+import { isFromCa } from './line-trust.ts';
 import { computeKeyPin, type ServerIdentity } from './server-identity.ts';
 
 export type AgentInstall = ReturnType<typeof createAgentInstall>;
@@ -173,7 +173,8 @@ export const createAgentInstall = ({
       const curl = pin === null ? 'curl -fsS' : `curl -fsSk --pinnedpubkey ${pin}`;
       const url = quoteUrl(installUrl());
       const pinned = `${curl} ${retryOptions} ${url}`;
-      const isRenewable = isJoining && pin !== null && toLineTrust(getCertificate()).isFromCa;
+      const certificate = getCertificate();
+      const isRenewable = isJoining && pin !== null && certificate !== null && isFromCa(certificate.cert);
       const download = isRenewable ? `${pinned} || curl -fsS ${url}` : pinned;
       const variables = [
         ...toAllowVariables(allow),

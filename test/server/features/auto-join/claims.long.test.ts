@@ -21,6 +21,7 @@ import { startSecureApp } from '../../../support/secure-app.ts';
 import { until } from '../../../support/until.ts';
 import { getSimulatedEngine } from '../../../support/volumes.ts';
 import { waitForProblem } from '../../../support/wait-for-problem.ts';
+import { rotateKey } from '../key-rotation/support.ts';
 import { startLineFixture } from './fixture.ts';
 
 it('finishes a join although another host has since claimed its node', async () => {
@@ -46,6 +47,47 @@ it('finishes a join although another host has since claimed its node', async () 
   await fixture.expectJoinedOnce(host);
 });
 
+it('does not change a node that appeared after the failed join of the host that reports it', async () => {
+  const fixture = await startLineFixture({ hosts: 2 });
+  onTestFinished(fixture.stop);
+  const { system, manager, engine } = fixture;
+  const key = await enrolFakeAgent(
+    system.server.agentUrl,
+    createAgentKey(),
+    (await fixture.createLine()).secret,
+  );
+  const agent = await connectFakeAgent(system.server.agentUrl, key);
+  await agent.attach();
+  const commands = agent.listen();
+  const report = (swarm: object) =>
+    agent.request('report', { ...createFakeReport({ id: 'engine-1' }, swarm), allow: ['JoinSwarm'] });
+  await report({});
+  const { id } = await until(
+    () => commands.find(({ body }) => body.kind === 'JoinSwarm'),
+    'it is told to join',
+  );
+  await report({ localState: 'PENDING' });
+  const failure = { code: 'JOIN_PENDING', message: 'not yet' };
+  await agent.request('complete', { command: id, outcome: 'FAILED', failure });
+  await fixture.problems.waitFor('JOIN_FAILED');
+  const laterMs = system.now().getTime() + 30_000;
+  await until(() => system.now().getTime() > laterMs, 'the attempt is long over', 60_000);
+
+  const other = fixture.takeMachine();
+  await createEngineApi(other).post('/swarm/join', {
+    ListenAddr: '0.0.0.0:2377',
+    RemoteAddrs: [`${manager.host.address}:2377`],
+    JoinToken: (await engine.get('/swarm')).JoinTokens.Worker,
+    Availability: 'drain',
+  });
+  const { ID: nodeId, Spec } = await until(async () => (await fixture.listNodes(other))[0], 'it is a node');
+  await report({ localState: 'ACTIVE', nodeId });
+  await waitForProblem(system, 'JOIN_FAILED', ({ cause }) =>
+    cause.includes('did not come from its install line'),
+  );
+  expect((await engine.get(`/nodes/${nodeId}`)).Spec).toEqual(Spec);
+});
+
 it('joins the cluster that its own was rebuilt into', async () => {
   const fixture = await startLineFixture({
     hosts: 3,
@@ -66,6 +108,17 @@ it('joins the cluster that its own was rebuilt into', async () => {
 
   await fixture.waitForStatus(await fixture.boot(fixture.takeMachine(), line), /^joined$/);
   expect(await createEngineApi(next.host).get('/nodes')).toHaveLength(2);
+});
+
+it('reports a line that a rotation of the server’s key has ended', async () => {
+  const fixture = await startLineFixture({ hosts: 1 });
+  onTestFinished(fixture.stop);
+  const { system } = fixture;
+  await fixture.createLine();
+  await system.server.stop();
+  await rotateKey(system.dir);
+  await system.server.start();
+  expect((await waitForProblem(system, 'INSTALL_LINE_BROKEN')).cause).toContain('which was rotated');
 });
 
 it('downloads the install script after a CA has renewed the certificate with a new key', async () => {
@@ -108,7 +161,7 @@ it('downloads the install script after a CA has renewed the certificate with a n
     return initCluster.state === 'SUCCEEDED';
   }, 'the cluster exists');
   const { createEnrolment } = await server.graphql(
-    'mutation { createEnrolment(input: { join: {} }) { installCommand } }',
+    'mutation { createEnrolment(input: { join: {} }) { installCommand secret } }',
   );
   const download = createEnrolment.installCommand.split(' | ')[0];
   expect((await run(download)).stdout).toContain('agent_sha256=');
@@ -116,5 +169,11 @@ it('downloads the install script after a CA has renewed the certificate with a n
   await issue();
   await server.app.renewCertificate();
   expect((await run(download)).stdout).toBe('exit 1\n');
+  const isBroken = async (): Promise<boolean> =>
+    JSON.stringify(await server.graphql('{ problems { kind } }')).includes('INSTALL_LINE_BROKEN');
+  await until(isBroken, 'the line is reported, because its machines may not trust the CA', 90_000);
+
   expect((await run(`export CURL_CA_BUNDLE=ca.pem; ${download}`)).stdout).toContain('agent_sha256=');
+  await enrolFakeAgent(agentUrl, createAgentKey(), createEnrolment.secret);
+  await until(async () => !(await isBroken()), 'a new host has ended the problem', 90_000);
 });
