@@ -1,5 +1,4 @@
 // docs/api.md, on SIMULATED engines: a key, a query by curl, a mutation, and the three jobs.
-import { parse, print } from 'graphql';
 import { type Client, type ClientOptions, createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
@@ -42,7 +41,11 @@ describe('docs/api.md, on SIMULATED engines', () => {
       snippet('docs/api.md', 'WatchStatus'),
       snippet('docs/api.md', 'WhoChanged'),
     ] as const;
-    expect(print(parse(snippet('README.md', 'WatchStatus')))).toBe(print(parse(jobs[1])));
+    expect([
+      snippet('README.md', 'ListNodes'),
+      snippet('README.md', 'WatchStatus'),
+      snippet('README.md', 'WhoChanged'),
+    ]).toEqual(jobs);
     const snippets = readSnippets('docs/api.md');
     expect(snippets.slice(0, 3).map(({ text }) => text)).toEqual(jobs);
     for (const text of jobs) expect(text.trim().split('\n').length).toBeLessThanOrEqual(10);

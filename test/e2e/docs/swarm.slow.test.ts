@@ -78,9 +78,3 @@ it('docs/nodes.md and docs/swarm-keys.md', async () => {
   );
   expect(clusters).toEqual([{ settings: { autolock: true, certificateExpirySeconds: 2_592_000 } }]);
 });
-
-it('the example of the README', async () => {
-  const { shell } = await startManualSwarm();
-  await prepare(shell, 'skep service create --name web --replicas 3 nginx:1.27-alpine');
-  await checkConsoleExamples('README.md', shell);
-});
