@@ -3,7 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Vitest starts files by size, but a long-running file that starts late delays the end of the whole run. */
 const longestFiles = [
-  'deployments/deployments.slow',
+  'deployments/deployments.long',
   'web/pages.slow',
   'backup/refusals.long',
   'maintenance/roll.slow',
@@ -19,7 +19,7 @@ const longestFiles = [
   'reference-swarm/alerts.long.real',
   'notifications/outage.long.real',
   'packages/installed.long.real',
-  'e2e/patching.real',
+  'e2e/patching.long.real',
   'reference-swarm/readme.real',
   'web/scenarios.long.real',
   'packages/add-host.real',
@@ -28,15 +28,15 @@ const longestFiles = [
   'packages/containers.long.real',
   'contract/quorum',
   'contract/services',
-  // It starts later, because the builds and static checks of CI slow down the first files.
+  // It starts later, because its browser and the other swarms would slow each other down.
   'reference-swarm/console.real',
-  'stacks/releases.slow',
+  'stacks/releases.long',
   'stacks/verdict.slow',
   'audit/seals.slow',
   'stacks/rollback.slow',
   'maintenance/workload.long',
   'membership/decommission.long',
-  'drain/graceful',
+  'drain/graceful.slow',
   'e2e/seed',
   'nodes/drain.slow',
   'cli/commands.long',

@@ -117,7 +117,6 @@ export const suiteProjects: readonly SuiteProject[] = [
       'test/e2e/seed.test.ts',
       'test/promises/recorded-first.test.ts',
       'test/server/audit/history.test.ts',
-      'test/server/audit/seals.slow.test.ts',
       'test/server/platform/database.test.ts',
     ],
     env: { SKEP_TEST_DATABASE: 'postgres' },
@@ -148,7 +147,7 @@ export const suiteProjects: readonly SuiteProject[] = [
   {
     name: 'patching:selected',
     engines: selectEngines(oldestVersion),
-    include: ['test/e2e/patching.real.test.ts'],
+    include: ['test/e2e/patching.long.real.test.ts'],
   },
   {
     name: 'impact:selected',

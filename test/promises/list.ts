@@ -362,7 +362,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         },
       },
       {
-        test: 'test/agent/identity.test.ts',
+        test: 'test/agent/identity.slow.test.ts',
         name: 'with another boot and a responsive older connection, both are quarantined',
         broken: {
           file: 'server/hosts/agents/identity-rule.ts',
@@ -371,7 +371,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         },
       },
       {
-        test: 'test/agent/identity.test.ts',
+        test: 'test/agent/identity.slow.test.ts',
         name: 'is disconnected within a second although it sends nothing, and cannot reconnect',
         broken: {
           file: 'server/hosts/actions.ts',

@@ -18,6 +18,9 @@ export type OwnerActions = {
 /** One service of each stack. All three have access to their hosts. */
 const services = ['proxy_nginx', 'shop_app', 'ops_monitor'];
 
+/** Three rollouts share the machine with three browser windows and the engines of other tests. */
+const rolloutOptions = { timeout: 400_000 };
+
 export const defineOwnerTests = (getSwarm: () => ReferenceSwarm, owner: OwnerActions): void => {
   const listContainerIds = async (service?: string): Promise<string[]> =>
     (await getSwarm().listContainers(service)).map(({ id }) => id).sort();
@@ -54,26 +57,30 @@ export const defineOwnerTests = (getSwarm: () => ReferenceSwarm, owner: OwnerAct
     expect(report).not.toContain('skep host add');
   });
 
-  it('updates every stack', async () => {
+  it('updates every stack', rolloutOptions, async () => {
     await Promise.all(stackNames.map((stack) => owner.deploy(stack, 2)));
     await expectRelease(2);
     expect(countRuns()).toEqual({ db: 1, migrate: 2, backup: 0, cleanup: 2 });
   });
 
-  it('restarts a service of every stack', async () => {
+  it('restarts a service of every stack', rolloutOptions, async () => {
     const replaced = (await Promise.all(services.map(listContainerIds))).flat();
     await Promise.all(services.map((service) => owner.restart(service)));
     expect((await listContainerIds()).filter((id) => replaced.includes(id))).toEqual([]);
     await expectRelease(2);
   });
 
-  it('rolls every stack back to what docker deployed, without running a one-shot', async () => {
-    expect(await getSwarm().tickScheduler()).toBe('complete');
-    await Promise.all(stackNames.map((stack) => owner.rollBack(stack)));
-    await expectRelease(1);
-    expect(countRuns()).toEqual({ db: 1, migrate: 2, backup: 1, cleanup: 3 });
-    expect((await getSwarm().checkRows()).lost).toEqual([]);
-  });
+  it(
+    'rolls every stack back to what docker deployed, without running a one-shot',
+    rolloutOptions,
+    async () => {
+      expect(await getSwarm().tickScheduler()).toBe('complete');
+      await Promise.all(stackNames.map((stack) => owner.rollBack(stack)));
+      await expectRelease(1);
+      expect(countRuns()).toEqual({ db: 1, migrate: 2, backup: 1, cleanup: 3 });
+      expect((await getSwarm().checkRows()).lost).toEqual([]);
+    },
+  );
 
   it('reads the logs of every stack', async () => {
     await owner.expectLogLine('proxy', '"GET / HTTP/1.1" 200');

@@ -873,7 +873,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // registries/credentials.test.ts; two are warnings.
   saveRegistryCredentials: ['INVALID_ARGUMENT', 'REGISTRY_NOT_CHECKED', 'NOT_FOUND'],
   removeRegistryCredentials: ['NOT_FOUND', 'SERVICES_KEEP_CREDENTIALS'],
-  // features/git/repositories.test.ts and repository-transports.slow.test.ts; the last two are warnings.
+  // features/git/repositories.test.ts and repository-transports.long.test.ts; the last two are warnings.
   addRepository: [
     'NAME_TAKEN',
     'TOO_MANY',
@@ -909,11 +909,11 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   updateAgents: ['HOST_OFFLINE'],
   // undo/undo.test.ts
   undoOperation: ['CHANGED_SINCE', 'NOT_FOUND', 'NOT_UNDOABLE'],
-  // usage/prune.test.ts
+  // usage/prune.long.test.ts
   pruneHosts: ['NOT_FOUND', 'HOST_OFFLINE', 'NOT_ALLOWED'],
   // volumes/stale-copies.long.test.ts
   removeStaleVolume: ['NOT_FOUND', 'AMBIGUOUS_REFERENCE', 'IN_USE', 'LOCAL_DATA', 'HOST_OFFLINE'],
-  // agent/identity.test.ts
+  // agent/identity.slow.test.ts
   releaseHost: ['ENGINE_CLAIMED', 'ENGINE_NOT_SEEN'],
   // This mutation has no rules of its own: only the permission and the input can be wrong.
   createEnrolment: [],
@@ -938,7 +938,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   createSignInLink: [],
   // clusters/unlock.long.test.ts; NOT_LOCKED is a warning.
   unlockHosts: ['UNLOCK_KEY_NEEDED', 'UNLOCK_KEY_INVALID', 'NOT_LOCKED'],
-  // clusters/rotate-ca.test.ts
+  // clusters/rotate-ca.slow.test.ts
   rotateCA: ['CA_ROTATION_BLOCKED'],
   // Warnings; the last two: services/services.test.ts.
   updateNodeLabels: ['LABEL_NOT_SET', 'LOCAL_DATA', 'PREVIEW_INCOMPLETE', 'TASKS_MOVE', 'WORKLOAD_UNKNOWN'],
@@ -1021,7 +1021,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // nodes/drain.slow.test.ts, features/replacement/
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP', 'LOCAL_DATA'],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
-  // Those of a graceful drain and of the wait for services: drain/graceful.test.ts, maintenance/workload.long.test.ts.
+  // Those of a graceful drain and of the wait for services: drain/graceful.slow.test.ts, maintenance/workload.long.test.ts.
   rollMaintenance: [
     'MANAGER_OUTAGE',
     'LOCAL_DATA',

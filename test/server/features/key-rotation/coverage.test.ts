@@ -6,7 +6,7 @@ import { keyedColumns } from '../../../../server/features/key-rotation/keyed-col
 const root = new URL('../../../../', import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, root), 'utf8');
 const advice =
-  'add what it stores to server/features/key-rotation/keyed-columns.ts, and to rotation.slow.test.ts';
+  'add what it stores to server/features/key-rotation/keyed-columns.ts, and to rotation.long.test.ts';
 
 it('rewrites every column that the schema describes as sealed, encrypted or keyed', () => {
   const models = [...read('prisma/schema.prisma').matchAll(/^model (\w+) \{\n(.*?)^\}/gms)];

@@ -1,5 +1,5 @@
 // Tests the console's shell and logs in a real browser, using the real engines and services of
-// logs.real.test.ts.
+// logs.long.real.test.ts.
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {

@@ -1,4 +1,4 @@
-// Tests `skep exec` on the real engines of logs.real.test.ts, where the service `many` runs.
+// Tests `skep exec` on the real engines of logs.long.real.test.ts, where the service `many` runs.
 
 import type { ChildProcess } from 'node:child_process';
 import { beforeAll, expect, it } from 'vitest';
