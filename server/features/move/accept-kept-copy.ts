@@ -8,7 +8,6 @@ import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { validateCopy } from '../../swarm/services/accept-copy.ts';
 import type { acceptDataMoveAction } from '../../swarm/services/accept-move.ts';
-import { hasRun } from '../../swarm/services/inventory/homes.ts';
 import type { MoveDeps } from './deps.ts';
 import { stopServices } from './hold.ts';
 import { listMoveLocks } from './move.ts';
@@ -28,7 +27,7 @@ const listGuards = async (deps: MoveDeps, move: MoveRecord): Promise<Guard[]> =>
   for (const { id: serviceId, name } of services) {
     const tasks = (await deps.services.one(clusterId, serviceId))?.tasks ?? [];
     const isOutdated = tasks.some(
-      (task) => task.nodeId === source.nodeId && hasRun(task) && !knownTaskIds.includes(task.id),
+      (task) => task.nodeId === source.nodeId && task.containerId !== null && !knownTaskIds.includes(task.id),
     );
     if (isCopyVerified(move) && !isOutdated) continue;
     const risk = isOutdated

@@ -17,6 +17,7 @@ import { createNotMovable } from './refusal.ts';
 
 const perPlaceTemplate = /\{\{[^}]*\.(?:Task|Node|Service\.Labels)\b/;
 
+const useReplication = nextStep('Move its data with the replication or the backup of the application');
 const seeProblems = nextStep('See what to do', 'skep problems');
 
 /** The server could not finish a move that stops itself or its PostgreSQL. */
@@ -71,7 +72,8 @@ export const assertMovable = (deps: MoveDeps, view: ClusterView, requested: Memb
   const { name, read, spec, replicas, homes, nodeIds } = member;
   const refuse = (detail: string, ...steps: NextStep[]): Failure =>
     createNotMovable(requested, member, detail, ...steps);
-  if (isGlobal(spec)) throw refuse('is a global service, which has its own data on each node');
+  if (isGlobal(spec))
+    throw refuse('is a global service, which has its own data on each node', useReplication);
   const { kind } = getServiceKind(read);
   if (spec.mode !== 'REPLICATED') throw refuse('is a job, and any update would run it');
   if (kind !== 'server' && replicas > 0)
@@ -100,10 +102,12 @@ export const assertMovable = (deps: MoveDeps, view: ClusterView, requested: Memb
       homes.length > 1
         ? `has data on several nodes: ${formatNames([...new Set(homes.map(formatLocalData))], 4)}`
         : `runs on several nodes: ${formatNames(hostnames, 4)}`,
+      ...(homes.length > 1 ? [useReplication] : []),
     );
   }
   const templated = spec.mounts.find(({ source, holdsData }) => holdsData && perPlaceTemplate.test(source));
-  if (templated) throw refuse(`mounts ${templated.source}, whose name depends on its task or node`);
+  if (templated)
+    throw refuse(`mounts ${templated.source}, whose name depends on its task or node`, useReplication);
   if (spec.clusterVolumes.length > 0)
     throw refuse(`mounts the cluster volume ${spec.clusterVolumes[0]}, which Swarm places itself`);
 };

@@ -62,6 +62,20 @@ const refuseAnonymousData = (
     ...(data.path === null ? [] : [suggestDisposing(member, data.path)]),
   );
 
+/** For refusals whose advice replaces the tasks. That needs no agent that allows `volumes`, so the inventory decides. */
+export const assertNoAnonymousData = async (
+  { dataTracker }: MoveDeps,
+  { clusterId }: ClusterView,
+  group: Group,
+  nodes: readonly NodeObservation[],
+): Promise<void> => {
+  const records = await dataTracker.readAnonymousData(clusterId, nodes);
+  for (const member of group) {
+    const record = records.get(member.id)?.find(({ isExempt }) => !isExempt);
+    if (record) throw refuseAnonymousData(group, member, record);
+  }
+};
+
 /** Returns the anonymous volumes of the group's tasks that are not disposable. */
 const listAnonymousVolumes = (volumes: readonly VolumeDetails[], group: Group) =>
   volumes.flatMap(({ name, bytes, containers }) =>
@@ -132,12 +146,7 @@ export const checkSource = async (
   const distinct = [...new Map(data.map((item) => [item.source, item])).values()];
   const folder = data.find(({ kind }) => kind === 'BIND');
   if (folder) {
-    // The recipe stops the services too. It needs no agent that allows `volumes`, so the inventory decides.
-    const records = await deps.dataTracker.readAnonymousData(view.clusterId, [node]);
-    for (const member of group) {
-      const record = records.get(member.id)?.find(({ isExempt }) => !isExempt);
-      if (record) throw refuseAnonymousData(group, member, record);
-    }
+    await assertNoAnonymousData(deps, view, group, [node]);
     const folders = data.filter(({ kind, member }) => kind === 'BIND' && member === folder.member);
     throw createNotMovable(
       requested,
@@ -157,7 +166,12 @@ export const checkSource = async (
   const found = await inspectSource(deps, host.id, group, names, measuredVolumes);
   const anonymous = found.anonymous.find(({ bytes }) => bytes !== 0);
   if (anonymous)
-    throw refuseAnonymousData(group, anonymous.member, { ...anonymous, hostname: node.hostname });
+    throw refuseAnonymousData(group, anonymous.member, {
+      ...anonymous,
+      kind: 'VOLUME',
+      nodeId: node.id,
+      hostname: node.hostname,
+    });
   if (found.hasUsernsRemap && names.length > 0)
     throw createNotMovable(
       requested,

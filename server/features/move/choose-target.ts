@@ -103,7 +103,7 @@ const checkHost = async (
   query: TargetQuery,
   node: NodeObservation,
 ): Promise<Fit | Misfit> => {
-  const { source, load } = query;
+  const { group, source, load } = query;
   const host = deps.hosts.findByMember(node.id);
   if (host?.status !== 'CONNECTED') return { node, detail: 'has no connected agent' };
   if (host.isEphemeral) return { node, detail: 'is ephemeral, so its machine may vanish with the data' };
@@ -116,12 +116,19 @@ const checkHost = async (
   const taken = found.volumes[0]?.name;
   if (taken !== undefined) {
     const isStale = deps.dataTracker.findStaleCopy(node.id, taken) !== undefined;
+    const isKnownData = group.some(({ homes }) => homes.some(({ source }) => source === taken));
+    const isLeftover =
+      isKnownData &&
+      deps.dataTracker
+        .listOnNode(node.id)
+        .some(({ source, role, isShared }) => source === taken && role === 'OTHER' && !isShared);
+    const isRemovable = isStale || isLeftover;
     return {
       node,
       detail: isStale ? `has a stale copy of the volume ${taken}` : `already has a volume ${taken}`,
       step: nextStep(
-        `If you do not need what is in ${taken} on ${node.hostname}, ${isStale ? 'remove it' : 'run there'}`,
-        isStale ? sh`skep volume rm ${taken} --node ${node.hostname}` : formatRemovalOnHost([taken]),
+        `If you do not need what is in ${taken} on ${node.hostname}, ${isRemovable ? 'remove it' : 'run there'}`,
+        isRemovable ? sh`skep volume rm ${taken} --node ${node.hostname}` : formatRemovalOnHost([taken]),
       ),
     };
   }

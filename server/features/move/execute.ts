@@ -185,5 +185,6 @@ export const executeMove = async (
   for (const target of targets)
     if (failure) Object.assign(target, { state: 'FAILED', failure: toFailureInfo(failure) });
     else if (move.phase === 'SWITCHED') target.state = 'SUCCEEDED';
+    else if (target !== targets[0]) target.state = 'SKIPPED';
     else skipTarget(target, `cancelled; the data stays on ${move.source.hostname}`);
 };

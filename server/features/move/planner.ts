@@ -8,7 +8,7 @@ import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
 import { toPinAccessRequest } from '../../swarm/services/pins/write-spec.ts';
 import { assertIdle, assertMovable } from './check-services.ts';
-import { checkSource } from './check-source.ts';
+import { assertNoAnonymousData, checkSource } from './check-source.ts';
 import { checkTarget, type Load, listPlacedTasks, proposeTarget } from './choose-target.ts';
 import type { MoveDeps } from './deps.ts';
 import { type ClusterView, findGroup, listVolumeNames, type Member, readMember } from './find-group.ts';
@@ -68,6 +68,10 @@ const planMove = async (
   assertIdle(deps, requested);
   if (requested.nodeIds.length === 1 && requested.nodeIds[0] === targetNodeId) return null;
   assertMovable(deps, view, requested, requested);
+  if (!requested.spec.mounts.some(({ holdsData }) => holdsData)) {
+    const used = nodes.filter(({ id }) => requested.nodeIds.includes(id));
+    await assertNoAnonymousData(deps, view, [requested], used);
+  }
   const node = findSourceNode(view, requested, requestedNode);
   const readResources = async (members: readonly Member[]) => {
     const specs = members.map(({ spec }) => spec);

@@ -211,11 +211,11 @@ const detectMove = ({ dataTracker }: MoveSources, move: MoveRecord, isOpen: bool
 
 /** Whether the finding's advice is to activate a node that the move keeps paused. */
 const awaitsPausedNode = (
-  { next: { mutation } }: Finding,
+  { next: { mutation, view } }: Finding,
   { source, target, pending }: MoveRecord,
 ): boolean => {
-  if (mutation?.name !== 'setNodeAvailability' || mutation.input.availability !== 'ACTIVE') return false;
-  const nodeIds = [mutation.input.nodes].flat();
+  const isActivation = mutation?.name === 'setNodeAvailability' && mutation.input.availability === 'ACTIVE';
+  const nodeIds = [isActivation ? mutation.input.nodes : view?.kind === 'NODE_ACTIVATION' && view.ref].flat();
   return (
     (pending.includes('SOURCE') && nodeIds.includes(source.nodeId)) ||
     (pending.includes('TARGET') && nodeIds.includes(target.nodeId))

@@ -37,6 +37,11 @@ describe('the copies of a move, on SIMULATED engines', () => {
     for (const { Id, State } of await callDocker<any[]>(host, 'GET', '/containers/json?all=1'))
       if (State === 'created') await callDocker(host, 'DELETE', `/containers/${Id}`);
   };
+  /** A simulated task would start on a dead node that is still Ready. */
+  const killSource = async (): Promise<void> => {
+    await swarm.source.host.kill9();
+    await waitForProblem(swarm.system, 'NODE_DOWN');
+  };
   const removeCopies = (volumes: readonly string[]): void => {
     for (const volume of volumes) getSimulatedEngine(swarm.target.host).disk.volumes.delete(volume);
   };
@@ -66,7 +71,7 @@ describe('the copies of a move, on SIMULATED engines', () => {
   it('keeps the copy while the source is dead, and starts the service on it when it is accepted', async () => {
     const { system, source, target } = swarm;
     const db = await startMove('orphan', 'move.copied');
-    await source.host.kill9();
+    await killSource();
     onTestFinished(async () => {
       await source.host.start();
       await swarm.waitForHealthySwarm();
@@ -77,7 +82,6 @@ describe('the copies of a move, on SIMULATED engines', () => {
     await expectPaused();
     const { cause } = await waitForProblem(system, 'MOVE_UNFINISHED');
     expect(cause).toContain('is complete up to the stop of orphan');
-    await waitForProblem(system, 'NODE_DOWN');
 
     const accepted = await createAdminCli(system)('service accept-move orphan --to n3');
     expect(accepted.code, accepted.err).toBe(0);
@@ -107,7 +111,11 @@ describe('the copies of a move, on SIMULATED engines', () => {
   it('removes the copy after a prune of containers, if the source still equals it', async () => {
     const db = await startMove('swept', 'move.copied');
     await pruneContainers(swarm.source.host);
-    expect((await db.cancel()).state).toBe('CANCELLED');
+    const { state, targets } = await db.cancel();
+    expect(state).toBe('CANCELLED');
+    expect(targets.flatMap(({ failure }: any) => failure?.message ?? [])).toEqual([
+      'cancelled; the data stays on n2',
+    ]);
     expect(await db.readRows(swarm.target.host)).toBeNull();
     await db.waitForRow(swarm.source.host);
     await expectSettled();
@@ -189,9 +197,8 @@ describe('the copies of a move, on SIMULATED engines', () => {
   it('guards the acceptance of a copy that was not verified', async () => {
     const { source } = swarm;
     const db = await startMove('half', 'move.volumeCopied');
-    await source.host.kill9();
+    await killSource();
     await db.finish();
-    await waitForProblem(swarm.system, 'NODE_DOWN');
     const [absent = ''] = db.volumes.filter((volume) => readVolume(swarm.target.host, volume) === null);
     writeVolume(swarm.target.host, absent, { a: 'first' });
     const { failure } = await swarm.perform('acceptDataMove', { service: 'half', to: 'n3' });

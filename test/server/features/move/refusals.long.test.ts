@@ -28,6 +28,12 @@ describe('moves that do not happen, on SIMULATED engines', () => {
     writeVolume(swarm.source.host, name, { rows: '1' });
     return swarm.startService(name, { container: { Mounts: [mountVolume(name)] }, ...fields });
   };
+  const findAnonymousVolume = (service: string): string =>
+    String(
+      getSimulatedEngine(swarm.source.host)
+        .listContainers()
+        .find(({ Names }) => String(Names).startsWith(`/${service}.`))?.Id,
+    );
   const expectRefusal = async (name: string, code: string, text: string | RegExp, input = {}) => {
     const { Version } = await swarm.readService(name);
     const { state, failure } = await swarm.move(name, input);
@@ -151,12 +157,18 @@ describe('moves that do not happen, on SIMULATED engines', () => {
     expect((await swarm.readService(name)).Spec.TaskTemplate.Placement.Constraints ?? []).toEqual([]);
   };
 
+  it('offers no pin to a service whose only data is in an anonymous volume', async () => {
+    await swarm.startService('anon', { container: { Mounts: [mountVolume('', { Target: '/data' })] } });
+    writeVolume(swarm.source.host, findAnonymousVolume('anon'), { rows: '1' });
+    const { hint } = await expectRefusal('anon', 'NOT_MOVABLE', 'has data in an anonymous volume at /data');
+    expect(hint).not.toContain('skep service pin');
+  });
+
   it('measures an anonymous volume again, however long that takes', async () => {
     const Mounts = [mountVolume('cache'), mountVolume('', { Target: '/dump' })];
     await startWithVolume('cache', { container: { Mounts } });
     const engine = getSimulatedEngine(swarm.source.host);
-    const container = engine.listContainers().find(({ Names }) => String(Names).startsWith('/cache.'));
-    const volume = String(container?.Id);
+    const volume = findAnonymousVolume('cache');
     writeVolume(swarm.source.host, volume, {});
     expect((await swarm.move('cache', { dryRun: true })).failure).toBeNull();
 
