@@ -7,6 +7,7 @@ import { waitFor } from '../../operations/wait.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { JoinHold } from '../../swarm/membership/line-join.ts';
 import { createEmptyStartFinder, type EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
 
@@ -19,7 +20,7 @@ const servicesTimeoutMs = 30_000;
 const findNamesake = (
   { hosts }: HoldDeps,
   cluster: Cluster,
-  node: ObservedNode,
+  node: NodeObservation,
 ): ObservedNode | undefined => {
   const hostname = node.hostname.toLowerCase();
   return [...cluster.nodes.values()].find((other) => {
@@ -30,7 +31,7 @@ const findNamesake = (
   });
 };
 
-const findHold = (deps: HoldDeps, cluster: Cluster, host: Host, node: ObservedNode): JoinHold | null => {
+const findHold = (deps: HoldDeps, cluster: Cluster, host: Host, node: NodeObservation): JoinHold | null => {
   const namesake = findNamesake(deps, cluster, node);
   if (namesake)
     return {
@@ -61,7 +62,7 @@ export const findJoinHold = async (
   run: Run,
   clusterId: string,
   host: Host,
-  node: ObservedNode,
+  node: NodeObservation,
 ): Promise<JoinHold | null> => {
   await waitFor(run, async () => deps.state.readAt(clusterId).tasks, { timeoutMs: servicesTimeoutMs });
   return findHold(deps, requireCluster(deps.clusters, clusterId), host, node);

@@ -22,6 +22,7 @@ import { setAvailability, toEngineAvailability } from '../nodes/availability.ts'
 import { confirmWrites } from '../nodes/confirm-writes.ts';
 import { updateLabels } from '../nodes/labels.ts';
 import { awaitWrites, orderPromotions, sortTargets } from '../nodes/roles.ts';
+import { predictNode } from './future-node.ts';
 import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
 import { findAttemptedNodeId, isInstallLine, joinByLine } from './line-join.ts';
 import { listMembers, updateMember } from './repeated-join.ts';
@@ -219,6 +220,18 @@ export const joinHostsAction = (deps: JoinDeps) => {
     const availability = plan.availability ?? 'ACTIVE';
     // The history already has the join of an earlier attempt, and gets the remaining changes one by one.
     const isNew = hasStarted || findAttemptedNodeId(findHost(hosts, hostId, null)) === null;
+    // Webhooks get the entry of the join before the line decides on a hold, so the entry must foresee that.
+    let isHoldExpected = false;
+    const joinWithExpectedSettings = async (setDetail: UpdateStep, beforeSend: () => Promise<void>) => {
+      const host = findHost(hosts, hostId, null);
+      // A correction of the entry has the labels in Docker's order.
+      const labels = requested.labels.toSorted((a, b) => (a.key < b.key ? -1 : 1));
+      const node = predictNode(host, { role: plan.role, labels });
+      isHoldExpected =
+        availability === 'ACTIVE' && (await deps.findJoinHold(run, plan.cluster, host, node)) !== null;
+      const expected = isHoldExpected ? 'DRAIN' : availability;
+      return join(run, plan, { ...requested, labels }, expected, setDetail, beforeSend);
+    };
     try {
       const nodeId = await joinByLine(deps, run, plan, requested, {
         isNew,
@@ -226,13 +239,13 @@ export const joinHostsAction = (deps: JoinDeps) => {
           run.step(
             'join',
             hostId,
-            (setDetail) => join(run, plan, requested, availability, setDetail, beforeSend),
+            (setDetail) => joinWithExpectedSettings(setDetail, beforeSend),
             (id) => `node ${id}`,
           ),
         waitUntilReady: (id) => run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, id)),
       });
       const isHeld = hosts.find(hostId)?.autoJoin?.state === 'HELD';
-      if (isNew && isHeld) await recordUnfinishedJoin(plan.cluster, nodeId);
+      if (isNew && (isHeld || isHoldExpected || hasStarted)) await recordUnfinishedJoin(plan.cluster, nodeId);
       const labels = toLabelMap(requested.labels);
       if (isNew)
         recordJoined(run, nodeId, { labels, role: plan.role, availability: isHeld ? 'DRAIN' : availability });

@@ -12,6 +12,7 @@ import { failpoint } from '../../platform/failpoints.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { requireCluster } from '../clusters/find.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { toEngineAvailability } from '../nodes/availability.ts';
 import { hasLabels } from '../nodes/labels.ts';
 import type { MembershipDeps } from './deps.ts';
@@ -24,7 +25,7 @@ export type LineJoinDeps = MembershipDeps & {
   joinLines: JoinLines;
   operations: () => Pick<Operations, 'find'>;
   /** @param node with the labels that it is about to get. */
-  findJoinHold(run: Run, clusterId: string, host: Host, node: ObservedNode): Promise<JoinHold | null>;
+  findJoinHold(run: Run, clusterId: string, host: Host, node: NodeObservation): Promise<JoinHold | null>;
 };
 
 /** The steps that a line shares with any other join. */
