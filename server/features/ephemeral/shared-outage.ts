@@ -30,11 +30,12 @@ const listLostNodes = (hosts: Hosts, cluster: Cluster, operations: readonly Oper
   });
 };
 
-/** Returns at most one for each line. */
+/** Returns at most one for each line. @param isKept whether Skep keeps the host anyway, so that it waits for nothing. */
 export const findSharedOutages = (
   hosts: Hosts,
   entries: readonly EphemeralHost[],
   operations: readonly Operation[],
+  isKept: (host: Host) => boolean,
 ): SharedOutage[] =>
   [...groupBy(entries, ({ line }) => line.id).values()].flatMap((ofLine) => {
     const vanished = ofLine.filter(hasVanished);
@@ -50,8 +51,9 @@ export const findSharedOutages = (
           (together.includes(entry) ||
             (entry.host.enrolledAt.getTime() <= atMs && !(getDownSinceMs(entry.node) < atMs))),
       );
-      if (together.length * 2 > members.length)
-        return [{ cluster, node, hosts: together.map(({ host }) => host) }];
+      const waiting = together.map(({ host }) => host).filter((host) => !isKept(host));
+      if (together.length * 2 > members.length && waiting.length > 0)
+        return [{ cluster, node, hosts: waiting }];
     }
     return [];
   });

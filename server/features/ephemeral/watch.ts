@@ -59,7 +59,7 @@ export const createEphemeralHosts = (
       const blocker = isPresent(entry) ? null : findBlocker(entry.host, entry.node);
       if (blocker) blockers.set(entry.host.id, blocker);
     }
-    sharedOutages = findSharedOutages(hosts, entries, operations);
+    sharedOutages = findSharedOutages(hosts, entries, operations, ({ id }) => blockers.has(id));
     waitingIds = new Set(sharedOutages.flatMap((outage) => outage.hosts.map(({ id }) => id)));
     if ([...blockers.keys(), '', ...waitingIds].join() !== before)
       for (const listener of listeners) listener();
