@@ -88,7 +88,9 @@ export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Oper
       const names = formatNames(pinned.map(({ serviceName }) => serviceName));
       return { code: 'LOCAL_DATA', reason: `${names} ${pinned.length === 1 ? 'is' : 'are'} pinned to it` };
     }
-    const data = dataTracker.listStoredData(node?.id ?? host.memberships[0]?.nodeId ?? '');
+    // The records of its data follow the host to a later node, also while the node of its line is still listed.
+    const nodeIds = new Set([node?.id ?? '', ...host.memberships.map(({ nodeId }) => nodeId)]);
+    const data = [...nodeIds].flatMap(dataTracker.listStoredData);
     if (data.length > 0)
       return { code: 'LOCAL_DATA', reason: `it has data: ${formatNames(data.map(formatRecord))}` };
     const nodeId = node && isUnfinishedJoin(node) ? null : getLineNodeId(host);

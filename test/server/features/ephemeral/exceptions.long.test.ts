@@ -12,6 +12,7 @@ import { createService } from '../../../support/services.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
+import { writeVolume } from '../../../support/volumes.ts';
 import { listProblems, waitForProblem } from '../../../support/wait-for-problem.ts';
 
 describe('the exceptions for ephemeral hosts', () => {
@@ -73,6 +74,28 @@ describe('the exceptions for ephemeral hosts', () => {
     await passRemovalTime();
     for (const { hostId, nodeId } of [manager, unknown])
       expect(await fixture.readHost(hostId)).toMatchObject({ node: { id: nodeId } });
+    expect((await listProblems(system)).map(({ kind }) => kind)).not.toContain('EPHEMERAL_REMOVAL_PAUSED');
+  });
+
+  it('keeps a host with data whose later node was removed, while the node of its line is still listed', async () => {
+    await start(1, 1);
+    const host = await system.machines.addHost();
+    writeVolume(host, 'uploads', { 'a.txt': 'the only copy' });
+    const machine = await fixture.boot((await fixture.createLine()).secret, {}, host);
+    const succeed = async (mutation: string, input: object) =>
+      expect(await fixture.perform(mutation, { ...input, waitSeconds: 120 })).toMatchObject({
+        state: 'SUCCEEDED',
+      });
+    await succeed('leaveSwarm', { hosts: [machine.hostId] });
+    await succeed('joinHosts', { cluster, hosts: [{ host: machine.hostId }] });
+    await succeed('decommissionNodes', {
+      cluster,
+      nodes: [(await fixture.readHost(machine.hostId)).node.id],
+    });
+    expect(await runLeave(machine.agent)).toEqual({
+      code: 1,
+      output: expect.stringContaining('because it has data: volume uploads'),
+    });
   });
 
   it('keeps a pinned host and a node in maintenance', async () => {
