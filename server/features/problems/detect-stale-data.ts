@@ -91,7 +91,7 @@ const detectForService = (
 /** Going back would return the service to the outdated source of a copy, so that is no longer the first step. */
 const refineForFilledVolumes = (
   { dataTracker }: EmptyStartDeps,
-  clusterId: string,
+  { id: clusterId, nodes }: Cluster,
   finding: Finding,
 ): Finding => {
   const { id, name } = finding.subject;
@@ -109,7 +109,7 @@ const refineForFilledVolumes = (
     what: `${name} ${summary}`,
     summary,
     cause: `it moved from the ${listPlaces(leftBehind)} to ${first.hostname}, where the ${formatNames(filled.map(formatMount), 3)} already had data. Skep cannot tell which is the current one`,
-    next: suggestAcceptingCopy(name, leftBehind, first, clusterId),
+    next: suggestAcceptingCopy(name, leftBehind, first, nodes, clusterId),
     alternative: { ...finding.next, text: `If that is old data: ${finding.next.text}` },
     destinationNodeIds: [],
   };
@@ -174,7 +174,7 @@ export const addCopyFindings = (
       .filter(({ subject }) => !stale.some((finding) => finding.subject.id === subject.id))
       .map((finding) => {
         const refined = refineForLaterMove(deps, cluster, finding);
-        return refined === finding ? refineForFilledVolumes(deps, cluster.id, finding) : refined;
+        return refined === finding ? refineForFilledVolumes(deps, cluster, finding) : refined;
       }),
   ];
 };

@@ -3,7 +3,9 @@
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { LocalData } from '../../../operations/service-impact.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
 import { formatMount } from '../../nodes/impact/local-data.ts';
+import { toNodeReference } from '../../nodes/node-reference.ts';
 import type { DataRecord } from './record.ts';
 
 type Mount = Pick<LocalData, 'kind' | 'source'>;
@@ -80,11 +82,18 @@ export const findFilledVolumes = (
 export const suggestAcceptingCopy = (
   name: string,
   [source]: readonly LocalData[],
-  { nodeId, hostname }: LocalData,
+  target: LocalData,
+  nodes: Cluster['nodes'],
   cluster: string | null = null,
-): NextStep =>
-  nextStep(
-    `If you copied the data to ${hostname}, accept that copy`,
-    sh`skep service accept-move ${name} --from ${source?.hostname ?? 'NODE'} --to ${hostname}`,
-    { name: 'acceptDataMove', input: { cluster, service: name, from: source?.nodeId ?? null, to: nodeId } },
+): NextStep => {
+  const toReference = ({ nodeId: id, hostname }: LocalData): string =>
+    toNodeReference({ id, hostname }, nodes);
+  return nextStep(
+    `If you copied the data to ${target.hostname}, accept that copy`,
+    sh`skep service accept-move ${name} --from ${source ? toReference(source) : 'NODE'} --to ${toReference(target)}`,
+    {
+      name: 'acceptDataMove',
+      input: { cluster, service: name, from: source?.nodeId ?? null, to: target.nodeId },
+    },
   );
+};

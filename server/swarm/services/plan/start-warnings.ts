@@ -66,13 +66,14 @@ const listMountStarts = ({ read, spec, replacesAll }: ServiceChange): MountStart
 
 /** @param isCertain the service cannot start on its known data, so the copy is probably what was meant. */
 const adviseOnCopy = (
+  { nodes }: Cluster,
   name: string,
   data: readonly DataRecord[],
   copy: DataRecord,
   advice: DataAdvice,
   isCertain: boolean,
 ): DataAdvice => {
-  const accept = suggestAcceptingCopy(name, data, copy);
+  const accept = suggestAcceptingCopy(name, data, copy, nodes);
   const step = {
     ...accept,
     text: `${copy.hostname} has a volume ${copy.source} with data too. ${accept.text}`,
@@ -120,7 +121,7 @@ export const warnAboutStarts = async (
     return [
       warnAboutMissedData(
         { serviceId: serviceId ?? service.name, name: service.name, isCertain, localData },
-        copy ? adviseOnCopy(service.name, localData, copy, advice, isCertain) : advice,
+        copy ? adviseOnCopy(cluster, service.name, localData, copy, advice, isCertain) : advice,
       ),
     ];
   });
