@@ -127,9 +127,14 @@ const diagnoseConstraint = ({
 };
 
 /** These write the record, the labels and the constraint one after the other. */
-const isWritingPin = ({ action, clusterId, targets }: Operation, service: CachedService): boolean =>
+const isWritingPin = (
+  { action, clusterId, targets }: Operation,
+  service: CachedService,
+  hostIds: readonly string[],
+): boolean =>
   clusterId === service.clusterId &&
-  (['joinHosts', 'rebuildCluster'].includes(action) ||
+  (action === 'rebuildCluster' ||
+    (action === 'joinHosts' && targets.some(({ id }) => hostIds.includes(id ?? ''))) ||
     (['pinService', 'unpinService', 'moveService'].includes(action) &&
       targets.some(({ name }) => name === service.name)));
 
@@ -150,7 +155,7 @@ export const detectPinProblems = (
     const hostIds = pins.find(cluster.id, name)?.hostIds ?? [];
     const labelled = candidates.filter((node) => hasPinLabel(node, name));
     if (hostIds.length + labelled.length === 0 && !followsPin(service)) return [];
-    if (operations.some((operation) => isWritingPin(operation, service))) return [];
+    if (operations.some((operation) => isWritingPin(operation, service, hostIds))) return [];
     const pin: PinState = {
       cluster,
       service,
