@@ -78,7 +78,9 @@ const choosePromotion = async (
     (!hosts.findByNode(id) && hosts.listByPastNode(id).some((host) => hasJoinedAnotherNode(host, id)));
   // Anyone who has read an install line can add such a node, and an ephemeral one may vanish at any time.
   const isFromLine = (id: string): boolean =>
-    hosts.listByPastNode(id).some((host) => getLineNodeId(host) === id);
+    [...hosts.listByNode(id), ...hosts.listByPastNode(id)].some(
+      (host) => host.isEphemeral || getLineNodeId(host) === id,
+    );
   const workers = (await listPromotableWorkers(db, model.state.nodes)).filter(
     ({ id }) => !hasLeft(id) && !isFromLine(id),
   );

@@ -16,6 +16,7 @@ import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { ClusterReader, FreshRead } from '../clusters/observe/read.ts';
 import type { NodeUpdater, ObserveHooks } from './change.ts';
 import { confirmWrites } from './confirm-writes.ts';
+import { warnAboutEphemeralManagers } from './ephemeral-managers.ts';
 import { planPromotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
 import { type NodeEffectDeps, predictNodeEffect, withRole } from './node-effect.ts';
 import { inRequestOrder, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
@@ -277,7 +278,8 @@ export const promoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
       const result = await validatePromotion(deps, state.nodes, targets);
       predictUnchanged(operation, targets.filter(isWorkingManager));
       const changed = targets.map((node) => withRole(node, 'MANAGER'));
-      return { ...result, effect: await predictNodeEffect(deps, clusterId, state.nodes, changed) };
+      const warnings = [...result.warnings, ...warnAboutEphemeralManagers(deps.hosts, targets)];
+      return { ...result, warnings, effect: await predictNodeEffect(deps, clusterId, state.nodes, changed) };
     },
     execute: async (run, { clusterId, nodeIds }) => {
       sortTargets(run, await orderPromotions(deps, clusterId, nodeIds));
