@@ -70,11 +70,17 @@ const authorizeSteps = (deps: CreateEnrolmentDeps, actor: Actor, join: JoinInput
     [join.availability !== 'ACTIVE', 'a line that sets the availability', join.cluster, 'node:availability'],
     [isEphemeral, 'a line that removes its hosts', join.cluster, 'node:remove', 'host:update'],
   ];
-  for (const [isNeeded, activity, cluster, ...permissions] of steps) {
-    const place = wholeCluster(cluster);
-    const missing = permissions.filter((name) => !deps.principals.authorize(actor, name, place));
-    if (isNeeded && missing.length > 0) throw needsPermission(deps, actor, place, activity, ...missing);
-  }
+  const refused = steps.flatMap(([isNeeded, activity, cluster, ...permissions]) => {
+    const missing = permissions.filter(
+      (name) => !deps.principals.authorize(actor, name, wholeCluster(cluster)),
+    );
+    return isNeeded && missing.length > 0 ? [{ activity, cluster, missing }] : [];
+  });
+  const [first, second] = refused;
+  if (!first) return;
+  const activity = second ? 'a line with these settings' : first.activity;
+  const permissions = refused.flatMap(({ missing }) => missing);
+  throw needsPermission(deps, actor, wholeCluster(first.cluster), activity, ...permissions);
 };
 
 export const createEnrolmentAction = (deps: CreateEnrolmentDeps) =>

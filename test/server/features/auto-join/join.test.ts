@@ -56,7 +56,7 @@ it('requires the permission of each step, and refuses the labels of pins', async
   expect(await findRefusal({})).toBeUndefined();
   expect(await findRefusal({ labels: poolLabels })).toContain('node:label');
   expect(await findRefusal({ availability: 'PAUSE' })).toContain('node:availability');
-  expect(await findRefusal({ ephemeralMinutes: 5 })).toContain('node:remove');
+  expect(await findRefusal({ labels: poolLabels, ephemeralMinutes: 5 })).toContain('node:label, node:remove');
   expect(
     await perform.error('createEnrolment', { join: { labels: [{ key: 'skep.pin.db' }] } }),
   ).toMatchObject({
