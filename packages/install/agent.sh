@@ -278,9 +278,12 @@ check_agent() {
   fi
   # The first line is about the server that sent this script.
   reason=$(sed -n '1s/^failed [^ ]* //p' "$status" 2> /dev/null || true)
+  new_line="'skep host add'"
+  [ -z "${SKEP_JOIN:-}" ] || new_line="'skep host add --join' and the options that 'skep enrolment ls --all' shows for this one"
   case $reason in
-    *'enrolment secret is revoked'*) fail "Not enrolled: this install line was revoked. Print a new one with 'skep host add'." ;;
-    *'enrolment secret is'*) fail "Not enrolled: $reason. Print a new line with 'skep host add'; for several hosts, add --hosts 5." ;;
+    *'enrolment secret is revoked'*) fail "Not enrolled: this install line was revoked. Print a new one with $new_line." ;;
+    *'enrolment secret is'*) fail "Not enrolled: $reason. Print a new line with $new_line; for several hosts, add --hosts 5." ;;
+    *'after its next boot'*) fail "Not joined: this host has left its cluster. It joins again when you reboot it." ;;
     *'unknown or revoked'*) fail "Not connected: $reason. To add this host again, uninstall its agent and run a new line." ;;
     *quarantine*) fail "Not connected: $reason. 'skep host ls' says what to do." ;;
     *certificate*) fail "Not connected: $reason. If the certificate is from your own CA, run the line again with SKEP_AGENT_CA_FILE=FILE before 'sh'." ;;
@@ -340,9 +343,10 @@ wait_until_joined() {
   done
 }
 
-# An ephemeral host needs the command `skep-agent leave`. One that npm has installed is left alone.
+# An ephemeral host needs the command `skep-agent leave`, also if it joins after this script has ended. One that npm has
+# installed is left alone.
 write_command() {
-  grep -Eqs '"isEphemeral": ?true' "$state/membership.json" || return 0
+  [ -n "${SKEP_JOIN:-}" ] || grep -Eqs '"isEphemeral": ?true' "$state/membership.json" || return 0
   file=/usr/local/bin/skep-agent
   if [ -e "$file" ] || [ -L "$file" ]; then
     grep -qs '^# Written by the install line' "$file" || return 0
@@ -504,8 +508,8 @@ main() {
     container) run_in_container ;;
     *) fail "SKEP_RUN is systemd, container or foreground." ;;
   esac
-  wait_until_connected
   write_command
+  wait_until_connected
   if [ -n "${SKEP_JOIN:-}" ]; then
     wait_until_joined
     say "This host has joined its cluster."

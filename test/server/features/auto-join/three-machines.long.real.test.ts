@@ -121,4 +121,13 @@ describe.skipIf(findRealEngineBlocker() !== null)('an install line on real engin
     };
     await Promise.all([expectJoined(host), freeUse()]);
   }, 300_000);
+
+  it('fails at once on a host that has left', async () => {
+    const host = at(machines, 1);
+    await runScriptOn(
+      host,
+      `$(command -v node || echo ${hostDataDir}/agent/bin/node) ${hostDataDir}/agent/bin/agent.cjs leave --state ${hostDataDir}/agent`,
+    );
+    expect(await paste(host)).toMatch(/It joins again when you reboot it.\nexit 1\n$/);
+  }, 200_000);
 });
