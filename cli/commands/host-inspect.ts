@@ -35,7 +35,9 @@ const formatHost = (host: InspectedHost, clusterNames: ReadonlyMap<string, strin
     Address: formatRenames(host, 'ADDRESS') ?? getHostAddress(host),
     Status: formatHostStatus(host),
     Retired: retiredAt && `${formatTimeAgo(retiredAt)}, until it joins a swarm again`,
-    Ephemeral: host.isEphemeral && 'its install line removes it when it is gone, unless it has data',
+    Ephemeral:
+      host.isEphemeral &&
+      'its install line removes it when it is gone, unless it has data, is a manager or was joined outside Skep',
     Engine: host.engine?.version,
     Agent: host.agentVersion,
     Replaces: replaces

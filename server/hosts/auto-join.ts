@@ -1,7 +1,7 @@
 // The state of the join that an install line makes for a host, and what the host's agent learns of it.
 
 import type { JoinStatus } from '../../protocol/messages.ts';
-import type { AutoJoin, Host } from './host.ts';
+import type { AutoJoin, Host, InterruptedJoin } from './host.ts';
 import type { Hosts } from './registry.ts';
 
 /** After this many failed attempts, the join is a problem and the pasted line stops waiting. Skep keeps trying. */
@@ -14,7 +14,7 @@ export const maxQuietFailures = 3;
  */
 export const createAutoJoin = (
   now: Date,
-  options: Pick<AutoJoin, 'isReturning' | 'isDrained'> = {},
+  options: Pick<AutoJoin, 'isReturning' | 'isDrained'> & InterruptedJoin = {},
 ): AutoJoin => ({ state: 'WAITING', since: now.toISOString(), failures: 0, ...options });
 
 /** Only the operation that joins the host may call this, or else the loop that starts such operations. */
@@ -31,7 +31,8 @@ export const updateAutoJoin = async (
 };
 
 /** Returns the node that appeared in the host's join by its line. A line acts on no other, whatever the host reports. */
-export const getLineNodeId = ({ autoJoin }: Host): string | null => autoJoin?.nodeId ?? null;
+export const getLineNodeId = ({ autoJoin }: Host): string | null =>
+  autoJoin?.nodeId ?? autoJoin?.abandonedNodeId ?? null;
 
 const isStillMember = ({ autoJoin, memberships: [newest], retiredAt }: Host): boolean =>
   retiredAt === null && newest?.nodeId === autoJoin?.nodeId && newest?.leftAt === null;

@@ -85,8 +85,15 @@ export type AutoJoin = {
   /** The latest operation that sent the join token to the host, and the one before it. */
   operationId?: string | undefined;
   earlierOperationId?: string | undefined;
-  /** The node that appeared in this join, or the one that a rebuild has made in its place. */
+  /** The node that appeared in this join, or the one that a rebuild or a user's join has made in its place. */
   nodeId?: string | undefined;
+  /**
+   * The node that an ephemeral host has left behind when it died in this join. Skep only removes it, and only while it
+   * is not Ready.
+   */
+  abandonedNodeId?: string | undefined;
+  /** On a returning host: the abandoned node that was removed with it. */
+  removedNodeId?: string | undefined;
   /** Set once a user has named the host. Until then, the machine may have chosen its name. */
   isNamedByUser?: true | undefined;
   /** Set while the removal of an ephemeral host has begun, so that Skep finishes it after a failure. */
@@ -94,6 +101,9 @@ export type AutoJoin = {
   isReturning?: boolean | undefined;
   isDrained?: boolean | undefined;
 };
+
+/** What a returning host needs of a join in which it died. */
+export type InterruptedJoin = Pick<AutoJoin, 'operationId' | 'earlierOperationId' | 'removedNodeId'>;
 
 export type Host = {
   id: string;

@@ -100,7 +100,9 @@ export const createRemovedHosts = ({ db, events, audit, hosts, clock }: AuditDep
               enrolledAt: new Date(removed.enrolledAt),
             }),
             isEphemeral: true,
-            autoJoin: removed.autoJoin ?? createAutoJoin(now, { isReturning: true, isDrained }),
+            autoJoin:
+              removed.autoJoin ??
+              createAutoJoin(now, { isReturning: true, isDrained, ...removed.interruptedJoin }),
             // Only the hosts of nodes are scanned, and this one had no data when it was removed.
             volumesReadAt: removed.isTakenOut ? removed.removedAt : null,
             retiredAt: removed.isTakenOut ? removed.removedAt : null,

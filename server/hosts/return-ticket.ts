@@ -1,6 +1,6 @@
 // What Skep stores about a removed ephemeral host, so that it can return.
 import type { Transaction } from '../platform/database/database.ts';
-import type { AutoJoin, Host } from './host.ts';
+import type { AutoJoin, Host, InterruptedJoin } from './host.ts';
 
 export type ReturnTerms = {
   /** A user had drained or paused its node. */
@@ -13,7 +13,21 @@ export type ReturnTerms = {
 
 /** It is stored as JSON with the former host. */
 export type ReturnTicket = ReturnTerms &
-  Pick<Host, 'publicKey' | 'engineId'> & { enrolmentId: string; enrolledAt: string; autoJoin?: AutoJoin };
+  Pick<Host, 'publicKey' | 'engineId'> & {
+    enrolmentId: string;
+    enrolledAt: string;
+    autoJoin?: AutoJoin;
+    interruptedJoin?: InterruptedJoin;
+  };
+
+/** The engine must leave a node that was removed. One that Skep could not find may still become the host's node. */
+const toInterruptedJoin = ({ autoJoin }: Host): InterruptedJoin => {
+  if (autoJoin?.state !== 'WAITING' || autoJoin.nodeId) return {};
+  const { abandonedNodeId, removedNodeId, operationId, earlierOperationId } = autoJoin;
+  return abandonedNodeId
+    ? { removedNodeId: abandonedNodeId }
+    : { removedNodeId, operationId, earlierOperationId };
+};
 
 /** Returns null for a host that must not return. */
 export const toReturnJson = (host: Host, terms: ReturnTerms | null): string | null => {
@@ -25,6 +39,7 @@ export const toReturnJson = (host: Host, terms: ReturnTerms | null): string | nu
     engineId,
     enrolmentId,
     enrolledAt: enrolledAt.toISOString(),
+    interruptedJoin: toInterruptedJoin(host),
     ...(terms.isTakenOut &&
       autoJoin && { autoJoin: { ...autoJoin, removal: undefined, isNamedByUser: undefined } }),
   };

@@ -29,9 +29,15 @@ export const toEphemeralHost = (
   return { host, line, cluster, node: cluster?.nodes.get(getLineNodeId(host) ?? '') ?? null };
 };
 
+/** Whether the machine runs, and its engine has left the node of its line. That node cannot return. */
+export const hasLeftSwarm = ({ status, report, autoJoin }: Host): boolean =>
+  status === 'CONNECTED' && report?.swarm?.localState === 'INACTIVE' && autoJoin?.nodeId !== undefined;
+
 /** A node that has never connected does not become Down. */
 export const hasVanished = ({ host, node }: { host: Host; node: NodeObservation | null }): boolean =>
-  host.status !== 'CONNECTED' && (!node || node.status.state === 'DOWN' || isUnfinishedJoin(node));
+  host.status === 'CONNECTED'
+    ? node?.status.state === 'DOWN' && hasLeftSwarm(host)
+    : !node || node.status.state === 'DOWN' || isUnfinishedJoin(node);
 
 export const isPresent = ({ host, node }: EphemeralHost): boolean =>
   host.status === 'CONNECTED' && (!node || node.status.state === 'READY');

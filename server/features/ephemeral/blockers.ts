@@ -5,7 +5,6 @@ import type { JoinLines } from '../../hosts/join-lines.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { FailureCode } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { isUnfinishedJoin } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { DrainGuards } from '../../swarm/nodes/drain-guards.ts';
@@ -78,7 +77,7 @@ export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Oper
   /** The node that a host had before its removal is in no cluster any more. */
   const hasForeignNode = (host: Host): boolean => {
     const id = getHostNodeId(host);
-    if (id === null || id === getLineNodeId(host)) return false;
+    if (id === null || id === getLineNodeId(host) || id === host.autoJoin?.removedNodeId) return false;
     return clusters.findByNode(id) !== null || !host.memberships.some(({ nodeId }) => nodeId === id);
   };
 
@@ -93,7 +92,9 @@ export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Oper
     const data = [...nodeIds].flatMap(dataTracker.listStoredData);
     if (data.length > 0)
       return { code: 'LOCAL_DATA', reason: `it has data: ${formatNames(data.map(formatRecord))}` };
-    const nodeId = node && isUnfinishedJoin(node) ? null : getLineNodeId(host);
+    // A node joins drained, so no task has run on one whose join is unfinished.
+    const isUnused = host.autoJoin?.state === 'WAITING' && (!node || node.availability === 'DRAIN');
+    const nodeId = isUnused ? null : getLineNodeId(host);
     return nodeId !== null && !isInventoryKnown(host, clusterId, nodeId)
       ? { code: 'LOCAL_DATA', reason: 'its volumes are unknown, so it may have data' }
       : null;
@@ -104,7 +105,10 @@ export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Oper
     if (!cluster || cluster.dissolvedAt)
       return { code: 'NOT_FOUND', reason: 'the cluster of its install line is gone' };
     if (hasForeignNode(host))
-      return { code: 'NOT_IN_SWARM', reason: 'its install line did not make its node' };
+      return {
+        code: 'FORBIDDEN',
+        reason: 'it has joined a swarm without its install line, so only a user can take it out',
+      };
     if (isManager(host, node)) return { code: 'NODE_IS_MANAGER', reason: 'it is a manager' };
     if (node && inMaintenance.has(node.id)) return { code: 'BUSY', reason: 'it is part of a maintenance' };
     if (node && guards.hostsServer(node.id)) return { code: 'LOCAL_DATA', reason: 'the server runs on it' };

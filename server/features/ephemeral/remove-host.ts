@@ -20,7 +20,7 @@ import { leaveHost } from '../../swarm/membership/leave.ts';
 import { removeNode } from '../../swarm/membership/remove.ts';
 import { restoreAvailability } from '../../swarm/nodes/empty.ts';
 import { previewDrain } from '../../swarm/nodes/preview.ts';
-import { hasVanished } from './absence.ts';
+import { hasLeftSwarm, hasVanished } from './absence.ts';
 import { type BlockerDeps, createBlockerFinder } from './blockers.ts';
 import { evacuateNode } from './evacuate.ts';
 import { readUserDecisions } from './user-decisions.ts';
@@ -52,9 +52,11 @@ const hostIsBack = ({ name }: Host): Failure => new Failure('NODE_NOT_DOWN', `${
 export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
   const { hosts, joinLines, agentConnections, change } = deps;
 
-  const readNode = async ({ clusterId }: Plan, host: Host) => {
+  const readNode = async ({ clusterId, leave }: Plan, host: Host) => {
     const { nodes } = await change.readForChange(clusterId);
-    return { nodes, node: nodes.find(({ id }) => id === getLineNodeId(host)) ?? null };
+    // A leave also removes a Ready node, so it must not reach one that is only presumed to be the host's.
+    const nodeId = leave ? host.autoJoin?.nodeId : getLineNodeId(host);
+    return { nodes, node: nodes.find(({ id }) => id === nodeId) ?? null };
   };
 
   const findRefusal = (host: Host, node: NodeObservation | null): Failure | null => {
@@ -102,7 +104,8 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
   const removeHost = async (run: Run, { hostId, leave }: Plan): Promise<void> => {
     const host = findHost(hosts, hostId, null);
     const decisions = await readUserDecisions(deps.db.sql, host, run.operation.actor.id);
-    const returnTerms = { ...decisions, leftBootId: leave?.bootId ?? null };
+    const isTakenOut = decisions.isTakenOut || (!leave && hasLeftSwarm(host));
+    const returnTerms = { ...decisions, isTakenOut, leftBootId: leave?.bootId ?? null };
     await hosts.remove(hostId, { operationId: run.operation.id, returnTerms });
     agentConnections.get(hostId)?.close(hostRemovedCloseCode, 'removed');
     deps.commands.abandon(hostId, hostOffline(host));

@@ -5,6 +5,7 @@ import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { type Cluster, isUnfinishedJoin, type ObservedNode } from '../../swarm/clusters/cluster.ts';
+import { isUntouched } from '../../swarm/membership/line-attempts.ts';
 import { mapNodesInMaintenance } from '../../swarm/nodes/in-maintenance.ts';
 import { findHostOfNode } from '../../swarm/nodes/node-host.ts';
 import { type EphemeralHost, hasVanished } from './absence.ts';
@@ -23,7 +24,8 @@ const listLostNodes = (hosts: Hosts, cluster: Cluster, operations: readonly Oper
   return [...cluster.nodes.values()].filter((node) => {
     if (node.status.state !== 'DOWN' || isUnfinishedJoin(node) || inMaintenance.has(node.id)) return false;
     const host = findHostOfNode(hosts, node);
-    if (!host) return true;
+    // This is probably all that is left of a machine that died in its join.
+    if (!host) return !isUntouched(node);
     const hasLeft = host.memberships.some(({ nodeId, leftAt }) => nodeId === node.id && leftAt !== null);
     const isEphemeral = host.isEphemeral && getLineNodeId(host) === node.id && node.role === 'WORKER';
     return !isEphemeral && !hasLeft && host.status !== 'CONNECTED';

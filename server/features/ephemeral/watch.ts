@@ -8,7 +8,15 @@ import type { Operations } from '../../operations/operations.ts';
 import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
-import { type EphemeralHost, hasVanished, isPartlyAbsent, isPresent, toEphemeralHost } from './absence.ts';
+import { updateAbandonedNodes } from './abandoned-nodes.ts';
+import {
+  type EphemeralHost,
+  hasLeftSwarm,
+  hasVanished,
+  isPartlyAbsent,
+  isPresent,
+  toEphemeralHost,
+} from './absence.ts';
 import { type Blocker, type BlockerDeps, createBlockerFinder } from './blockers.ts';
 import { createLineActions } from './line-actions.ts';
 import { removeActionName } from './remove-host.ts';
@@ -42,9 +50,10 @@ export const createEphemeralHosts = (
 
   const ephemeralIds = new Set(hosts.list().flatMap(({ id, isEphemeral }) => (isEphemeral ? [id] : [])));
   hosts.onRemove((id) => ephemeralIds.delete(id));
-  hosts.onChange(({ id, isEphemeral }) => {
+  hosts.onChange(({ id, isEphemeral, autoJoin }, before) => {
     if (!isEphemeral) return void ephemeralIds.delete(id);
-    if (ephemeralIds.size === 0) loop.wake();
+    // The volumes of a new node are read at once, because its machine may not live until the next run.
+    if (ephemeralIds.size === 0 || autoJoin?.nodeId !== before?.autoJoin?.nodeId) loop.wake();
     ephemeralIds.add(id);
   });
 
@@ -77,7 +86,9 @@ export const createEphemeralHosts = (
       goneForMs.set(host.id, totalMs);
       const minutes = line.ephemeralMinutes ?? Number.POSITIVE_INFINITY;
       if (totalMs < minutes * 60_000 || !isReadable(cluster)) continue;
-      const reason = `it has been gone for ${plural(minutes, 'minute')}`;
+      const reason = hasLeftSwarm(host)
+        ? 'its engine has left the swarm'
+        : `it has been gone for ${plural(minutes, 'minute')}`;
       actions.start(operations, entry, removeActionName, { host: host.id, reason });
     }
   };
@@ -100,7 +111,8 @@ export const createEphemeralHosts = (
     if (status !== 'CONNECTED' || !autoJoin?.isReturning || autoJoin.state !== 'WAITING') return false;
     if (autoJoin.operationId || !swarm || swarm.controlAvailable) return false;
     if (swarm.nodeId === null) return swarm.localState === 'PENDING' || swarm.localState === 'ERROR';
-    return !clusters.findByNode(swarm.nodeId) && memberships.some(({ nodeId }) => nodeId === swarm.nodeId);
+    const pastNodeIds = [autoJoin.removedNodeId, ...memberships.map(({ nodeId }) => nodeId)];
+    return !clusters.findByNode(swarm.nodeId) && pastNodeIds.includes(swarm.nodeId);
   };
 
   /** A machine may live for less time than the regular scans need to reach it. */
@@ -127,9 +139,10 @@ export const createEphemeralHosts = (
     }
     // On a member of a swarm, a line changes only the agent.
     for (const { host } of entries)
-      if (host.autoJoin?.state === 'SKIPPED' && host.report?.swarm?.nodeId)
+      if (host.autoJoin?.state === 'SKIPPED' && !host.autoJoin.nodeId && host.report?.swarm?.nodeId)
         await hosts.change(host.id, { isEphemeral: false });
     await finishRemovals(entries, operations);
+    await updateAbandonedNodes(hosts, operations, entries);
     await readNewVolumes(entries);
     return intervalMs;
   };

@@ -60,7 +60,7 @@ const diagnoseDownNode = (
     return {
       cause: 'its engine left the swarm',
       next: nextStep(
-        'Remove the old node. To have it back, join the host again',
+        'The host can join again as a new node. Remove the old one',
         sh`skep node rm ${id}`,
         stepView('NODE_REMOVAL'),
       ),

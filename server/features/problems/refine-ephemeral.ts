@@ -27,7 +27,7 @@ const describeSharedOutage = ({ cluster, node }: SharedOutage, hosts: readonly H
   subject: { kind: 'CLUSTER', id: cluster.id, name: cluster.name },
   what: `${plural(hosts.length, 'ephemeral host')} vanished together with ${node.hostname}`,
   since: null,
-  cause: `${node.hostname} is not ephemeral, so this looks like an outage, and Skep does not remove ${formatNames(hosts.map(({ name }) => name).sort())}`,
+  cause: `this looks like an outage, because ${node.hostname} is not ephemeral. So Skep does not remove ${formatNames(hosts.map(({ name }) => name).sort())}`,
   next: nextStep(`Check the power and the network of ${node.hostname}`, 'skep node ls', stepView('NODES')),
   alternative: nextStep(
     `If ${node.hostname} is gone for good, remove it. Skep then removes the others`,

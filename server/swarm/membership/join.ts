@@ -24,7 +24,7 @@ import { updateLabels } from '../nodes/labels.ts';
 import { awaitWrites, orderPromotions, sortTargets } from '../nodes/roles.ts';
 import { predictNode } from './future-node.ts';
 import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
-import { findAttemptedNodeId, isInstallLine, joinByLine } from './line-join.ts';
+import { findAttemptedNodeId, isInstallLine, joinByLine, passNodeToLine } from './line-join.ts';
 import { listMembers, updateMember } from './repeated-join.ts';
 import { resolveJoin } from './resolve-join.ts';
 import { listUnfinishedJoins, warnAboutUnfinishedJoins } from './unfinished-joins.ts';
@@ -194,6 +194,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
     try {
       await run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, nodeId));
       await hosts.change(hostId, { membership: { nodeId, clusterId: plan.cluster } }, run.operation.id);
+      await passNodeToLine(deps, plan, hostId, nodeId);
       if (plan.role === 'MANAGER') await awaitWrites(deps, run, plan.cluster, nodeId, hostId);
       const pinLabels = deps.listPinLabels(plan.cluster, hostId);
       if (labels.length + pinLabels.length > 0)

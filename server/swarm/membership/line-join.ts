@@ -6,7 +6,6 @@ import { updateAutoJoin } from '../../hosts/auto-join.ts';
 import type { AutoJoin, Host } from '../../hosts/host.ts';
 import type { JoinLines } from '../../hosts/join-lines.ts';
 import type { Run } from '../../operations/action.ts';
-import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -17,6 +16,7 @@ import { toEngineAvailability } from '../nodes/availability.ts';
 import { hasLabels } from '../nodes/labels.ts';
 import type { MembershipDeps } from './deps.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
+import { isFromAttempts, isUntouched, listTokenAttempts } from './line-attempts.ts';
 
 /** Why a node that has joined must stay drained. */
 export type JoinHold = Required<Pick<AutoJoin, 'cause' | 'heldFor'>>;
@@ -37,8 +37,6 @@ type JoinSteps = {
 };
 
 const lockTimeoutMs = 10_000;
-/** The time at which a node was created comes from the leader's clock, which may differ from the server's. */
-export const maxClockSkewMs = 30_000;
 
 export const isInstallLine = ({ kind }: Actor): boolean => kind === 'INSTALL_LINE';
 
@@ -61,30 +59,15 @@ const requireNode = ({ clusters }: LineJoinDeps, clusterId: string, nodeId: stri
   return node;
 };
 
+/** A node stays with the host that reported it first. */
+const isFirstReporter = ({ hosts }: LineJoinDeps, hostId: string, node: ObservedNode): boolean =>
+  (node.hostId ?? hosts.findByMember(node.id)?.id ?? hostId) === hostId;
+
 /** Ends the join for good. @throws Failure FORBIDDEN */
 const rejectNode = async ({ hosts }: LineJoinDeps, hostId: string, nodeId: string): Promise<never> => {
   const message = `the host reports the node ${nodeId}, which did not come from its install line, so Skep leaves that node as it is`;
   await updateAutoJoin(hosts, hostId, { state: 'FAILED', cause: { code: 'FORBIDDEN', message } });
   throw new Failure('FORBIDDEN', message);
-};
-
-/** Returns the attempts that sent the token to the host, and before which the node did not exist. */
-const listPossibleOrigins = async (
-  deps: LineJoinDeps,
-  run: Run,
-  plan: JoinPlan,
-  { autoJoin }: Host,
-  nodeId: string,
-): Promise<Pick<Operation, 'endedAt'>[]> => {
-  // An attempt can start before the host has reported the node of the one before it.
-  const attempts = await Promise.all(
-    [autoJoin?.operationId, autoJoin?.earlierOperationId].map((id) =>
-      id === run.operation.id ? { plan, endedAt: null } : id ? deps.operations().find(id) : null,
-    ),
-  );
-  return attempts.flatMap((attempt) =>
-    attempt && (attempt.plan as JoinPlan | null)?.knownNodeIds?.includes(nodeId) === false ? [attempt] : [],
-  );
 };
 
 /** Joins the host unless an earlier attempt has, and checks that the node is its own. @returns the node's id. */
@@ -106,15 +89,14 @@ const claimNode = async (
       assertMayJoin(deps, run, host.id);
     }));
   await failpoint('autoJoin.joined');
-  const origins = await listPossibleOrigins(deps, run, plan, findHost(hosts, host.id, null), nodeId);
-  if (origins.length === 0) return rejectNode(deps, host.id, nodeId);
-  await steps.waitUntilReady(nodeId);
-  const { hostId, role, availability, labels, joinedAt } = requireNode(deps, plan.cluster, nodeId);
-  if (!origins.some(({ endedAt }) => !endedAt || Date.parse(joinedAt) <= endedAt.getTime() + maxClockSkewMs))
+  const attempts = await listTokenAttempts(findHost(hosts, host.id, null), (id) =>
+    id === run.operation.id ? { plan, endedAt: null } : deps.operations().find(id),
+  );
+  if (attempts.every(({ knownNodeIds }) => knownNodeIds.includes(nodeId)))
     return rejectNode(deps, host.id, nodeId);
-  // A node stays with the host that reported it first.
-  const isOwn = (hostId ?? hosts.findByMember(nodeId)?.id ?? host.id) === host.id;
-  if (!isOwn || role !== 'WORKER' || availability !== 'DRAIN' || Object.keys(labels).length > 0)
+  await steps.waitUntilReady(nodeId);
+  const node = requireNode(deps, plan.cluster, nodeId);
+  if (!isFromAttempts(attempts, node) || !isFirstReporter(deps, host.id, node) || !isUntouched(node))
     return rejectNode(deps, host.id, nodeId);
   const membership = { nodeId, clusterId: plan.cluster };
   await updateAutoJoin(hosts, host.id, { nodeId }, { membership }, run.operation.id);
@@ -188,4 +170,19 @@ export const joinByLine = async (
   const release = await run.acquireLocks([`node:${nodeId}`], lockTimeoutMs);
   await configureNode(deps, run, plan, requested, nodeId, steps.isNew).finally(release);
   return nodeId;
+};
+
+/** An ephemeral host that a user joins to the cluster of its line stays ephemeral, so the line gets the new node. */
+export const passNodeToLine = async (
+  deps: LineJoinDeps,
+  { cluster, knownNodeIds }: JoinPlan,
+  hostId: string,
+  nodeId: string,
+): Promise<void> => {
+  const host = deps.hosts.find(hostId);
+  const node = deps.clusters.find(cluster)?.nodes.get(nodeId);
+  if (!host?.isEphemeral || !node || deps.joinLines.findByHost(host)?.clusterId !== cluster) return;
+  if ((knownNodeIds?.includes(nodeId) ?? true) || !isFirstReporter(deps, hostId, node)) return;
+  const cause = { code: 'ALREADY_IN_SWARM', message: 'a user has joined this host' };
+  await updateAutoJoin(deps.hosts, hostId, { state: 'SKIPPED', cause, nodeId, removal: undefined });
 };

@@ -157,7 +157,8 @@ export const validateJoin = async (
   const joining: JoiningHost[] = [];
   const members: RepeatedJoin[] = [];
   const isByLine = isInstallLine(actor);
-  if (isByLine) plan.knownNodeIds = nodes.map((node) => node.id);
+  if (isByLine || plan.hosts.some(({ host }) => deps.hosts.find(host)?.isEphemeral))
+    plan.knownNodeIds = nodes.map((node) => node.id);
   for (const requested of plan.hosts) {
     const host = findHost(deps.hosts, requested.host, null);
     if (isByLine) {

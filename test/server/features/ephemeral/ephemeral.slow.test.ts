@@ -69,7 +69,9 @@ describe('ephemeral hosts', () => {
     await fixture.waitUntilRemoved(plain);
     expect(await fixture.readHost(withData.hostId)).toMatchObject({ node: { id: withData.nodeId } });
     expect(await countFreeUses()).toBe(1);
-    expect(JSON.stringify(await readProblemHistory(system.dir))).not.toContain(plain.host.hostname);
+    // On a busy machine, the fast clock turns a slow message into a difference between the clocks.
+    const problems = (await readProblemHistory(system.dir)).filter(({ kind }) => kind !== 'CLOCK_DIFFERENCE');
+    expect(JSON.stringify(problems)).not.toContain(plain.host.hostname);
     const { outages } = await system.graphql('{ outages { edges { node { nodeId } } } }');
     expect(outages.edges).toEqual([{ node: { nodeId: withData.nodeId } }]);
     const removals = await until(

@@ -9,6 +9,8 @@ import {
   type EphemeralMachine,
   runLeave,
 } from '../../../support/ephemeral-fixture.ts';
+import { readProblemHistory } from '../../../support/problem-log.ts';
+import { createService } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { getSimulatedEngine } from '../../../support/volumes.ts';
@@ -88,6 +90,73 @@ it('keeps a host whose scans fail, also after its node is gone', async () => {
   await callDocker(getManager().host, 'DELETE', `/nodes/${machine.nodeId}?force=true`);
   await fixture.cut(machine);
   await waitForProblem(system, 'AGENT_SILENT', ({ cause }) => cause.includes('its volumes are unknown'));
+});
+
+it('removes the node of a machine that died in its join, and joins the machine when it returns', async () => {
+  const host = await system.machines.addHost();
+  const engine = getSimulatedEngine(host);
+  // The engine joins, but the server learns neither the result nor the new node's id.
+  engine.fault({ match: 'POST /swarm/join', times: 1, kind: 'hold' });
+  const machine = await fixture.enrol(secret, {}, host);
+  const sql = `SELECT 1 FROM "Command" WHERE "kind" = 'JoinSwarm'`;
+  await until(async () => (await queryDatabase(system.dir, sql)).length > 0, 'it is told to join', 60_000);
+  machine.proxy.refuse(true);
+  machine.proxy.reset();
+  engine.clearFaults();
+  // The command may not have reached the agent.
+  const manager = getManager().host;
+  await callDocker(host, 'POST', '/swarm/join', {
+    ListenAddr: '0.0.0.0:2377',
+    RemoteAddrs: [`${manager.address}:2377`],
+    JoinToken: (await callDocker<any>(manager, 'GET', '/swarm')).JoinTokens.Worker,
+    Availability: 'drain',
+  }).catch(() => undefined);
+  await until(async () => JSON.stringify(await listNodes(manager)).includes(host.hostname), 'it is a node');
+  await host.cut();
+
+  await fixture.waitUntilRemoved(machine);
+  expect(await listNodes(manager)).toHaveLength(1);
+  await fixture.heal(machine);
+  await fixture.waitUntilJoined(machine.hostId);
+  expect(await listNodes(manager)).toHaveLength(2);
+}, 400_000);
+
+it('removes the node that an engine has left, and the host is ephemeral again after a user joins it', async () => {
+  const machine = await fixture.boot(secret);
+  const { hostId, host, nodeId } = machine;
+  const { warnings } = await fixture.perform('promoteNodes', { nodes: [nodeId], dryRun: true });
+  expect(warnings).toContainEqual(expect.objectContaining({ code: 'EPHEMERAL_MANAGER' }));
+  await callDocker(host, 'POST', '/swarm/leave');
+  await until(
+    async () =>
+      (await system.graphql(`{ host(id: "${hostId}") { retiredAt engine { id } } }`)).host?.retiredAt,
+    'the host is retired',
+    120_000,
+  );
+  expect(await listNodes(getManager().host)).toHaveLength(1);
+  expect((await readProblemHistory(system.dir)).filter(({ kind }) => kind === 'NODE_DOWN')).toEqual([]);
+
+  await until(async () => {
+    const { state } = await fixture.perform('joinHosts', {
+      hosts: [{ host: hostId }],
+      restore: true,
+      waitSeconds: 120,
+    });
+    return state === 'SUCCEEDED';
+  }, 'a user has joined it');
+  await fixture.waitUntilJoined(hostId);
+  expect(await runLeave(machine.agent)).toMatchObject({ code: 0 });
+});
+
+it('reports the lost host of a pin while another host joins', async () => {
+  const pinned = await fixture.boot(secret, { env });
+  await createService(getManager().host, { name: 'db' });
+  await fixture.perform('pinService', { service: 'db', hosts: [pinned.hostId], waitSeconds: 120 });
+  await callDocker(getManager().host, 'DELETE', `/nodes/${pinned.nodeId}?force=true`);
+  await waitForProblem(system, 'PIN_HOST_GONE');
+  await fixture.boot(secret);
+  const events = (await readProblemHistory(system.dir)).filter(({ kind }) => kind === 'PIN_HOST_GONE');
+  expect(events.filter(({ change }) => change === 'REMOVED')).toEqual([]);
 });
 
 it('still removes the hosts that a rebuild has moved, and keeps a lost manager', async () => {
