@@ -18,7 +18,7 @@ const formatUsers = ({ services, containers, inUse, lastService, anonymousPath }
     ...services.map(({ name, movedTo }) =>
       movedTo === null
         ? `${name}${anonymousPath ? ` (at ${anonymousPath})` : ''}`
-        : `${name} (moved to ${movedTo})`,
+        : `${name} (runs on ${movedTo} without it)`,
     ),
     ...(lastService && services.length === 0 ? [`${lastService} (removed)`] : []),
     ...containers.map((name) => `${name} (container)`),

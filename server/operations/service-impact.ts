@@ -42,6 +42,8 @@ export type ServiceImpact = {
   exclusiveMounts?: string[];
   /** Whether the old and the new task of a single replica may write to those mounts together. */
   hasTwoWriters?: boolean;
+  /** The local volumes of replicas that stay, on which a replaced task may start too. */
+  jointVolumes?: LocalData[];
   /** Whether its constraints allow no node other than the affected ones. */
   isTied: boolean;
   /** The hostnames of the nodes of its pin. It is absent if the service is not pinned. */

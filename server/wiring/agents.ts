@@ -55,7 +55,13 @@ export const wireAgents = async ({
   const removedHosts = createRemovedHosts({ db, events, audit, hosts, clock, log });
   const rejectedAgents = createRejectedAgents(clock);
   const agentConnections = createAgentConnections();
-  const commands = createCommands({ db, agentConnections, onSent: telemetry.onCommandSent, clock });
+  const commands = createCommands({
+    db,
+    agentConnections,
+    getHostName: (id) => hosts.find(id)?.name ?? id,
+    onSent: telemetry.onCommandSent,
+    clock,
+  });
   const channels = createChannels(agentConnections);
   const probePorts = createProbePorts({ commands, hosts });
   return {

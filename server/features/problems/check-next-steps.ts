@@ -120,9 +120,11 @@ const toRisks = (warnings: readonly Warning[]): string[] =>
       target === null ? message : subjects.map(formatSubject),
     );
 
-const findRemovalRisks = ({ dataTracker }: Context, { id, name }: Finding['subject']): string[] => {
+const findRemovalRisks = ({ dataTracker, cluster }: Context, { id, name }: Finding['subject']): string[] => {
   const data = dataTracker.listStoredData(id).map(formatRecord);
-  return data.length === 0 ? [] : [`data stays on ${name}: ${formatNames(data, 3)}`];
+  return data.length === 0
+    ? []
+    : [`data stays on ${cluster.nodes.get(id)?.hostname ?? name}: ${formatNames(data, 3)}`];
 };
 
 const findUpdateRisks = async (

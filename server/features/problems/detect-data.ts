@@ -1,5 +1,6 @@
 // Detects tasks that run on another node than the one with their data.
 
+import { followsPin } from '../../../shared/service-pins.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
@@ -7,9 +8,10 @@ import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { formatLocalData, formatMount } from '../../swarm/nodes/impact/local-data.ts';
-import type { Task } from '../../swarm/nodes/tasks.ts';
+import { isRunning, type Task } from '../../swarm/nodes/tasks.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import { type DataHome, findHomeNode } from '../../swarm/services/inventory/homes.ts';
+import { suggestUnpin } from '../../swarm/services/pins/next-steps.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 import { formatNodeReferences, planReturn } from './plan-return.ts';
 import type { Finding } from './problem.ts';
@@ -50,6 +52,13 @@ const suggestReplicaReturn = (
     );
   const countReplicas = ({ id }: NodeObservation): number =>
     running.filter(({ nodeId, slot }) => nodeId === id && slot !== home.slot).length;
+  const limit = service.maxReplicasPerNode;
+  if (limit && countReplicas(target) >= limit) {
+    const text = `${home.hostname} has no room for ${replica}, because of the limit of ${limit} per node. Remove it until the replicas are back`;
+    return followsPin(service)
+      ? suggestUnpin(text, service.name, cluster.id)
+      : nextStep(text, sh`skep service update --replicas-max-per-node 0 ${service.name}`);
+  }
   const rivals = [...cluster.nodes.values()].filter(
     (node) =>
       node.id !== target.id &&
@@ -115,6 +124,22 @@ const suggestWayBack = (
   );
 };
 
+/** Returns the local volumes that a moved replica now shares with another one. */
+const listJointVolumes = (
+  service: CachedService,
+  homes: readonly DataHome[],
+  tasks: readonly Task[],
+): DataHome[] => {
+  const { mounts } = toCachedImpactService(service, tasks);
+  return homes.filter(
+    (home) =>
+      home.kind === 'VOLUME' &&
+      mounts.some(({ source, isExclusive }) => isExclusive && source === home.mount) &&
+      homes.some(({ move }) => move?.nodeId === home.nodeId && move.source === home.source) &&
+      tasks.filter((task) => task.nodeId === home.nodeId && isRunning(task)).length > 1,
+  );
+};
+
 export const detectDataProblems = (
   cluster: Cluster,
   service: CachedService | null,
@@ -133,9 +158,20 @@ export const detectDataProblems = (
   );
   const summary = `${isPast ? 'may run' : isPlaced ? 'runs' : 'ran'} without its data`;
   const places = listNames(moves.map(({ hostname }) => hostname));
+  const isScattered = new Set(moves.map(({ nodeId }) => nodeId)).size > 1;
   const change = leftBehind.every(isOnNamesake)
     ? `it started on another machine named ${places}, which lacks the ${listNames(leftBehind.map(formatMount))} of the earlier one`
-    : `it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}`;
+    : isScattered
+      ? `its replicas moved away from the ${listNames(leftBehind.map(formatLocalData))}`
+      : `it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}`;
+  const joint = listJointVolumes(service, homes, tasks);
+  const writers =
+    joint.length > 0
+      ? `. Two of its tasks now write to the ${listNames(joint.map(formatLocalData))}, which can corrupt a database`
+      : '';
+  const maySwap =
+    (service.replicas ?? 1) > 1 &&
+    leftBehind.every((home) => findHomeNode(cluster, home)?.status.state === 'READY');
   return [
     {
       kind: 'DATA_LEFT_BEHIND',
@@ -145,14 +181,18 @@ export const detectDataProblems = (
       what: `${name} ${summary}`,
       summary,
       since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
-      cause: `${isPast ? 'according to its earlier tasks, ' : ''}${change}. What it ${isPlaced ? 'writes now' : 'wrote'} stays on ${places}`,
+      cause: `${isPast ? 'according to its earlier tasks, ' : ''}${change}. What it ${isPlaced ? 'writes now' : 'wrote'} stays on ${isScattered ? 'the new nodes' : places}${writers}`,
       next: suggestWayBack(cluster, service, homes, tasks, replacedHostIds),
       destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
-      alternative: nextStep('Accept the move', sh`skep service accept-move ${name}`, {
-        name: 'acceptDataMove',
-        input: { cluster: cluster.id, service: name },
-      }),
-      graceMs: (service.replicas ?? 1) > 1 ? swapGraceMs : 0,
+      alternative: nextStep(
+        writers ? 'If its tasks can share the volume, accept the move' : 'Accept the move',
+        sh`skep service accept-move ${name}`,
+        {
+          name: 'acceptDataMove',
+          input: { cluster: cluster.id, service: name },
+        },
+      ),
+      graceMs: maySwap ? swapGraceMs : 0,
     },
   ];
 };

@@ -132,7 +132,7 @@ const describeLeftover = (
   if (change.kind === 'EXCLUSION') return { what: `${name} is still kept off ${hostname}`, ...unfinished };
   if (change.kind === 'HOLD') return describeHold(cluster, { id, name }, change);
   const label = toTemporaryLabel(change);
-  const unpin = nextStep(
+  const release = nextStep(
     'Let it start elsewhere, without its data',
     sh`skep service update --constraint-rm ${toConstraint(change)} --label-rm ${label} ${name}`,
     {
@@ -148,20 +148,20 @@ const describeLeftover = (
       },
     },
   );
-  const pinned = {
-    what: `${name} is still pinned to ${hostname}`,
-    cause: `a maintenance or move pinned it to the node with its data, and ended before its task ran there again`,
+  const held = {
+    what: `${name} is still kept on ${hostname}`,
+    cause: `a maintenance or move added a temporary constraint for the node with its data, and ended before its task ran there again`,
   };
-  if (!node) return { ...pinned, next: unpin };
+  if (!node) return { ...held, next: release };
   const next =
     node.availability === 'ACTIVE'
       ? nextStep(
-          `Bring ${hostname} back. Skep removes the pin when the task runs there`,
+          `Bring ${hostname} back. Skep removes the constraint when the task runs there`,
           sh`skep service ps ${name}`,
           stepView('SERVICE'),
         )
-      : activateStep(`Activate ${hostname} when it is up. Skep then removes the pin`, cluster, node);
-  return { ...pinned, next, alternative: unpin };
+      : activateStep(`Activate ${hostname} when it is up. Skep then removes the constraint`, cluster, node);
+  return { ...held, next, alternative: release };
 };
 
 export const detectTemporaryChanges = (

@@ -4,6 +4,7 @@ import type { Operations } from '../../operations/operations.ts';
 import { Failure, type FailureInfo } from '../../platform/failure.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { DataMovePlan, DataMover } from '../../swarm/drain/data-mover.ts';
+import type { PinStore } from '../../swarm/services/pins/store.ts';
 import type { PlanMoves, PlannedMove } from '../move/plan.ts';
 import { type NeededData, type NeededDataDeps, readNeededData } from './needed-data.ts';
 import { createStayingDataFailure } from './refusal.ts';
@@ -14,7 +15,11 @@ export type RetirementPlan = DataMovePlan & {
   dataFailure?: FailureInfo;
 };
 
-export type PlanDeps = NeededDataDeps & { planMoves: PlanMoves; operations: () => Operations };
+export type PlanDeps = NeededDataDeps & {
+  pins: PinStore;
+  planMoves: PlanMoves;
+  operations: () => Operations;
+};
 
 /**
  * A service without data on the nodes is accepted, so that the command can be repeated.
@@ -67,7 +72,12 @@ export const planDataMoves = async (
       : await deps.planMoves({ clusterId, serviceIds, excludedNodeIds: listLeavingNodeIds(deps, plan) });
   const moves = planning.moves.filter(({ source }) => nodeIds.includes(source.nodeId));
   const staying = needed.filter((data) => !isCopied(data, moves));
-  if (staying.length > 0) throw createStayingDataFailure(staying, planning.refusals);
+  if (staying.length > 0)
+    throw createStayingDataFailure(
+      staying,
+      planning.refusals,
+      (name) => deps.pins.find(clusterId, name) !== null,
+    );
   plan.dataMoves = moves;
   return {
     relocations: moves.map(({ services, volumes, source, target }) => ({
@@ -95,6 +105,7 @@ export const assertNoDataStays = async (
     throw createStayingDataFailure(
       staying,
       [],
+      (name) => deps.pins.find(clusterId, name) !== null,
       'it was not there when the moves were planned, so run the command again',
     );
 };

@@ -1,4 +1,5 @@
 // The refusal of a decommission that would leave data behind which its caller has not named.
+
 import { groupBy } from '../../../shared/group-by.ts';
 import { maxSubjects } from '../../../shared/max-subjects.ts';
 import { sh } from '../../../shared/shell-quote.ts';
@@ -6,6 +7,7 @@ import { Failure } from '../../platform/failure.ts';
 import { formatSubject, serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, repeatStep } from '../../platform/next-step.ts';
+import { suggestUnpin } from '../../swarm/services/pins/next-steps.ts';
 import type { MovePlanning } from '../move/plan.ts';
 import type { NeededData } from './needed-data.ts';
 
@@ -15,6 +17,7 @@ const listRemedies = (refusals: MovePlanning['refusals']): NextStep[] => {
   if (only)
     return [...(only.failure.details.nextSteps ?? (only.failure.hint ? [nextStep(only.failure.hint)] : []))];
   return refusals
+    .filter(({ failure }) => failure.hint !== null)
     .slice(0, maxSubjects)
     .map(({ name }) => nextStep(`See how to move ${name}`, sh`skep service move ${name} --dry-run`));
 };
@@ -26,6 +29,7 @@ const describeCause = ({ code, message, details: { subjects = [] } }: Failure): 
 export const createStayingDataFailure = (
   staying: readonly NeededData[],
   refusals: MovePlanning['refusals'],
+  isPinned: (serviceName: string) => boolean,
   withoutRefusal = 'it does not run on this data',
 ): Failure => {
   const byService = [...groupBy(staying, ({ serviceName }) => serviceName)].sort(([a], [b]) =>
@@ -44,6 +48,10 @@ export const createStayingDataFailure = (
     return serviceSubject({ serviceId, name }, `would leave the ${places} behind: ${cause}`);
   });
   const title = `Skep cannot move the data of ${formatNames(names, 3)}`;
+  const unpinSteps = names
+    .filter(isPinned)
+    .slice(0, maxSubjects)
+    .map((name) => suggestUnpin(`To leave the data of ${name}, unpin it first`, name));
   const leave = repeatStep(
     `If ${formatNames(names, 3)} can do without this data, leave it`,
     names.map((name) => sh`--leave-data ${name}`).join(' '),
@@ -55,7 +63,7 @@ export const createStayingDataFailure = (
     {
       title,
       subjects,
-      nextSteps: [...listRemedies(refusals.filter(({ name }) => names.includes(name))), leave],
+      nextSteps: [...listRemedies(refusals.filter(({ name }) => names.includes(name))), ...unpinSteps, leave],
     },
   );
 };

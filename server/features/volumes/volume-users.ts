@@ -1,10 +1,12 @@
 // Finds the services whose data a volume holds: from its containers, from Swarm's tasks, and from the
 // inventory, which outlasts those tasks.
+
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { expandSource } from '../../swarm/nodes/impact/local-data.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
+import type { DataRecord } from '../../swarm/services/inventory/record.ts';
 import type { PruneDeps } from '../usage/prune.ts';
 
 /** `movedTo` is the hostname of the node where the service runs without this volume's data. */
@@ -46,8 +48,25 @@ export const indexVolumeUsers = async (
     for (const { type, source } of service.mounts)
       if (type === 'cluster' && source) add(anyNode, source, service.id, null);
   });
-  for (const { nodeId, source, serviceId, move } of dataTracker.listInCluster(cluster.id))
-    if (serviceId !== null) add(nodeId, source, serviceId, move?.hostname ?? null);
+  const allHomes = dataTracker.listHomes(cluster.id);
+  /** A task that started elsewhere and has returned leaves a volume of the same name. */
+  const findHomeElsewhere = ({
+    role,
+    isShared,
+    nodeId,
+    source,
+    serviceId,
+  }: DataRecord): DataRecord | undefined => {
+    const homes = role === 'OTHER' && !isShared ? (allHomes.get(serviceId ?? '') ?? []) : [];
+    return homes.some((home) => (home.move ?? home).nodeId === nodeId)
+      ? undefined
+      : homes.find((home) => home.source === source && home.move === null);
+  };
+  for (const record of dataTracker.listInCluster(cluster.id)) {
+    const { nodeId, source, serviceId, move } = record;
+    if (serviceId !== null)
+      add(nodeId, source, serviceId, (move ?? findHomeElsewhere(record))?.hostname ?? null);
+  }
   return (nodeId, volume, containers) => {
     const known = moves.get(`${nodeId} ${volume}`) ?? moves.get(`${anyNode} ${volume}`);
     const ids = new Set([

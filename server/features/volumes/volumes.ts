@@ -2,14 +2,16 @@
 
 import type { ResultOf } from '../../../protocol/results.ts';
 import { isInStackScope } from '../../../shared/grants.ts';
+import { groupBy } from '../../../shared/group-by.ts';
 import { isNetworkVolume } from '../../../shared/network-storage.ts';
 import { getUnreachableFailure, type Host } from '../../hosts/host.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { assertNotCopied, type CopyDeps } from '../../swarm/nodes/copied-nodes.ts';
 import { findSuccessor } from '../../swarm/nodes/successor.ts';
-import { findCurrentCopy } from '../../swarm/services/inventory/stale-copies.ts';
+import type { DataRecord } from '../../swarm/services/inventory/record.ts';
+import { findCurrentCopy, isStaleCopy, type StaleCopy } from '../../swarm/services/inventory/stale-copies.ts';
 import { checkDiskCommandAllowed } from '../usage/disk.ts';
 import type { PruneDeps } from '../usage/prune.ts';
 import { indexVolumeUsers, type VolumeUser } from './volume-users.ts';
@@ -19,7 +21,8 @@ export type VolumeDeps = CopyDeps &
 
 export type Volume = {
   name: string;
-  node: ObservedNode;
+  /** The host of a stale copy may have left the swarm. */
+  node: Pick<ObservedNode, 'id' | 'hostname'>;
   hostId: string;
   driver: string | null;
   stack: string | null;
@@ -40,6 +43,8 @@ export type VolumeGap = { node: ObservedNode; isListed: boolean; failure: Failur
 export type VolumeQuery = {
   nodes: readonly ObservedNode[];
   withSizes: boolean;
+  /** Whether to add the stale copies on connected hosts that have left the swarm. */
+  withFormerNodes: boolean;
   /** The stacks that the caller is limited to, or null. */
   stacks: readonly string[] | null;
 };
@@ -81,6 +86,11 @@ const readHostVolumes = async (deps: VolumeDeps, host: Host): Promise<ReportedVo
   return volumes.map((volume) => ({ ...volume, isUsed: volume.containers.length > 0 }));
 };
 
+const describeStaleCopy = (records: readonly DataRecord[], copy: StaleCopy): Volume['stale'] => ({
+  since: new Date(copy.stale.since),
+  currentHostname: findCurrentCopy(records, copy)?.hostname ?? null,
+});
+
 /** Returns null unless one of these stacks created or mounts the volume. */
 const restrictToStacks = (volume: Volume, stacks: readonly string[] | null): Volume | null => {
   if (stacks === null) return volume;
@@ -93,11 +103,43 @@ const restrictToStacks = (volume: Volume, stacks: readonly string[] | null): Vol
     : { ...volume, stack, services, lastService, containers: [] };
 };
 
+/** A host that does not answer is no gap, because a machine that has left is usually turned off. */
+const listFormerCopies = async (
+  deps: VolumeDeps,
+  cluster: Cluster,
+  withSizes: boolean,
+): Promise<Volume[]> => {
+  const records = deps.dataTracker.listInCluster(cluster.id);
+  const copies = records
+    .filter(isStaleCopy)
+    .filter(({ kind, nodeId }) => kind === 'VOLUME' && !cluster.nodes.has(nodeId));
+  const byHost = await Promise.all(
+    [...groupBy(copies, ({ hostId }) => hostId ?? '')].map(async ([hostId, ofHost]) => {
+      const host = deps.hosts.find(hostId);
+      const reported = host && (await readHostVolumes(deps, host).catch(ignoreFailure));
+      if (!host || !reported) return [];
+      const sizes = withSizes ? await measureVolumes(deps, host).catch(ignoreFailure) : null;
+      return reported.flatMap(({ name, driver, stack, isUsed }): Volume[] => {
+        const copy = ofHost.find(({ source }) => source === name);
+        if (!copy) return [];
+        const node = { id: copy.nodeId, hostname: copy.hostname };
+        const bytes = sizes?.find((size) => size.name === name)?.bytes ?? null;
+        const use = { isUsed, lastService: copy.serviceName, services: [], containers: [] };
+        const stale = describeStaleCopy(records, copy);
+        return [
+          { name, node, hostId, driver, stack, bytes, isShared: false, anonymousPath: null, stale, ...use },
+        ];
+      });
+    }),
+  );
+  return byHost.flat();
+};
+
 /** Every node that could not be read is in `gaps`. */
 export const listVolumes = async (
   deps: VolumeDeps,
   cluster: Cluster,
-  { nodes, withSizes, stacks }: VolumeQuery,
+  { nodes, withSizes, withFormerNodes, stacks }: VolumeQuery,
 ): Promise<{ volumes: Volume[]; gaps: VolumeGap[] }> => {
   const findUsers = await indexVolumeUsers(deps, cluster);
   const volumesByNode: Volume[][] = [];
@@ -135,13 +177,10 @@ export const listVolumes = async (
             isShared: record?.isShared ?? isNetworkVolume(reported.driver ?? '', {}),
             lastService: record?.serviceName ?? null,
             anonymousPath: record?.path ?? null,
-            stale: record?.stale
-              ? {
-                  since: new Date(record.stale.since),
-                  currentHostname:
-                    findCurrentCopy(deps.dataTracker.listInCluster(cluster.id), record)?.hostname ?? null,
-                }
-              : null,
+            stale:
+              record && isStaleCopy(record)
+                ? describeStaleCopy(deps.dataTracker.listInCluster(cluster.id), record)
+                : null,
           };
           return restrictToStacks(volume, stacks) ?? [];
         },
@@ -156,5 +195,7 @@ export const listVolumes = async (
       gaps.push({ node, isListed, failure: error });
     }
   });
-  return { volumes: volumesByNode.flat(), gaps };
+  const former = withFormerNodes ? await listFormerCopies(deps, cluster, withSizes) : [];
+  const visible = former.flatMap((volume) => restrictToStacks(volume, stacks) ?? []);
+  return { volumes: [...volumesByNode.flat(), ...visible], gaps };
 };

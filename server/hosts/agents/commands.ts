@@ -101,11 +101,13 @@ export type Commands = ReturnType<typeof createCommands>;
 export const createCommands = ({
   db,
   agentConnections,
+  getHostName,
   onSent,
   clock,
 }: {
   db: Database;
   agentConnections: AgentConnections;
+  getHostName: (hostId: string) => string;
   onSent: OnCommandSent;
   clock: Clock;
 }) => {
@@ -134,7 +136,11 @@ export const createCommands = ({
   const requireConnection = (hostId: string) => {
     const connection = agentConnections.get(hostId);
     if (!connection)
-      throw new Failure('HOST_OFFLINE', `the agent of host ${hostId} is not connected`, 'start the agent');
+      throw new Failure(
+        'HOST_OFFLINE',
+        `the agent of host ${getHostName(hostId)} is not connected`,
+        'start the agent',
+      );
     return connection;
   };
 

@@ -93,7 +93,7 @@ const findMovedServices = async (
   const moved: Service[] = [];
   for (const { id, name, constraints } of services) {
     if (constraints.includes(toConstraint(affinity))) continue;
-    const message = `a change outside Skep removed the pin of ${name}, so it may run without its data; check it: ${sh`skep service ps ${name}`}`;
+    const message = `a change outside Skep removed the temporary constraint of ${name}, so it may run without its data; check it: ${sh`skep service ps ${name}`}`;
     run.warn({ code: 'TEMPORARY_CHANGE_REMOVED', message, target: id });
     const read = await retryRead(run, () => deps.services.one(clusterId, id));
     const isElsewhere = read?.tasks.some(
@@ -143,7 +143,7 @@ const releaseServices = async (
         run,
         service,
         affinity,
-        'it stays pinned to the node with its data until it runs there again',
+        'it is kept on the node with its data until it runs there again',
       );
     await removeAllTemporary(
       deps,
@@ -181,7 +181,7 @@ export const removeAffinities = async (
   if (moved.length > 0)
     throw new Failure(
       'LOCAL_DATA',
-      `a change outside Skep removed the pin of ${moved.map(({ name }) => name).join(', ')}, which started on another node without its data; the maintained node has its earlier availability`,
+      `a change outside Skep removed the temporary constraint of ${moved.map(({ name }) => name).join(', ')}, which started on another node without its data; the maintained node has its earlier availability`,
       wayBackHint,
     );
 };

@@ -52,6 +52,7 @@ const warnAboutStandaloneContainers = (
 /** Keeps the worse fate, and adds up the tasks and the data. */
 const mergeServiceImpacts = (a: ServiceImpact, b: ServiceImpact): ServiceImpact => {
   const worse = compareServiceImpacts(a, b) < 0 ? a : b;
+  const jointVolumes = a.jointVolumes ?? b.jointVolumes;
   return {
     ...worse,
     minRunning: Math.min(a.minRunning, b.minRunning),
@@ -61,6 +62,7 @@ const mergeServiceImpacts = (a: ServiceImpact, b: ServiceImpact): ServiceImpact 
     localData: [...a.localData, ...b.localData],
     droppedData: [...(a.droppedData ?? []), ...(b.droppedData ?? [])],
     hasTwoWriters: Boolean(a.hasTwoWriters || b.hasTwoWriters),
+    ...(jointVolumes && { jointVolumes }),
     staysDown: Boolean(a.staysDown || b.staysDown),
     reason: worse.reason ?? a.reason ?? b.reason,
     unchecked: [...new Set([...a.unchecked, ...b.unchecked])],

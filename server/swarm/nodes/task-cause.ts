@@ -82,7 +82,7 @@ const exitCodeMeanings: Readonly<Record<string, string>> = {
   '134': 'its program aborted (SIGABRT)',
   '137': 'its program was killed (SIGKILL)',
   '139': 'its program crashed (SIGSEGV)',
-  '143': 'its program was stopped (SIGTERM), but not by Docker',
+  '143': 'something other than Swarm stopped its program (SIGTERM)',
 };
 
 const describeOutOfMemory: DescribeCause = (_, context) => {

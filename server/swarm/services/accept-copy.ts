@@ -1,5 +1,6 @@
 // Plans and validates the acceptance of a copy of a service's data that was made by hand.
 
+import { followsPin } from '../../../shared/service-pins.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { ValidationResult } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -72,6 +73,20 @@ export const planCopy = ({ dataTracker }: AcceptDeps, request: Request): DataCop
   return { from: { nodeId, hostname, hostId }, to, data };
 };
 
+/** Whether all data of the service is on this node, after a copy or a move. */
+export const isCopyAccepted = (
+  { dataTracker }: AcceptDeps,
+  { clusterId, serviceId, to }: Request,
+): boolean => {
+  const records = dataTracker.listOfService(clusterId, serviceId);
+  const homes = records.filter(({ role, isShared }) => role === 'HOME' && !isShared);
+  return (
+    homes.length > 0 &&
+    homes.every(({ nodeId, move }) => nodeId === to.nodeId && move === null) &&
+    records.some(({ role }) => role === 'STALE')
+  );
+};
+
 /** The managers may not know of a container that still runs, or that belongs to no service. */
 const assertNoContainerRuns = async (
   { hosts, commands }: AcceptDeps,
@@ -132,7 +147,9 @@ export const validateCopy = async (
       withMessage({
         code: 'NOT_PINNED',
         target: id,
-        title: `${name} is not pinned to ${to.hostname} yet`,
+        title: followsPin(read.service)
+          ? `${name} is still pinned to another node than ${to.hostname}`
+          : `${name} is not pinned to ${to.hostname} yet`,
         nextSteps: [
           toPinnableHosts(cluster, read, [to.nodeId])
             ? suggestKeepingWithData(name)

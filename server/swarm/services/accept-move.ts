@@ -5,17 +5,18 @@ import * as z from 'zod';
 import { sh } from '../../../shared/shell-quote.ts';
 import { defineAction, type ResolvedAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
+import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import { formatLocalData } from '../nodes/impact/local-data.ts';
 import type { FindNodes } from '../nodes/reference.ts';
-import { type AcceptDeps, planCopy, validateCopy } from './accept-copy.ts';
+import { type AcceptDeps, isCopyAccepted, planCopy, validateCopy } from './accept-copy.ts';
 import { resolveService } from './deps.ts';
 import type { DataCopy } from './inventory/check-copy.ts';
 
-type Plan = { clusterId: string; serviceId: string; copy?: DataCopy };
+type Plan = { clusterId: string; serviceId: string; copy?: DataCopy; isUnchanged?: boolean };
 
 export const acceptDataMoveMutation = defineMutation(
   'acceptDataMove',
@@ -74,12 +75,9 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
       const { plan, targets } = resolved;
       const { id: nodeId, hostname, hostId } = deps.find.one(input.to, plan.clusterId, requester).node;
       const name = targets[0]?.name ?? input.service;
-      const copy = planCopy(deps, {
-        ...plan,
-        name,
-        to: { nodeId, hostname, hostId },
-        from: input.from ?? null,
-      });
+      const request = { ...plan, name, to: { nodeId, hostname, hostId }, from: input.from ?? null };
+      if (isCopyAccepted(deps, request)) return { ...resolved, plan: { ...plan, isUnchanged: true } };
+      const copy = planCopy(deps, request);
       const sharing = copy.data.filter(({ serviceId }) => serviceId !== plan.serviceId);
       const reads = await Promise.all(
         sharing.map(({ serviceId }) => deps.services.one(plan.clusterId, serviceId)),
@@ -90,10 +88,14 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
       ];
       return { ...resolved, stacks: [...new Set(stacks)], plan: { ...plan, copy } };
     },
-    validate: async ({ clusterId, serviceId, copy }, { targets }) => {
+    validate: async ({ clusterId, serviceId, copy, isUnchanged }, operation) => {
+      if (isUnchanged) {
+        predictUnchanged(operation, [{ id: serviceId }]);
+        return {};
+      }
       if (copy) return validateCopy(deps, clusterId, copy);
       if (listLeftBehind(clusterId, serviceId).length > 0) return {};
-      const name = targets[0]?.name ?? serviceId;
+      const name = operation.targets[0]?.name ?? serviceId;
       throw new Failure(
         'NOT_FOUND',
         `${name} has not moved away from its data`,
@@ -107,6 +109,9 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
       );
     },
     execute: (run, plan) =>
-      run.forEachTarget(() => (plan.copy ? acceptCopy(run, plan, plan.copy) : acceptMove(run, plan))),
+      run.forEachTarget(async (target) => {
+        if (plan.isUnchanged) return markUnchanged(run, target);
+        await (plan.copy ? acceptCopy(run, plan, plan.copy) : acceptMove(run, plan));
+      }),
   });
 };

@@ -132,7 +132,7 @@ describe('a cluster whose services all started on one worker', () => {
     await api.post(`/services/${ID}/update?version=${Version.Index}`, pinned);
     const problem = await awaitProblem('TEMPORARY_CHANGE_LEFT');
     expect(problem).toMatchObject({
-      what: `other is still pinned to ${idle}`,
+      what: `other is still kept on ${idle}`,
       nextStep: { command: `skep node update --availability active ${idle}` },
     });
     await paste(problem.alternativeStep.command);

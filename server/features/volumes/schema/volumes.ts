@@ -127,6 +127,7 @@ builder.queryField('volumes', (t) =>
       const { volumes, gaps } = await listVolumes(context, cluster, {
         nodes: selectNodes(cluster, args.node),
         withSizes: args.withSizes ?? false,
+        withFormerNodes: args.node == null,
         stacks: context.principals.getStackScope(context.requester.actor, 'cluster:read', cluster.id),
       });
       volumes.sort((a, b) => compareText(a.name, b.name) || compareText(a.node.hostname, b.node.hostname));

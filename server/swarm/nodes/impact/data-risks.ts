@@ -1,11 +1,11 @@
-// Finds what replacing tasks does to data even on the same node: anonymous volumes are dropped, and start-first lets
-// two tasks write. All functions are pure.
+// Finds what replacing tasks does to data besides leaving it: anonymous volumes are dropped, and two tasks may write
+// to one volume. All functions are pure.
 
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import type { AnonymousData, ServiceImpact } from '../../../operations/service-impact.ts';
+import type { AnonymousData, LocalData, ServiceImpact } from '../../../operations/service-impact.ts';
 import { warnAboutEach } from '../../../operations/task-effect.ts';
-import { serviceSubject } from '../../../platform/finding.ts';
+import { serviceSubject, withMessage } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { ClusterModel } from './cluster-model.ts';
@@ -14,7 +14,9 @@ import {
   concurrentWritersLabel,
   disposableLabel,
   expandSource,
+  findLocalData,
   formatAnonymousData,
+  formatLocalData,
   formatMount,
   isSelectedByLabel,
   isSharedOn,
@@ -22,7 +24,7 @@ import {
 import { suggestConcurrentWriters, suggestDisposable, suggestLabelInSpec } from './remedies.ts';
 import type { ImpactService, ImpactState } from './state.ts';
 
-type DataRisks = Pick<ServiceImpact, 'droppedData' | 'exclusiveMounts' | 'hasTwoWriters'>;
+type DataRisks = Pick<ServiceImpact, 'droppedData' | 'exclusiveMounts' | 'hasTwoWriters' | 'jointVolumes'>;
 
 /** Leaves out the volumes that the service declares as disposable. */
 export const selectAnonymousData = (
@@ -71,9 +73,38 @@ const assessWriters = (model: ClusterModel, displacement: Displacement): DataRis
   };
 };
 
-export const assessDataRisks = (model: ClusterModel, displacement: Displacement): DataRisks => {
+/** Replicas that already share a node are made for that. */
+const listJointVolumes = (
+  model: ClusterModel,
+  { service: { spec, tasks }, stopping }: Displacement,
+  possible: ReadonlySet<number>,
+): LocalData[] => {
+  const mounts = spec.mounts.filter(
+    ({ kind, isExclusive, source }) => kind === 'VOLUME' && isExclusive && !source.includes('.Slot'),
+  );
+  if (mounts.length === 0 || spec.mode !== 'REPLICATED') return [];
+  if (new Set(tasks.map(({ position }) => position)).size < tasks.length) return [];
+  const vacated = new Set(stopping.map(({ position }) => position));
+  return tasks
+    .filter(({ position }) => possible.has(position) && !vacated.has(position))
+    .flatMap(({ position, slot }) => {
+      const node = model.getNode(position);
+      return findLocalData({ service: { ...spec, mounts }, node, slot }, model.state.resources.get(node.id));
+    });
+};
+
+/** @param possible the nodes on which the replaced tasks may start. */
+export const assessDataRisks = (
+  model: ClusterModel,
+  displacement: Displacement,
+  possible: ReadonlySet<number>,
+): DataRisks => {
   const { spec } = displacement.service;
-  const risks = spec.mounts.length + spec.clusterVolumes.length > 0 ? assessWriters(model, displacement) : {};
+  const jointVolumes = listJointVolumes(model, displacement, possible);
+  const risks = {
+    ...(spec.mounts.length + spec.clusterVolumes.length > 0 && assessWriters(model, displacement)),
+    ...(jointVolumes.length > 0 && { jointVolumes }),
+  };
   if (!model.state.anonymousData?.has(spec.id)) return risks;
   const nodeIds = new Set(displacement.stopping.map(({ position }) => model.getNode(position).id));
   const data = selectAnonymousData(model.state.anonymousData, spec);
@@ -124,6 +155,26 @@ const warnAboutTwoWriters = (service: ServiceImpact): Warning => {
   };
 };
 
+const warnAboutJointVolumes = (service: ServiceImpact): Warning => {
+  const { serviceId, name, jointVolumes = [] } = service;
+  const step = nextStep(
+    `Allow one replica of ${name} on each node, also in its stack file`,
+    sh`skep service update --replicas-max-per-node 1 ${name}`,
+  );
+  const volumes = formatNames(jointVolumes.map(formatLocalData), 3);
+  const detail = `may start beside another replica, so that both write to the ${volumes}, which can corrupt a database`;
+  return withMessage(
+    {
+      code: 'TWO_WRITERS',
+      target: serviceId,
+      title: `two tasks of ${name} may write to the same data`,
+      subjects: [serviceSubject(service, detail, step)],
+      nextSteps: [step, suggestConcurrentWriters(service)],
+    },
+    `${name} ${detail}`,
+  );
+};
+
 export const warnAboutDataRisks = (services: readonly ServiceImpact[]): Warning[] => [
   ...warnAboutEach(
     services.filter(({ droppedData }) => droppedData?.length),
@@ -131,8 +182,8 @@ export const warnAboutDataRisks = (services: readonly ServiceImpact[]): Warning[
     'also lose data in anonymous volumes',
   ),
   ...warnAboutEach(
-    services.filter(({ hasTwoWriters }) => hasTwoWriters),
-    warnAboutTwoWriters,
+    services.filter(({ hasTwoWriters, jointVolumes }) => hasTwoWriters || jointVolumes),
+    (service) => (service.hasTwoWriters ? warnAboutTwoWriters(service) : warnAboutJointVolumes(service)),
     'may also have two tasks that write to one volume',
   ),
 ];

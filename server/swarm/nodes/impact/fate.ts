@@ -161,7 +161,7 @@ export const assessService = (
   const hasClusterVolume = spec.clusterVolumes.length > 0 && leaving.length > 0;
   if (hasClusterVolume)
     unchecked.push(`where the cluster volume ${formatNames(spec.clusterVolumes, maxNamed)} is available`);
-  const [{ fate, isCertain, summary }, risks] = [decide(), assessDataRisks(model, displacement)];
+  const [{ fate, isCertain, summary }, risks] = [decide(), assessDataRisks(model, displacement, possible)];
   const isLeftWithoutNode = isGlobal(spec)
     ? candidates.length === 0
     : isRejectedEverywhere || (noRoom > 0 && noRoom === leaving.length);

@@ -6,7 +6,6 @@ import type { Cluster } from '../../clusters/cluster.ts';
 import { suggestKeepingWithData } from '../../nodes/impact/remedies.ts';
 import { toImpactService } from '../../nodes/impact/state.ts';
 import { type DataAdvice, toPinAdvice } from '../../nodes/impact/warnings.ts';
-import { isPerSlot } from '../inventory/find-missed-data.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import type { ServiceRead } from '../read.ts';
 import { isRecordOf, listDataPlaces } from './data-places.ts';
@@ -24,12 +23,12 @@ export const advisePin = (
   { read, spec }: { read: ServiceRead | null; spec: Json },
   nodeIds: readonly string[],
 ): DataAdvice | null => {
-  const { name, mounts } = toImpactService('', spec);
+  const { name } = toImpactService('', spec);
   const hosts = toPinnableHosts(cluster, toPinCandidate(spec), nodeIds);
   const isPinnableNow = read
     ? toPinnableHosts(cluster, read, nodeIds) !== null
     : dataTracker.listInCluster(cluster.id).some((record) => isRecordOf(name, record));
-  if (!hosts || !isPinnableNow || hasPin(spec) || (hosts.length > 1 && mounts.some(isPerSlot))) return null;
+  if (!hosts || !isPinnableNow || hasPin(spec)) return null;
   const places = listDataPlaces(dataTracker, cluster, name, read);
   const isDefault =
     places.every(({ nodeId, move }) => move === null && nodeIds.includes(nodeId)) &&

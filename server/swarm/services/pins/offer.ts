@@ -1,9 +1,7 @@
-// Decides whether a hint may offer a pin: `pinService` must accept it, and it must bring each replica to its data.
+// Decides whether a hint may offer a pin, which `pinService` must then accept.
 import { followsPin } from '../../../../shared/service-pins.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { toNodeReference } from '../../nodes/node-reference.ts';
-import { toCachedImpactService } from '../impact-state.ts';
-import { isPerSlot } from '../inventory/find-missed-data.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import type { SwarmState } from '../state.ts';
 import { listOccupiedNodeIds } from './data-places.ts';
@@ -39,8 +37,5 @@ export const findPinHosts = (
   const occupiedIds = listOccupiedNodeIds({ tasks: [...tasks] });
   const hasAllTasks = occupiedIds.length >= Math.max(service.replicas ?? 1, 1);
   const ids = nodeIds ?? [...occupiedIds, ...(hasAllTasks ? [] : homes.map(({ nodeId }) => nodeId))];
-  const hosts = toPinnableHosts(cluster, { service, tasks }, ids);
-  const maySwapData =
-    hosts && hosts.length > 1 && toCachedImpactService(service, tasks).mounts.some(isPerSlot);
-  return maySwapData ? null : hosts;
+  return toPinnableHosts(cluster, { service, tasks }, ids);
 };

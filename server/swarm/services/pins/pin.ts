@@ -81,6 +81,7 @@ export const pinServiceAction = (deps: PinDeps) => {
       const obstacle = read && findPinObstacle(read, []);
       if (obstacle) throw obstacle;
       const subject = { cluster: getWritableCluster(deps, clusterId), name, read };
+      if (read) await deps.dataTracker.refreshTasks(subject.cluster, read.tasks);
       if (plan.hostIds.length === 0) plan.hostIds = chooseHostIds(deps, subject);
       plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);
       const result = await validatePin(deps, subject, plan.hostIds);

@@ -9,7 +9,9 @@ import { Failure, remedy } from '../../../platform/failure.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { matchesConstraint } from '../../nodes/constraints.ts';
+import { toImpactService } from '../../nodes/impact/state.ts';
 import type { Task } from '../../nodes/tasks.ts';
+import { isPerSlot } from '../inventory/find-missed-data.ts';
 import { getServiceKind } from '../kinds/service-kind.ts';
 import { toSpecChange } from '../options.ts';
 import type { ServiceRead } from '../read.ts';
@@ -121,6 +123,17 @@ const findNodeObstacle = (service: SettableFields, node: PinNode): Failure | nul
   );
 };
 
+/** Replicas may swap the hosts of a pin, and then find no volume with their own number. */
+const findPerSlotObstacle = ({ name, labels, mounts }: SettableFields): Failure | null =>
+  toImpactService('', toSpecChange({ labels, mounts })).mounts.some(
+    (mount) => mount.holdsData && isPerSlot(mount),
+  )
+    ? refusePin(
+        `${name} has a volume or folder for each replica, and a pin on several hosts cannot keep a replica on its own host`,
+        nextStep('Run each replica as a service of its own, and pin each of them'),
+      )
+    : null;
+
 /**
  * Returns why a service cannot be pinned to these nodes. `pinService` and every hint that offers it decide by this.
  * Without nodes, it checks only the service.
@@ -139,10 +152,11 @@ export const findPinObstacle = (
     (tasks && !followsPin(service) ? findRunRisk({ service, tasks }) : null) ??
     nodes.map((node) => findNodeObstacle(service, node)).find((obstacle) => obstacle !== null) ??
     (nodes.length > 1
-      ? findMultiHostConflict(nodes.length, {
+      ? (findPerSlotObstacle(service) ??
+        findMultiHostConflict(nodes.length, {
           ...toSpecChange({ replicas, updateConfig, rollbackConfig }),
           Name: name,
-        })
+        }))
       : null)
   );
 };

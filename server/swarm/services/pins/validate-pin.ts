@@ -6,13 +6,15 @@ import type { ValidationWithEffect } from '../../../operations/action.ts';
 import type { Guard, Warning } from '../../../operations/operation.ts';
 import type { LocalData } from '../../../operations/service-impact.ts';
 import { noEffect, type TaskEffect } from '../../../operations/task-effect.ts';
+import { mergeGuards } from '../../../operations/validation.ts';
 import { formatSubject, serviceSubject } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../clusters/cluster.ts';
-import { formatLocalData } from '../../nodes/impact/local-data.ts';
+import { formatAnonymousData, formatLocalData } from '../../nodes/impact/local-data.ts';
 import { withLabels } from '../../nodes/label-moves.ts';
 import { toNodeReference } from '../../nodes/node-reference.ts';
+import type { DataRecord } from '../inventory/record.ts';
 import { isFromLaterMove } from '../inventory/stale-copies.ts';
 import { listTasksWithOlderCredentials } from '../moved-tasks.ts';
 import { predictSpecChanges } from '../plan/service-effect.ts';
@@ -35,6 +37,23 @@ const toReferences = (
   data: readonly Pick<LocalData, 'nodeId' | 'hostname'>[],
 ): string[] => unique(data.map(({ nodeId, hostname }) => toNodeReference({ id: nodeId, hostname }, nodes)));
 
+const nameVolumeStep = nextStep('Copy the data to a named volume first, and mount that at the same path');
+const formatAnonymous = (data: readonly DataRecord[]): string =>
+  formatNames(unique(data.map(formatAnonymousData)), 3);
+const listAnonymousData = ({ dataTracker }: PinDeps, { cluster, read }: PinSubject): DataRecord[] =>
+  (dataTracker.listAnonymousData(cluster.id).get(read?.service.id ?? '') ?? []).filter(
+    ({ isExempt }) => !isExempt,
+  );
+
+/** A task outside the pin is replaced, and Docker deletes its anonymous volumes with it. */
+const checkAnonymousData = (deps: PinDeps, subject: PinSubject, nodeIds: readonly string[]): Guard[] => {
+  const dropped = listAnonymousData(deps, subject).filter(({ nodeId }) => !nodeIds.includes(nodeId));
+  if (dropped.length === 0) return [];
+  const title = `${subject.name} would lose the data in an anonymous volume`;
+  const detail = `would start on another node, and lose the data in its ${formatAnonymous(dropped)}`;
+  return [{ guard: 'LOCAL_DATA', ...toDataFinding(subject, title, detail), nextSteps: [nameVolumeStep] }];
+};
+
 /**
  * Returns the hosts with the service's data, or those of its pin if they include all of them.
  * @throws Failure INVALID_ARGUMENT if the caller has to choose.
@@ -52,6 +71,12 @@ export const chooseHostIds = (deps: PinDeps, { cluster, name, read }: PinSubject
   const stored = deps.pins.find(cluster.id, name)?.hostIds ?? [];
   const storedNodeIds = listNodeIdsOfHosts(deps.hosts, stored);
   if (stored.length > 0 && places.every(({ nodeId }) => storedNodeIds.includes(nodeId))) return [...stored];
+  const anonymous = listAnonymousData(deps, { cluster, name, read });
+  if (places.length === 0 && anonymous.length > 0)
+    throw refusePin(
+      `${name} has its data in the ${formatAnonymous(anonymous)}, which every new task loses, also with a pin`,
+      nameVolumeStep,
+    );
   if (places.length === 0)
     throw refusePin(`Skep knows of no local data of ${name}`, suggestPinToAnyHost('Name the host', name));
   return unique(
@@ -186,7 +211,7 @@ export const validatePin = async (
   const keepsTasks = listOccupiedNodeIds(read).some((id) => nodeIds.includes(id));
   const changesSpec = getPinSpecChange(read.stored.spec, hostIds.length) !== null;
   return {
-    guards,
+    guards: mergeGuards([...checkAnonymousData(deps, subject, nodeIds), ...guards]),
     warnings: [
       ...warnings,
       ...(hostIds.length > 1 ? [swap] : []),

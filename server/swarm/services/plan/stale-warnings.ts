@@ -75,9 +75,13 @@ export const warnAboutStaleCopies = (
     );
     const places = formatNames([...new Set(copies.map(formatLocalData))], 3);
     const serviceId = service.id || name;
+    const isCertain = [...cluster.nodes.values()].every(
+      (node) => !isEligible(node) || copies.some(({ nodeId }) => nodeId === node.id),
+    );
+    const verb = isCertain ? 'would' : 'may';
     const subject = serviceSubject(
       { serviceId, name },
-      `may start on the outdated ${places}${current ? `; its data has moved to ${current.hostname}` : ''}`,
+      `${verb} start on the outdated ${places}${current ? `; its data has moved to ${current.hostname}` : ''}`,
       keep,
     );
     return [
@@ -85,7 +89,7 @@ export const warnAboutStaleCopies = (
         {
           code: 'LOCAL_DATA',
           target: serviceId,
-          title: `${name} may start on a stale copy of its data`,
+          title: `${name} ${verb} start on a stale copy of its data`,
           subjects: [subject],
           nextSteps: [keep, ...(first.kind === 'VOLUME' ? [remove] : [])],
         },

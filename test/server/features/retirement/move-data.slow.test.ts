@@ -123,7 +123,11 @@ it('moves each service with its data, then removes the node', async () => {
   }, 'no problem with data is listed');
 });
 
-it('leaves stale copies that can be removed from the retired host', async () => {
+it('leaves stale copies that can be listed and removed from the retired host', async () => {
+  const { volumes } = await swarm.system.graphql(
+    `{ volumes(cluster: "${swarm.cluster}") { items { name hostname isStale } } }`,
+  );
+  expect(volumes.items).toContainEqual({ name: 'db_data', hostname: old.host.hostname, isStale: true });
   await swarm.succeed('removeStaleVolume', { volume: 'db_data' });
   expect(readVolume(old.host, 'db_data')).toBeNull();
 });

@@ -83,6 +83,7 @@ describe('a copy made by hand', () => {
     expect(accepted.warnings).toMatchObject([
       { code: 'NOT_PINNED', message: expect.stringContaining('skep service pin db') },
     ]);
+    expect(await swarm.succeed('acceptDataMove', { service: 'db', to })).toMatchObject({ warnings: [] });
     await swarm.succeed('pinService', { service: 'db' });
     expect((await scale('db', 1)).warnings).toEqual([]);
     await swarm.waitForTasks('db', target);

@@ -167,7 +167,9 @@ describe('volumes', () => {
     expect({ code, rows: out.trim().split('\n').slice(1) }).toEqual({
       code: 0,
       rows: [
-        expect.stringMatching(`^shop_data +${hostname(1)} +local +1 MiB +shop_db .moved to ${hostname(0)}.$`),
+        expect.stringMatching(
+          `^shop_data +${hostname(1)} +local +1 MiB +shop_db .runs on ${hostname(0)} without it.$`,
+        ),
       ],
     });
   });
