@@ -82,7 +82,9 @@ describe.skipIf(engines.kind !== 'real')(
       expect((await paste(copy)).out).toMatch(/^files\.1\.\w+ still uses it\n$/);
       await pasteAll([stop]);
       expect(await swarm.listContainers('files')).toEqual([]);
-      expect((await paste(accept)).err).toContain(`${target.hostname} has no bind mount ${folder}`);
+      // The agents of this swarm run in containers.
+      const preview = await paste(`skep service accept-move files --to ${target.hostname} --dry-run`);
+      expect(preview.err).toContain(`cannot see whether ${folder} exists there`);
       await target.exec(['sh', '-ec', `mkdir '${folder}'; echo mine > '${folder}/a'`]);
       expect((await paste(copy)).out).not.toContain('Copied');
       expect(await target.exec(['sh', '-ec', `cat '${folder}/a'; rm -r '${folder}'`])).toBe('mine\n');

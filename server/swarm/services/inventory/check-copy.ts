@@ -85,6 +85,8 @@ export const checkCopy = async (deps: Deps, copy: DataCopy, isInUse: boolean): P
       kind === 'BIND'
         ? resources?.paths.some(({ path, state }) => path === source && state === 'MISSING')
         : sizes && bytes === undefined && sourceBytes !== 0;
+    // An agent in a container reports no folders of its host.
+    const isVisible = kind !== 'BIND' || resources?.paths.some(({ path }) => path === source);
     if (isMissing) throw createMissingFailure(copy, item);
     const objection = deps.dataTracker.findStaleCopy(to.nodeId, source)
       ? 'is a stale copy from before an earlier move, unless you have replaced its content'
@@ -103,7 +105,9 @@ export const checkCopy = async (deps: Deps, copy: DataCopy, isInUse: boolean): P
         withMessage({
           code: 'COPY_NOT_COMPARED',
           target: serviceId,
-          title: `Skep cannot compare ${place} with its source`,
+          title: isVisible
+            ? `Skep cannot compare ${place} with its source`
+            : `the agent of ${to.hostname} cannot see whether ${source} exists there`,
           nextSteps: [nextStep(`Check the copy before you delete the one on ${from.hostname}`)],
         }),
       );
