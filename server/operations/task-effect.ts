@@ -144,7 +144,11 @@ const warnAboutUnplaceable = ({ services }: TaskAnalysis, isTemporary = false): 
 const warnAboutUnchecked = (analysis: TaskAnalysis): Warning[] => {
   const unchecked = listUnchecked(analysis);
   return warnIfAny('PREVIEW_INCOMPLETE', unchecked, `Skep could not check ${formatNames(unchecked, 5)}`, {
-    nextSteps: [nextStep('Check it yourself: an agent may be offline or outdated, or lack access')],
+    nextSteps: [
+      nextStep(
+        'Check it yourself: an agent may be offline or outdated, or lack access. One in a container cannot see host folders',
+      ),
+    ],
   });
 };
 
