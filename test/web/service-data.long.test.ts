@@ -159,7 +159,8 @@ it.skipIf(browserSkipReason)('moves a service back to its data with one button',
   await perform('updateService', { cluster, service: 'shop_db', forceUpdate: true });
   await perform('setNodeAvailability', { cluster, nodes, availability: 'ACTIVE' });
   const problem = page.locator('[data-problem=DATA_LEFT_BEHIND]');
-  await problem.getByRole('button', { name: 'Move it back' }).click();
+  // While the node is paused, the problem has the button "Show command: Move it back" instead.
+  await problem.getByRole('button', { name: 'Move it back', exact: true }).click();
   const dialog = page.getByRole('dialog');
   await getConsent(dialog).check();
   expect(await findViolations(page)).toEqual([]);

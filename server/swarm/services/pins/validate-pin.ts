@@ -126,9 +126,8 @@ const checkData = (
     .listInCluster(cluster.id)
     .filter((record) => record.role === 'STALE' && isRecordOf(name, record) && isPinned(record))
     .filter((record) => !isFromLaterMove(record));
-  const newer = places.flatMap((place): DataPlace[] =>
-    place.move && isPinned(place) && !isPinned(place.move) ? [{ ...place, ...place.move }] : [],
-  );
+  const earlier = places.filter((place) => place.move && isPinned(place) && !isPinned(place.move));
+  const newer = earlier.map((place): DataPlace => ({ ...place, ...place.move }));
   const isReachable = places.length > 0 && places.every(({ nodeId }) => cluster.nodes.has(nodeId));
   const inUse = stale.find(({ nodeId }) => places.some(({ move }) => move?.nodeId === nodeId));
   const nextSteps = [
@@ -155,7 +154,7 @@ const checkData = (
     missed.length + stale.length > 0
       ? [{ guard: 'LOCAL_DATA', ...toDataFinding(subject, title, detail), nextSteps }]
       : [];
-  const returnDetail = `returns to its earlier data; what it wrote since it moved stays in the ${formatData(newer)}`;
+  const returnDetail = `returns to the ${formatData(earlier)}; what it wrote since it moved stays in the ${formatData(newer)}`;
   const returnFinding = toDataFinding(subject, `${name} would leave its newer data behind`, returnDetail);
   return {
     guards,

@@ -224,7 +224,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
     for (const command of ['node rm', 'decommission']) {
       const { code, err } = await skep(`${command} ${hostname} --dry-run`);
       expect(err).toContain(`${hostname} keeps its data: volume dbdata`);
-      expect(err).toMatch(/db can run on no other node.*\n {2}db stays down, because it is pinned/);
+      expect(err).toContain(`(PINNED_SERVICE)\n  db is pinned to ${hostname}, and would wait for it`);
       expect(code).toBe(0);
     }
     await home.host.start();
