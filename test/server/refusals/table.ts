@@ -978,15 +978,16 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'MOVE_UNFINISHED',
   ],
   rebalanceCluster: ['EXTRA_REPLICA', 'NOT_REBALANCED', 'REPLACEMENT_FAILED'],
-  // The last two are warnings: features/problems/network.test.ts.
+  // The last three are warnings: features/problems/network.test.ts and services/scale-to-zero.long.test.ts.
   scaleService: [
     'NOT_CONVERGED',
     'MIXED_ENGINES',
     'NO_SUITABLE_MANAGER',
     'SUBNET_FULL',
     'SUBNET_NEARLY_FULL',
+    'STOP_NOT_CONFIRMED',
   ],
-  // features/problems/local-data.test.ts and volumes/stale-copies.long.test.ts; the last two are warnings.
+  // features/problems/local-data.long.test.ts and volumes/stale-copies.long.test.ts; the last two are warnings.
   acceptDataMove: ['NOT_FOUND', 'IN_USE', 'LOCAL_DATA', 'COPY_NOT_COMPARED', 'NOT_PINNED'],
   // swarm/services/pins/
   pinService: ['REPLICAS_MAY_SWAP', 'LOCAL_DATA', 'INVALID_ARGUMENT', 'BUSY'],
