@@ -28,7 +28,7 @@ it('docs/ephemeral-hosts.md', async () => {
           await fixture.waitUntilRemoved(vanishing);
         },
       },
-      varying: [/\d+\.\d+\.\d+\.\d+/, /\b[0-9a-f]{12}\b/],
+      varying: [/host_[0-9a-f]{16}/, /\d+\.\d+\.\d+\.\d+/, /\b[0-9a-f]{12}\b/],
     },
   );
 });
