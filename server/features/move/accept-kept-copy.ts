@@ -13,6 +13,7 @@ import { stopServices } from './hold.ts';
 import { listMoveLocks } from './move.ts';
 import { hasPartialCopy, isCopyVerified, type MoveRecord } from './store.ts';
 import { listMovedData, recordChanges, switchToCopy } from './switch.ts';
+import { inspectVolumes } from './transfer/volume-commands.ts';
 
 type AcceptAction = ReturnType<typeof acceptDataMoveAction>;
 type Plan = Parameters<AcceptAction['execute']>[1] & { moveId?: string };
@@ -20,9 +21,23 @@ type Plan = Parameters<AcceptAction['execute']>[1] & { moveId?: string };
 const isKept = (move: MoveRecord): boolean =>
   move.phase === 'REVERTING' && hasPartialCopy(move) && !move.isRestored;
 
+/** Whether a later move has taken the data off the source. The ids of operations sort by time. */
+const isSuperseded = ({ dataTracker }: MoveDeps, { operationId, source, volumes }: MoveRecord): boolean =>
+  volumes.some(
+    ({ name }) => (dataTracker.findStaleCopy(source.nodeId, name)?.stale.operationId ?? '') > operationId,
+  );
+
 const listGuards = async (deps: MoveDeps, move: MoveRecord): Promise<Guard[]> => {
   const { clusterId, source, target, services, volumes, knownTaskIds } = move;
   const copy = `the copy of ${formatNames(volumes.map(({ name }) => name))} on ${target.hostname}`;
+  if (isSuperseded(deps, move))
+    return [
+      withMessage({
+        guard: 'LOCAL_DATA',
+        title: `${copy} is older than the data that has moved away from ${source.hostname} since`,
+        nextSteps: [nextStep('See where the current data is', 'skep volume ls')],
+      }),
+    ];
   const guards: Guard[] = [];
   for (const { id: serviceId, name } of services) {
     const tasks = (await deps.services.one(clusterId, serviceId))?.tasks ?? [];
@@ -53,6 +68,8 @@ const validateKeptCopy = async (deps: MoveDeps, move: MoveRecord | null): Promis
       'the move that made this copy has ended meanwhile',
       'see: skep problems',
     );
+  // Without the target's agent, nothing would notice that the copy is gone, and the services would start empty.
+  await inspectVolumes(deps, move.target.hostId, { volumes: [] });
   const copy = { from: move.source, to: move.target, data: listMovedData(move) };
   const { guards = [] } = await validateCopy(deps, move.clusterId, copy);
   return { guards: mergeGuards([...(await listGuards(deps, move)), ...guards]) };
