@@ -1,6 +1,6 @@
 // Exponential backoff without jitter.
 
-export type RetryDelays = { firstMs: number; maxMs: number };
+type RetryDelays = { firstMs: number; maxMs: number };
 
 /** @param retries how many retries have been made so far. The delay doubles with each. */
 export const computeRetryDelayMs = ({ firstMs, maxMs }: RetryDelays, retries: number): number =>

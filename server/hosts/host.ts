@@ -60,7 +60,7 @@ export type HostRename = { field: 'HOSTNAME' | 'ADDRESS'; old: string; new: stri
 /** A machine's hostname and main address. Null means unknown. */
 export type MachineNames = { hostname: string | null; address: HostAddress | null };
 
-export type StartedRemoval = {
+type StartedRemoval = {
   /** Null if the host has vanished, and has not asked to leave. */
   leave: { bootId: string; deadlineSeconds: number } | null;
   /** The node's availability before the removal. */
