@@ -115,16 +115,17 @@ const listCommands = (model: Model, { command }: Advice): string[] => {
   return /\bNODE\b/.test(filled) ? [] : filled.split(' && ');
 };
 
-/** A pin without a host is refused once its service has left its data, because the user then has to choose a node. */
+/**
+ * A pin without a host is refused once its service has left its data, because the user then has to choose a node. One
+ * with a host still works then, unless a promotion has made that node violate the constraint of `archive`.
+ */
 const isLatePin = ({ state, homes, lastMachines }: Model, command: string): boolean => {
-  const [, service] = /^skep service pin (\S+) --dry-run$/.exec(command) ?? [];
+  const [, service, hostFlag] = /^skep service pin (\S+)( --host \S+)? --dry-run$/.exec(command) ?? [];
   if (service === undefined) return false;
   const home = homes.get(service);
-  return (
-    lastMachines.get(service) !== home ||
-    !findNode(state, home?.nodes[0]?.id ?? '') ||
-    Boolean(findCopiedNodeOfService(state, service))
-  );
+  const homeNode = findNode(state, home?.nodes[0]?.id);
+  if (!homeNode || findCopiedNodeOfService(state, service)) return true;
+  return hostFlag ? service === 'archive' && homeNode.role === 'MANAGER' : lastMachines.get(service) !== home;
 };
 
 const runSkep = async ({ skep, model }: MachineLab, advice: Advice, command: string): Promise<void> => {
