@@ -4,6 +4,7 @@ import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { startInProcessAgent } from '../../support/in-process.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
+import { readHistoryLines } from '../../support/node-history.ts';
 import { until } from '../../support/until.ts';
 import { writeVolume } from '../../support/volumes.ts';
 import { waitForProblem } from '../../support/wait-for-problem.ts';
@@ -44,6 +45,11 @@ it('README.md', async () => {
         await system.enrol(await system.replaceMachine(at(members, 2)));
         await waitForProblem(system, 'HOST_REPLACED');
       },
+      'skep node history': () =>
+        until(
+          async () => (await readHistoryLines(system.graphql, { kinds: ['REMOVED'] })).length === 2,
+          'the history has both removals',
+        ),
     },
   });
 });
