@@ -1,6 +1,7 @@
 // The test's own list of who changed what. It comes from the engines and from what the test did, never from Skep.
 import { type EngineState, findEngine, findNode, listNodeEngines, type SwarmNode } from './engine-state.ts';
-import { findNodeMachine, type Machine, type Model } from './model.ts';
+import { isEphemeral, isHoldOver, isRemovable, toLineAuthor } from './line-rules.ts';
+import { findMachine, findNodeMachine, type Machine, type Model } from './model.ts';
 import type { Author, NodeChange } from './past.ts';
 
 type Subject = Pick<NodeChange, 'nodeId' | 'hostId' | 'machineName' | 'hostname' | 'author'>;
@@ -38,7 +39,18 @@ const diffSettings = (subject: Subject, before: SwarmNode, after: SwarmNode): No
 
 /** Docker joins an active node without labels. Skep drains one until it has its labels, or replaces the old host. */
 const listJoinChanges = (subject: Subject, node: SwarmNode): NodeChange[] => {
-  const { mutation } = subject.author;
+  const { mutation, isInterrupted } = subject.author;
+  if (isInterrupted) {
+    const drained = { availability: 'DRAIN', labels: {} };
+    return [
+      { ...toChange(subject, 'JOINED', null, node.role), joinedWith: drained },
+      ...diffSettings(
+        { ...subject, author: { ...subject.author, isInterrupted: false } },
+        { ...node, ...drained },
+        node,
+      ),
+    ];
+  }
   const joinedWith = ['joinHosts', 'replaceHost'].includes(mutation ?? '')
     ? {
         availability:
@@ -56,10 +68,11 @@ const listJoinChanges = (subject: Subject, node: SwarmNode): NodeChange[] => {
   ];
 };
 
-/** Docker removes no manager, so one was demoted first. A decommission also drains a node that runs. */
+/** Docker removes no manager, so one was demoted first. A decommission or a line also drains a node that runs. */
 const listRemovalChanges = (subject: Subject, node: SwarmNode, isRunning: boolean): NodeChange[] => {
   const { mutation } = subject.author;
-  const availability = mutation === 'decommissionNodes' && isRunning ? 'DRAIN' : node.availability;
+  const drains = isRunning && (mutation === 'decommissionNodes' || mutation === 'removeEphemeralHost');
+  const availability = drains ? 'DRAIN' : node.availability;
   // A rebuild gives up the whole swarm.
   const role = mutation === 'rebuildCluster' ? node.role : 'WORKER';
   return [...diffSettings(subject, node, { ...node, availability, role }), toChange(subject, 'REMOVED')];
@@ -93,13 +106,30 @@ const recordLeaves = ({ machines, changeList }: Model, state: EngineState, autho
     if (!id) continue;
     // An engine whose node was removed may drop it by itself.
     const isByAuthor = findNode(changeList.state, id) || author.mutation === 'leaveSwarm';
+    const isReturn = author.actor.kind === 'INSTALL_LINE' && author.mutation === 'joinHosts';
+    const returnAuthor = isReturn && machine.line && toLineAuthor(machine.line, 'return');
     const subject = toSubject(
       machine,
       { id, hostname: machine.hostname },
-      isByAuthor ? author : dockerAuthor,
+      returnAuthor || (isByAuthor ? author : dockerAuthor),
     );
     changeList.changes.push(toChange(subject, 'LEFT'));
   }
+};
+
+/** A line acts by itself as soon as a step gives it a reason, so its changes can appear among those of the step. */
+const creditToLine = (model: Model, state: EngineState, change: NodeChange): NodeChange => {
+  const machine = findNodeMachine(model, change.nodeId);
+  if (!machine?.line || machine.lineNodeId !== change.nodeId) return change;
+  if (change.kind === 'AVAILABILITY' && change.new === 'ACTIVE' && isHoldOver(model, state, machine))
+    return { ...change, author: toLineAuthor(machine.line, 'join') };
+  if (
+    change.kind === 'REMOVED' &&
+    machine.power !== 'ON' &&
+    isRemovable(model, model.changeList.state, machine)
+  )
+    return { ...change, author: toLineAuthor(machine.line, 'removal') };
+  return change;
 };
 
 /** Credits to `author` all that has changed since the last call. Call it before the model renames or forgets a host. */
@@ -114,14 +144,18 @@ export const recordChanges = (model: Model, state: EngineState, author: Author):
   recordLeaves(model, state, author);
   for (const before of previous.nodes) {
     const after = findNode(state, before.id);
-    changes.push(
-      ...(after
-        ? listUpdateChanges(describe(before), before, after)
-        : listRemovalChanges(describe(before), before, listNodeEngines(previous, before.id).length > 0)),
-    );
+    const nodeChanges = after
+      ? listUpdateChanges(describe(before), before, after)
+      : listRemovalChanges(describe(before), before, listNodeEngines(previous, before.id).length > 0);
+    changes.push(...nodeChanges.map((change) => creditToLine(model, state, change)));
   }
-  for (const node of state.nodes)
-    if (!findNode(previous, node.id)) changes.push(...listJoinChanges(describe(node), node));
+  for (const node of state.nodes.filter(({ id }) => !findNode(previous, id))) {
+    const subject = describe(node);
+    changes.push(...listJoinChanges(subject, node));
+    // The line of an ephemeral host also gets a node that a user has joined with Skep.
+    const machine = findMachine(model, subject.hostId ?? '');
+    if (machine && isEphemeral(machine) && author.actor.kind === 'API_KEY') machine.lineNodeId = node.id;
+  }
   changeList.state = state;
 };
 

@@ -43,6 +43,7 @@ const checkHost = (model: Model, machine: Machine, host: Json | undefined): stri
       hostname,
       status: power === 'ON' ? 'CONNECTED' : 'DISCONNECTED',
       isRetired,
+      isEphemeral: machine.line?.isEphemeral === true,
       replacedIds,
       nodeIds: nodes.map(({ id }) => id),
     }),
@@ -56,7 +57,7 @@ const checkHost = (model: Model, machine: Machine, host: Json | undefined): stri
   ];
 };
 
-export const checkHosts = (model: Model, { hosts }: SkepState): string[] => {
+export const checkHosts = (model: Model, { hosts, removedHosts }: SkepState): string[] => {
   const machines = listKnownMachines(model);
   return [
     ...machines.flatMap((machine) =>
@@ -68,6 +69,11 @@ export const checkHosts = (model: Model, { hosts }: SkepState): string[] => {
     ),
     ...hosts.flatMap(({ id, name }) =>
       machines.some(({ hostId }) => hostId === id) ? [] : `host ${name} (${id}) is still listed`,
+    ),
+    ...compare(
+      'Skep',
+      { removedHosts: removedHosts.map(({ hostId }) => hostId).sort() },
+      { removedHosts: model.machines.flatMap(({ removal, hostId }) => (removal ? hostId : [])).sort() },
     ),
   ];
 };

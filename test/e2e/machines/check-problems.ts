@@ -14,6 +14,7 @@ import {
   isOrphan,
   listKnownMachines,
   listMachinesWithoutData,
+  listRunning,
   type Model,
   wouldStartEmpty,
 } from './model.ts';
@@ -24,6 +25,9 @@ const environmentKinds = ['DISK_FULL', 'MEMORY_FULL', 'NO_BACKUP'];
 
 const hasCopy = ({ state }: Model): boolean => listCopiedNodes(state).length > 0;
 const isDown = ({ state }: Model, id: string): boolean => findNode(state, id)?.state === 'DOWN';
+
+const ranOnStaleCopy = ({ staleHomes, lastMachines }: Model, service: string): boolean =>
+  staleHomes.get(service)?.some((machine) => machine === lastMachines.get(service)) === true;
 
 /** Whether the machine of this node has been another one since. */
 const isSuperseded = (model: Model, id: string): boolean =>
@@ -53,6 +57,7 @@ const justifications: Record<string, (model: Model, subject: { id: string; name:
   // What a service has written elsewhere is still there while it waits for a node.
   DATA_LEFT_BEHIND: (model, { name }) =>
     model.lastMachines.get(name) !== model.homes.get(name) || hasCopy(model),
+  STALE_DATA: (model, { name }) => ranOnStaleCopy(model, name),
   NODE_COPIED: hasCopy,
   HOST_ORPHANED: (model, { id }) => {
     const machine = findMachine(model, id);
@@ -67,6 +72,7 @@ const justifications: Record<string, (model: Model, subject: { id: string; name:
       wouldStartEmpty(model, machine, node)
     );
   },
+  JOIN_HELD: (model, { id }) => findNodeMachine(model, id)?.hold !== undefined,
   HOST_REPLACED: (model) => listReplacements(model).length > 0,
 };
 
@@ -98,9 +104,16 @@ const listUnreported = (model: Model, problems: readonly Problem[]): string[] =>
     ...replacements.flatMap(({ old, machine }) =>
       isDown(model, old.nodes[0]?.id ?? '') &&
       machine.nodes.length === 0 &&
+      // Machines that have run side by side only share a name.
+      !machine.namesakes.has(old) &&
       replacements.filter((pair) => pair.machine === machine).length === 1 &&
       !hasError('HOST_REPLACED', [old.name, machine.name])
         ? `${machine.name} seems to replace ${old.name}`
+        : [],
+    ),
+    ...listRunning(model).flatMap(({ name, hold, lineNodeId }) =>
+      hold && !problems.some(({ kind, subject }) => kind === 'JOIN_HELD' && subject.subjectId === lineNodeId)
+        ? `the line keeps ${name} drained`
         : [],
     ),
     ...listCopiedNodes(state).flatMap(({ id }) => {
@@ -113,8 +126,9 @@ const listUnreported = (model: Model, problems: readonly Problem[]): string[] =>
       return hasError('NODE_COPIED', names) ? [] : `${names.join(' and ')} run the same node`;
     }),
     ...state.services.flatMap(({ name }) => {
+      const kind = ranOnStaleCopy(model, name) ? 'STALE_DATA' : 'DATA_LEFT_BEHIND';
       if (listMachinesWithoutData(model, name).length > 0)
-        return hasError('DATA_LEFT_BEHIND', [name]) ? [] : `${name} runs without its data`;
+        return hasError(kind, [name]) ? [] : `${name} runs without its data`;
       return listServiceEngines(state, name).length === 0 && !hasCopy(model) && !isReported(name)
         ? `${name} has no task`
         : [];

@@ -52,8 +52,10 @@ export const checkSentences = (change: NodeChange, entry: Record<string, any>): 
     [machineName, ...listRequiredWords(change)].every((word) => words.includes(word)) &&
     occasionWords.every((word) => words.includes(word) === occasion.includes(word)) &&
     !idPattern.test(summary);
-  // The operation has made a change, and has succeeded unless it was cancelled.
-  const isOperationWrong = /^(?:tried(?!.*cancelled)|asked|is|would) /.test(operation?.summary ?? '');
+  // The operation has made a change, and has succeeded unless it was cancelled or has lost its agent.
+  const isOperationWrong = change.author.isInterrupted
+    ? !operation?.summary.endsWith('(result unknown)')
+    : /^(?:tried(?!.*cancelled)|asked|is|would) /.test(operation?.summary ?? '');
   return [
     ...(isRight ? [] : [`the sentence "${summary}" does not describe its change`]),
     ...(isOperationWrong ? [`the operation that ${summary} reads "${operation.summary}"`] : []),

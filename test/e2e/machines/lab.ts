@@ -13,6 +13,7 @@ import { createService, writingCommand } from '../../support/services.ts';
 import { type CliRunner, createAdminCli } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
+import { type Agents, createAgents, waitForEnrolment } from './agents.ts';
 import { dockerAuthor, recordChanges } from './changes.ts';
 import { readEngineStateAtRest } from './engine-state.ts';
 import {
@@ -32,6 +33,7 @@ export type MachineLab = {
   model: Model;
   skep: CliRunner;
   feeds: HistoryFeeds;
+  agents: Agents;
   /** Returns the key of a viewer who also has these permissions. */
   getKey(permissions: readonly Permission[]): Promise<string>;
   /** Returns the key of a second administrator. */
@@ -43,7 +45,8 @@ export type MachineLab = {
   /** Kills the server, runs `action` and starts the server again. */
   withoutServer(action?: () => Promise<unknown>): Promise<void>;
   /** Runs `action`, during which the server dies at the failpoint or else afterwards, and starts the server again. */
-  killServerAt(failpoint: string, action: () => Promise<unknown>): Promise<void>;
+  killServerAt<T>(failpoint: string, action: () => Promise<T>): Promise<T>;
+  waitForAgents(): Promise<unknown>;
   /** Enrols a blank machine. */
   enrol(host: LabHost): Promise<void>;
 };
@@ -103,6 +106,8 @@ export const withMachineLab = async <T>(
 ): Promise<T> => {
   // Without a grace period, a false alarm appears before the next step can hide it.
   const env: NodeJS.ProcessEnv = { SKEP_WEBHOOK_GRACE_SECONDS: '0' };
+  // The last of the first machines would be the only one with the server's boot id.
+  env.SKEP_OWN_HOST = 'none';
   const system = await startSystem({
     engines,
     hosts: machineCount,
@@ -114,6 +119,7 @@ export const withMachineLab = async <T>(
       return startServer(options);
     },
   });
+  const agents = createAgents(system);
   let feeds: HistoryFeeds | undefined;
   try {
     system.machines.world?.placeByAddress();
@@ -123,8 +129,10 @@ export const withMachineLab = async <T>(
     const state = await readEngineStateAtRest(listRunningHosts({ machines }), null);
     const model: Model = {
       machines,
+      lines: [],
       state,
       homes: new Map(),
+      staleHomes: new Map(),
       lastMachines: new Map(),
       outageCounts: new Map(),
       changeList: { changes: [], state, nodeIds: new Map() },
@@ -147,6 +155,7 @@ export const withMachineLab = async <T>(
       model,
       skep: createAdminCli(system),
       feeds,
+      agents,
       getKey: (permissions) => getKey('VIEWER', permissions),
       getColleagueKey: () => getKey('ADMIN', []),
       createAuthor: (key, mutation, reason = `request ${++requestCount}`) => {
@@ -154,8 +163,9 @@ export const withMachineLab = async <T>(
         return { actor: { kind: 'API_KEY', name }, reason, mutation };
       },
       settle: async () => {
-        recordState(model, await readEngineStateAtRest(listRunningHosts(model), model.state));
-        recordChanges(model, model.state, dockerAuthor);
+        const atRest = await readEngineStateAtRest(listRunningHosts(model), model.state);
+        recordChanges(model, atRest, dockerAuthor);
+        recordState(model, atRest);
         writeSimulatedData(system, model);
       },
       withoutServer: async (action) => {
@@ -169,22 +179,23 @@ export const withMachineLab = async <T>(
       killServerAt: async (failpoint, action) => {
         const file = join(system.dir, 'failpoints');
         writeFileSync(file, `${failpoint}=kill`);
-        await action();
+        const result = await action();
         await lab.withoutServer(async () => rmSync(file));
+        return result;
       },
+      waitForAgents: () => waitForRunningAgents(system, model),
       enrol: async (host) => {
-        await host.importImage?.();
-        const member = await system.enrol(host);
-        const data = await system.graphql('query($id: ID!) { host(id: $id) { name } }', {
-          id: member.hostId,
-        });
-        machines.push(toMachine(member, data.host.name));
+        const { payload } = await createPerform(server.url, server.adminKey)('createEnrolment', {});
+        const { agent } = await agents.start(host, payload.secret);
+        const { member, name } = await waitForEnrolment(system, host, agent);
+        machines.push(toMachine(member, name));
       },
     };
     await lab.settle();
     return await play(lab);
   } finally {
     await feeds?.stop();
+    await agents.stop();
     await system.stop();
   }
 };

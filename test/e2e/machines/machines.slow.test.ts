@@ -4,18 +4,17 @@ import { printTable } from '../../../lab/print-table.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { testSeed } from '../../support/random.ts';
 import { playRebuild } from './rebuild.ts';
-import { runMachines } from './run.ts';
+import { isLongRun, listRequiredKinds, runMachines } from './run.ts';
 import { stepKinds } from './steps.ts';
 
 const minSteps = Number(process.env.SKEP_MACHINE_STEPS ?? 1);
-const isLongRun = minSteps >= 50;
 const changeSources = [
   ...Object.values(stepKinds).flatMap(({ mutation }) => mutation ?? []),
   'docker',
   'docker while the server is down',
 ];
 
-it.runIf(isLongRun)(
+it.runIf(isLongRun(minSteps))(
   `the history is true in a rebuild, on ${enginesLabel}`,
   async () => {
     const changes = (await playRebuild(engines)).filter(({ author }) => author.mutation === 'rebuildCluster');
@@ -32,8 +31,10 @@ it(
     const print = (line: string): void => void process.stdout.write(`${line}\n`);
     const counts = await runMachines({ engines, seed: testSeed, minSteps, print });
     printTable(['steps', 'count'], [...counts].map(([name, count]) => [name, String(count)]).sort(), print);
-    const changeNames = isLongRun ? changeSources.map((source) => `changes by ${source}`) : [];
-    expect([...counts.keys()]).toEqual(expect.arrayContaining([...Object.keys(stepKinds), ...changeNames]));
+    const changeNames = isLongRun(minSteps) ? changeSources.map((source) => `changes by ${source}`) : [];
+    expect([...counts.keys()]).toEqual(
+      expect.arrayContaining([...listRequiredKinds(minSteps), ...changeNames]),
+    );
   },
   900_000 + minSteps * 30_000,
 );

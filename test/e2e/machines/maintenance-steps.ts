@@ -99,7 +99,8 @@ const chooseMaintenance = (lab: MachineLab, random: Random, ending: Ending): Ste
   const member = random.pick(candidates);
   return {
     description: `${member.machine.name} (${ending})`,
-    script: (killsServer) => maintain(lab, member, ending, killsServer),
+    machine: member.machine,
+    script: (killsServer) => maintain(lab, member, ending, killsServer).then(() => 'done'),
   };
 };
 

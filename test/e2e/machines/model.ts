@@ -1,6 +1,7 @@
 // What the test knows without Skep: which machines there were, which nodes they have been, and where the data is.
 import type { LabHost } from '../../../lab/host.ts';
 import type { Member } from '../../support/system.ts';
+import type { StartedAgent } from './agents.ts';
 import {
   type EngineState,
   findCopiedNodeOfService,
@@ -10,30 +11,59 @@ import {
   listManagers,
   listServiceEngines,
   meetsConstraints,
+  type NodeSettings,
   type SwarmNode,
 } from './engine-state.ts';
 import type { BlindMoment, NodeChange, PowerFailure } from './past.ts';
 
-/** One installation of a machine, which is one host in Skep. A blank disk begins another one. */
-export type Machine = Member & {
-  /** The host's name in Skep. */
-  name: string;
-  hostname: string;
-  /** `ERASED` is final. */
-  power: 'ON' | 'OFF' | 'ERASED';
-  /** The nodes that it has been, newest first, each as it was last at rest. */
-  nodes: SwarmNode[];
-  /** The nodes among those that it ran only as a copy. */
-  copiedNodeIds: Set<string>;
-  /** The node ids of the managers at the time when it joined. */
-  joinManagerIds: string[];
-  /** Whether it joined with docker, so that Skep does not know through which manager. */
-  hasJoinedWithDocker: boolean;
-  isRetired: boolean;
-  isForgotten: boolean;
-  /** The ids of the hosts that it replaced, newest first. */
-  replacedIds: string[];
+/** An install line that joins its hosts. An ephemeral one removes them after a minute. */
+export type Line = Pick<NodeSettings, 'labels' | 'availability'> & {
+  id: string;
+  name: string | null;
+  secret: string;
+  isEphemeral: boolean;
+  isRevoked: boolean;
 };
+
+/** Only a machine that booted with such a line has these. */
+type LineHost = {
+  line?: Line;
+  lineAgent?: StartedAgent;
+  /** The node that the line made last. */
+  lineNodeId?: string | undefined;
+  /** Set while the line keeps that node drained: for these waiting services, or else for its hostname. */
+  hold?: { services: string[] } | undefined;
+  /** Set while the host is removed and may return. */
+  removal?: { isDrained: boolean; isTakenOut: boolean } | undefined;
+  hasReturnedDrained?: boolean;
+};
+
+/** One installation of a machine, which is one host in Skep. A blank disk begins another one. */
+export type Machine = Member &
+  LineHost & {
+    /** The host's name in Skep. */
+    name: string;
+    hostname: string;
+    /** A machine that is `CUT` off runs, but nobody can tell. `ERASED` is final. */
+    power: 'ON' | 'OFF' | 'CUT' | 'ERASED';
+    wasManagerWhenOff: boolean;
+    /** Whether a service has ever run on it, and so has left a volume. */
+    hasData: boolean;
+    /** The nodes that it has been, newest first, each as it was last at rest. */
+    nodes: SwarmNode[];
+    /** The nodes among those that it ran only as a copy. */
+    copiedNodeIds: Set<string>;
+    /** The node ids of the managers at the time when it joined. */
+    joinManagerIds: string[];
+    /** Whether it joined with docker, so that Skep does not know through which manager. */
+    hasJoinedWithDocker: boolean;
+    /** The machines that have run at the same time with the same hostname. */
+    namesakes: Set<Machine>;
+    isRetired: boolean;
+    isForgotten: boolean;
+    /** The ids of the hosts that it replaced, newest first. */
+    replacedIds: string[];
+  };
 
 type ChangeList = {
   /** Oldest first. */
@@ -46,10 +76,13 @@ type ChangeList = {
 
 export type Model = {
   machines: Machine[];
+  lines: Line[];
   /** The engines when they were last at rest. */
   state: EngineState;
   /** The machine that has the data of each service. */
   homes: Map<string, Machine>;
+  /** The earlier homes of each service, from which a user has accepted a move. */
+  staleHomes: Map<string, Machine[]>;
   /** The machine on which each service ran last. */
   lastMachines: Map<string, Machine>;
   /** How often each node has gone Down. */
@@ -64,10 +97,13 @@ export const toMachine = (member: Member, name: string): Machine => ({
   name,
   hostname: member.host.hostname,
   power: 'ON',
+  wasManagerWhenOff: false,
+  hasData: false,
   nodes: [],
   copiedNodeIds: new Set(),
   joinManagerIds: [],
   hasJoinedWithDocker: false,
+  namesakes: new Set(),
   isRetired: false,
   isForgotten: false,
   replacedIds: [],
@@ -132,15 +168,28 @@ export const listMachinesWithoutData = (model: Model, service: string): Machine[
     ? []
     : listServiceMachines(model, service).filter((machine) => machine !== model.homes.get(service));
 
-/** Whether a service that waits for a node would start on this one, away from its data. */
-export const wouldStartEmpty = ({ state, homes }: Model, machine: Machine, node: SwarmNode): boolean =>
-  state.services.some(
-    (service) =>
-      (homes.get(service.name) ?? machine) !== machine &&
-      !findCopiedNodeOfService(state, service.name) &&
-      meetsConstraints(service, node) &&
-      !state.engines.some(({ services }) => services.includes(service.name)),
-  );
+export const toFutureNode = ({ hostname }: Machine, settings: NodeSettings): SwarmNode => ({
+  id: '',
+  hostname,
+  state: 'READY',
+  isReachable: false,
+  ...settings,
+});
+
+/** Returns the services that wait for a node and would start on this one, away from their data. */
+export const listEmptyStarts = ({ state, homes }: Model, machine: Machine, node: SwarmNode): string[] =>
+  state.services
+    .filter(
+      (service) =>
+        (homes.get(service.name) ?? machine) !== machine &&
+        !findCopiedNodeOfService(state, service.name) &&
+        meetsConstraints(service, node) &&
+        !state.engines.some(({ services }) => services.includes(service.name)),
+    )
+    .map(({ name }) => name);
+
+export const wouldStartEmpty = (model: Model, machine: Machine, node: SwarmNode): boolean =>
+  listEmptyStarts(model, machine, node).length > 0;
 
 /** Whether the machine still runs a node that was removed while it was off. */
 export const isOrphan = ({ state }: Model, machine: Machine): boolean =>
@@ -159,6 +208,12 @@ export const mayMissRaftGroup = (model: Model, { id, role }: SwarmNode): boolean
 export const mayMissRaftGroupUnnoticed = (model: Model, node: SwarmNode): boolean =>
   mayMissRaftGroup(model, node) && findNodeMachine(model, node.id)?.hasJoinedWithDocker === true;
 
+/** A hold ends when the node is no longer drained, or a user has taken the host out or made it a replacement. */
+const isStillHeld = (state: EngineState, machine: Machine): boolean =>
+  findNode(state, machine.lineNodeId)?.availability === 'DRAIN' &&
+  machine.replacedIds.length === 0 &&
+  (machine.power !== 'ON' || findRunningNode(state, machine)?.id === machine.lineNodeId);
+
 /** Advances the model to a new state of the engines. */
 export const recordState = (model: Model, state: EngineState): void => {
   for (const { id, state: nodeState } of state.nodes)
@@ -168,13 +223,18 @@ export const recordState = (model: Model, state: EngineState): void => {
   model.state = state;
   for (const machine of model.machines) {
     machine.nodes = machine.nodes.map((node) => findNode(state, node.id) ?? node);
+    if (machine.hold && !isStillHeld(state, machine)) machine.hold = undefined;
     const node = findRunningNode(state, machine);
     if (!node || node.id === machine.nodes[0]?.id) continue;
     machine.nodes = [node, ...machine.nodes.filter(({ id }) => id !== node.id)];
     machine.isRetired = false;
     machine.joinManagerIds = managerIds;
   }
+  for (const machine of listRunning(model))
+    for (const other of listRunning(model))
+      if (other !== machine && other.hostname === machine.hostname) machine.namesakes.add(other);
   for (const { name } of state.services) {
+    for (const machine of listServiceMachines(model, name)) machine.hasData = true;
     const copied = findCopiedNodeOfService(state, name);
     const machine = copied ? findNodeMachine(model, copied.id) : listServiceMachines(model, name)[0];
     if (machine) model.lastMachines.set(name, machine);

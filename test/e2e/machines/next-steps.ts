@@ -10,6 +10,7 @@ import {
   readEngineStateAtRest,
 } from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
+import { isEphemeral } from './line-rules.ts';
 import {
   findMachine,
   findNodeMachine,
@@ -24,9 +25,9 @@ import {
   recordReplacement,
 } from './model.ts';
 import type { Author } from './past.ts';
+import { powerOn } from './power.ts';
 import { listDemotionRefusals, listHoldRefusals, listRemovalRefusals, strandsService } from './requests.ts';
 import type { NextStep, Outcome, Problem, Subject } from './skep-state.ts';
-import { powerOn } from './steps.ts';
 import { leaveWithDocker } from './with-docker.ts';
 
 /** A next step that has a command, and the finding that printed it. */
@@ -53,6 +54,8 @@ const dryRunOnlyPattern = /^skep (?:maintenance roll|swarm update|service scale|
 
 /** The model does not know which hosts allow a move or can take the data, so Skep may refuse its dry run. */
 const movePattern = /^skep (?:service move |decommission .*--move-data)/;
+
+const givesUpDataPattern = /accept-move|--leave-data/;
 
 /** The commands that make changes which the engines no longer show afterwards, or whose sentences name an occasion. */
 const mutations: Readonly<Record<string, string>> = {
@@ -184,6 +187,12 @@ export const canFollow = (model: Model, advice: Advice): boolean => {
   if (!command || hasNoEffect(command) || dryRunOnlyPattern.test(command)) return false;
   // The model does not know the labels and constraints of pins.
   if (advice.command.includes('skep service pin ') || movePattern.test(command)) return false;
+  // The model does not know whose data is given up, and so whether a line may then remove that host.
+  if (
+    givesUpDataPattern.test(advice.command) &&
+    model.machines.some((other) => isEphemeral(other) && other.hasData)
+  )
+    return false;
   if (isUnsafe(model, advice, command)) return false;
   // Nobody can tell where the data of such a service is until the copy has left.
   if (splitArgs(advice.command).some((word) => findCopiedNodeOfService(model.state, word))) return false;
@@ -210,9 +219,15 @@ const recordCommand = (model: Model, command: string): void => {
   if (second === 'replace' && machine && other) recordReplacement(machine, other);
   if (second === 'accept-move' && third) {
     // Without a move, the command gives up the data of a machine that is gone, and the next start makes a new home.
-    const last = model.lastMachines.get(third);
-    if (last && last !== model.homes.get(third)) model.homes.set(third, last);
-    else model.homes.delete(third);
+    const [last, home] = [model.lastMachines.get(third), model.homes.get(third)];
+    if (last && last !== home) {
+      const stale = [...(model.staleHomes.get(third) ?? []), ...(home ? [home] : [])];
+      model.staleHomes.set(
+        third,
+        stale.filter((machine) => machine !== last),
+      );
+      model.homes.set(third, last);
+    } else model.homes.delete(third);
   }
 };
 

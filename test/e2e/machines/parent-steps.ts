@@ -2,7 +2,7 @@
 import type { Permission } from '../../../shared/permissions.ts';
 import { startOperation } from '../../support/operations.ts';
 import { findEngine, type NodeSettings, type SwarmNode } from './engine-state.ts';
-import { listMembers, type Model } from './model.ts';
+import { listMembers, type Machine, type Model } from './model.ts';
 import type { NodeChange } from './past.ts';
 import { type Request, toActivationRequest, toDrainRequest } from './requests.ts';
 import type { Step, StepKind } from './step.ts';
@@ -37,6 +37,9 @@ const toParentRequest = (
   if (entries.some(([key, value]) => value !== (node.labels[key] ?? null))) permissions.push('node:label');
   return { ...request, permissions, refusals: [], effect: { nodes: { [node.id]: settings } } };
 };
+
+/** The host of an install line can choose its name, so a document names it by its id. */
+const toFleetHost = ({ line, hostId, name }: Machine): string => (line ? hostId : name);
 
 const getValue = (node: SwarmNode, { labelKey }: NodeChange): string | null =>
   labelKey === null ? node.availability : (node.labels[labelKey] ?? null);
@@ -77,11 +80,11 @@ export const parentStepKinds: Readonly<Record<string, StepKind>> = {
       const otherManagers = listMembers(model)
         .filter((member) => member.node !== node && member.node.role === 'MANAGER')
         .map((member) => ({
-          host: member.machine.name,
+          host: toFleetHost(member.machine),
           role: 'manager',
           availability: member.node.availability.toLowerCase(),
         }));
-      const nodes = [{ host: machine.name, ...entry }, ...otherManagers];
+      const nodes = [{ host: toFleetHost(machine), ...entry }, ...otherManagers];
       const document = JSON.stringify({ skepFleet: 1, cluster: 'test', nodes });
       // Later steps would be drift.
       const cleanUp = async (): Promise<void> => {
@@ -96,6 +99,7 @@ export const parentStepKinds: Readonly<Record<string, StepKind>> = {
       } as const;
       return {
         description: `${machine.name} ${JSON.stringify(entry)}`,
+        machine,
         request: toParentRequest(request, node, availability, labels),
       };
     },

@@ -3,7 +3,14 @@ import type { SwarmNode } from './engine-state.ts';
 
 export type Actor = { kind: string; name?: string };
 /** `mutation` is the one that was sent. It is null for docker, and for a command whose mutation does not matter. */
-export type Author = { actor: Actor; reason: string | null; mutation: string | null; operationId?: string };
+export type Author = {
+  actor: Actor;
+  reason: string | null;
+  mutation: string | null;
+  operationId?: string;
+  /** The agent was killed during a line's join, which a later operation has finished. */
+  isInterrupted?: boolean;
+};
 
 export type NodeChange = {
   kind: 'JOINED' | 'LEFT' | 'REMOVED' | 'ROLE' | 'AVAILABILITY' | 'LABEL';

@@ -1,6 +1,7 @@
 // Takes one step, in one of the ways in which it can happen, and then runs all checks.
 import type { Random } from '../../support/random.ts';
 import { until } from '../../support/until.ts';
+import { awaitLines } from './await-lines.ts';
 import { recordPauseInGap } from './changes.ts';
 import { checkEmptyStarts, listEmptyPlacements, listUnstableServices } from './check-data.ts';
 import { checkHosts, checkNodes } from './check-hosts.ts';
@@ -9,7 +10,7 @@ import { checkProblems, listAlarms } from './check-problems.ts';
 import { pollPauseMs } from './engine-state.ts';
 import { recordPowerFailures } from './faults.ts';
 import type { MachineLab } from './lab.ts';
-import { listNodes } from './model.ts';
+import { findNodeMachine, listNodes } from './model.ts';
 import {
   type Advice,
   canFollow,
@@ -58,7 +59,10 @@ const toSortKey = ({ code, machine, text, command }: Advice): string =>
 
 /** Makes a change of which only the events of an engine know afterwards. A pause moves no task. */
 const pauseBriefly = async ({ model, system }: MachineLab): Promise<void> => {
-  const nodes = listNodes(model).filter(({ availability }) => availability !== 'PAUSE');
+  // Whether a held node counts as drained by a user would depend on whether Skep recovers these events.
+  const nodes = listNodes(model).filter(
+    ({ id, availability }) => availability !== 'PAUSE' && !findNodeMachine(model, id)?.hold,
+  );
   const node = nodes[model.blindMoments.length % nodes.length];
   if (!node) return;
   recordPauseInGap(model, node, system.now());
@@ -129,6 +133,7 @@ export const createPlayer = async (lab: MachineLab): Promise<Player> => {
     const startedAt = system.now();
     const result = await action();
     await lab.settle();
+    await awaitLines(lab);
     problems = await waitForAgreement(ended);
     recordPowerFailures(model, startedAt);
     await checkPast(lab.settle);
@@ -152,7 +157,7 @@ export const createPlayer = async (lab: MachineLab): Promise<Player> => {
     way: Way,
     random: Random,
   ): Promise<string> => {
-    if (script) return script(restartsServer(way)).then(() => 'done');
+    if (script) return script(restartsServer(way));
     if (!request || isWithoutSkep(way)) {
       await (way === 'while the server is down'
         ? lab.withoutServer(() => pauseBriefly(lab).then(withoutSkep))

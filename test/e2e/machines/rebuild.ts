@@ -9,8 +9,8 @@ import { pollPauseMs, readEngineState, readEngineStateAtRest } from './engine-st
 import { type MachineLab, withMachineLab } from './lab.ts';
 import { listMembers, listRunningHosts } from './model.ts';
 import type { NodeChange, PowerFailure } from './past.ts';
+import { powerOff } from './power.ts';
 import { readGaps } from './skep-history.ts';
-import { powerOff } from './steps.ts';
 import { compare, requireNone } from './violation.ts';
 import { updateWithDocker } from './with-docker.ts';
 

@@ -22,6 +22,7 @@ import {
   mayMissRaftGroup,
   recordDecommission,
   recordReplacement,
+  toFutureNode,
   wouldStartEmpty,
 } from './model.ts';
 
@@ -56,7 +57,8 @@ export type Request = {
 export type JoinOptions = { role: string; labels: Labels; restore: boolean };
 
 const when = <T>(condition: unknown, ...items: T[]): T[] => (condition ? items : []);
-const toLabelInputs = (labels: Labels) => Object.entries(labels).map(([key, value]) => ({ key, value }));
+export const toLabelInputs = (labels: Labels) =>
+  Object.entries(labels).map(([key, value]) => ({ key, value }));
 
 /** Whether another node has this node's hostname too, as its own or as the name of its host. */
 const hasNamesake = (model: Model, node: SwarmNode): boolean =>
@@ -101,14 +103,6 @@ const toJoinInput = ({ name }: Machine, { role, labels, restore }: JoinOptions):
   hosts: [{ host: name, labels: toLabelInputs(labels) }],
   role,
   restore,
-});
-
-const toFutureNode = ({ hostname }: Machine, settings: NodeSettings): SwarmNode => ({
-  id: '',
-  hostname,
-  state: 'READY',
-  isReachable: false,
-  ...settings,
 });
 
 /** Skep must refuse to activate a replacement host if a waiting service would start there without its data. */

@@ -28,13 +28,24 @@ type Choice = {
   kind: string;
   refusal?: string | undefined;
   way?: Way;
+  hitsLineHost?: boolean;
   description: string;
   play(): Promise<string>;
 };
 
-const requiredNames = [...Object.keys(stepKinds), 'follow', ...ways];
 /** Each run begins with these, because they need a healthy swarm. They leave it as it was. */
-const openingKinds = ['fleet', 'undo', 'maintain', 'cancel'];
+const openingKinds = [
+  'fleet',
+  'undo',
+  'maintain',
+  'cancel',
+  'bootEphemeral',
+  'cut',
+  'readmit',
+  'depart',
+  'revoke',
+];
+const minLongRunSteps = 50;
 const maxExtraSteps = 60;
 const followWeight = 14;
 const wayWeights: Readonly<Record<Way, number>> = {
@@ -45,6 +56,15 @@ const wayWeights: Readonly<Record<Way, number>> = {
   'without Skep': 14,
   'while the server is down': 1,
 };
+
+export const isLongRun = (minSteps: number): boolean => minSteps >= minLongRunSteps;
+
+export const listRequiredKinds = (minSteps: number): string[] =>
+  Object.entries(stepKinds).flatMap(([kind, { isForLongRuns, isOptional }]) =>
+    isOptional || (isForLongRuns && !isLongRun(minSteps)) ? [] : kind,
+  );
+
+const toLineHostName = (kind: string): string => `${kind}, on the host of a line`;
 
 /** What has not occurred yet is much more likely, so that a short run has everything. */
 const favour = (weight: number, isMissing: boolean): number => (isMissing ? weight * 100 : weight);
@@ -67,16 +87,17 @@ const chooseOpeningStep = (lab: MachineLab, player: Player, random: Random, kind
 /**
  * @param isExtra whether the run only continues for what is missing. It then seeks no refusals, and saves restarts.
  * @param isShort whether it has no other purpose, and does not repeat its opening.
+ * @param missing the required kinds and ways that have not occurred yet.
  */
 const chooseStep = (
   lab: MachineLab,
   player: Player,
   random: Random,
   counts: StepCounts,
-  { isExtra, isShort }: { isExtra: boolean; isShort: boolean },
+  { isExtra, isShort, missing }: { isExtra: boolean; isShort: boolean; missing: readonly string[] },
 ): Choice => {
-  const choices = Object.entries(stepKinds).flatMap(([kind, { choose }]): Choice[] => {
-    const step = isShort && openingKinds.includes(kind) ? undefined : choose(lab, random);
+  const choices = Object.entries(stepKinds).flatMap(([kind, { choose, isForLongRuns }]): Choice[] => {
+    const step = isShort && (isForLongRuns || openingKinds.includes(kind)) ? undefined : choose(lab, random);
     if (!step) return [];
     const way = pickWeighted(
       random,
@@ -89,9 +110,9 @@ const chooseStep = (
     // A guard that has applied once is likely to apply again, and the run must not keep asking for it.
     const likelyGuard = possibleGuard && counts.has(`${kind} ${possibleGuard}`) ? possibleGuard : undefined;
     const refusal = isWithoutSkep(way) ? undefined : (refusals[0] ?? likelyGuard);
-    return [
-      { kind, refusal, way, description: step.description, play: () => player.play(step, way, random) },
-    ];
+    const { description, machine } = step;
+    const hitsLineHost = machine?.line !== undefined;
+    return [{ kind, refusal, way, hitsLineHost, description, play: () => player.play(step, way, random) }];
   });
   const isPossible = (kind: string): boolean =>
     choices.some((choice) => choice.kind === kind && !choice.refusal);
@@ -101,17 +122,16 @@ const chooseStep = (
     const isNeeded =
       listCopies(lab.model).length > 0
         ? choice.kind === 'leave' && !counts.has('replace')
-        : enables.some((kind) => !counts.has(kind)) && !enables.some(isPossible);
+        : enables.some((kind) => missing.includes(kind)) && !enables.some(isPossible);
     // The tasks of a copied node depend on timing, so a short run, which should repeat exactly, makes the copy last.
     const isPostponed =
-      isExtra &&
-      choice.kind === 'clone' &&
-      Object.keys(stepKinds).some((kind) => kind !== 'clone' && !counts.has(kind));
+      isExtra && choice.kind === 'clone' && missing.some((name) => name !== 'clone' && name in stepKinds);
     if (isPostponed) return [0, choice];
     const isMissing = choice.refusal
       ? !isExtra && !counts.has(`${choice.kind} ${choice.refusal}`)
       : isNeeded ||
         !counts.has(choice.kind) ||
+        (!isExtra && choice.hitsLineHost === true && !counts.has(toLineHostName(choice.kind))) ||
         (!isExtra && mutation !== undefined && !counts.has(`changes by ${mutation}`));
     return [favour(weight, isMissing), choice];
   });
@@ -129,6 +149,7 @@ const chooseStep = (
 };
 
 const describeSource = ({ author: { actor, mutation } }: NodeChange, way: Way | undefined): string => {
+  if (actor.kind === 'INSTALL_LINE') return `a line's ${mutation}`;
   if (actor.kind !== 'EXTERNAL') return mutation ?? 'other commands';
   return way === 'while the server is down' ? `docker ${way}` : 'docker';
 };
@@ -152,16 +173,24 @@ export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOption
     const player = await createPlayer(lab);
     const counts: StepCounts = new Map();
     const history: string[] = [];
+    const requiredNames = [...listRequiredKinds(minSteps), 'follow', ...ways];
     const listMissing = (): string[] => requiredNames.filter((name) => !counts.has(name));
     try {
       while (history.length < minSteps || listMissing().length > 0) {
-        if (history.length >= minSteps + maxExtraSteps)
+        if (history.length >= openingKinds.length + minSteps + maxExtraSteps)
           throw new Error(`never played: ${listMissing().join(', ')}`);
         const openingKind = openingKinds[history.length];
         const isExtra = history.length - openingKinds.length >= minSteps;
-        const { kind, refusal, way, description, play } = openingKind
+        // A short run goes on without the machine of its opening, which would only add steps.
+        if (minSteps <= 1 && history.length === openingKinds.length)
+          for (const machine of lab.model.machines) if (machine.line) machine.power = 'ERASED';
+        const { kind, refusal, way, hitsLineHost, description, play } = openingKind
           ? chooseOpeningStep(lab, player, openingRandom, openingKind)
-          : chooseStep(lab, player, random, counts, { isExtra, isShort: minSteps <= 1 });
+          : chooseStep(lab, player, random, counts, {
+              isExtra,
+              isShort: minSteps <= 1,
+              missing: listMissing(),
+            });
         const line = `${history.length + 1}. ${kind} ${description}${way ? `, ${way}` : ''}`;
         const startedAtMs = performance.now();
         history.push(line);
@@ -172,6 +201,7 @@ export const runMachines = ({ engines, seed, minSteps, print }: MachineRunOption
         print(`${history.at(-1)} (${((performance.now() - startedAtMs) / 1_000).toFixed(1)} s)`);
         const names = [
           !result.startsWith('REFUSED') && kind,
+          !result.startsWith('REFUSED') && hitsLineHost && toLineHostName(kind),
           (refusal || result.startsWith('REFUSED')) && `${kind} ${refusal ?? result.split(' ')[1]}`,
           way,
           player.isHealthy() && 'ended healthy',

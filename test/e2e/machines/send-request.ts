@@ -6,8 +6,9 @@ import { waitForOperation } from '../../support/operations.ts';
 import type { Random } from '../../support/random.ts';
 import { recordChanges } from './changes.ts';
 import { checkEffect, checkRefusal } from './check-outcome.ts';
-import { type EngineState, readEngineState } from './engine-state.ts';
+import { type EngineState, findNode, readEngineState } from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
+import { findHeldForData, isHoldOver } from './line-rules.ts';
 import { listRunningHosts } from './model.ts';
 import type { Request } from './requests.ts';
 import { type Outcome, outcomeFields } from './skep-state.ts';
@@ -63,9 +64,19 @@ const send = async (
   ).operation;
 };
 
-const requireEffect = async ({ model }: MachineLab, effect: Request['effect']): Promise<EngineState> => {
+export const requireEffect = async (
+  { model }: MachineLab,
+  effect: Request['effect'],
+): Promise<EngineState> => {
   const state = await readEngineState(listRunningHosts(model), model.state);
-  requireNone(checkEffect(effect, model.state, state));
+  const held = findHeldForData(model);
+  // If the effect ends a hold, the line may already have activated that node.
+  const node = held && isHoldOver(model, state, held) ? findNode(state, held.lineNodeId) : undefined;
+  const nodes = {
+    ...(node?.availability === 'ACTIVE' && { [node.id]: { availability: 'ACTIVE' } }),
+    ...effect.nodes,
+  };
+  requireNone(checkEffect({ ...effect, nodes }, model.state, state));
   return state;
 };
 

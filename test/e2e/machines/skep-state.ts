@@ -29,7 +29,12 @@ export type Problem = {
   nextStep: NextStep;
   alternativeStep: NextStep | null;
 };
-export type SkepState = { hosts: Record<string, any>[]; nodes: Record<string, any>[]; problems: Problem[] };
+export type SkepState = {
+  hosts: Record<string, any>[];
+  removedHosts: { hostId: string }[];
+  nodes: Record<string, any>[];
+  problems: Problem[];
+};
 
 const stepFields = 'text command ask';
 const subjectFields = 'kind subjectId name';
@@ -40,9 +45,10 @@ export const outcomeFields = `id action state endedAt failure { code ${findingFi
 
 const stateQuery = `{
   hosts(first: 100) { edges { node {
-    id name hostname status retiredAt replaces { id } node { id } swarm { nodeId membership }
+    id name hostname status isEphemeral retiredAt replaces { id } node { id } swarm { nodeId membership }
     memberships { nodeId leftAt ${settingFields} }
   } } }
+  removedHosts { hostId }
   nodes(first: 100) { edges { node { id hostname status { state } host { id } ${settingFields} } } }
   problems {
     id kind severity what cause subject { ${subjectFields} } symptoms { subject { ${subjectFields} } }
@@ -53,8 +59,8 @@ const stateQuery = `{
 const toNodes = <T>({ edges }: { edges: { node: T }[] }): T[] => edges.map(({ node }) => node);
 
 export const readSkepState = async (graphql: GraphQLRequester): Promise<SkepState> => {
-  const { hosts, nodes, problems } = await graphql(stateQuery);
-  return { hosts: toNodes(hosts), nodes: toNodes(nodes), problems };
+  const { hosts, removedHosts, nodes, problems } = await graphql(stateQuery);
+  return { hosts: toNodes(hosts), removedHosts, nodes: toNodes(nodes), problems };
 };
 
 /** Returns the latest operations, newest first. One step starts only a few. */

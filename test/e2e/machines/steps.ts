@@ -1,16 +1,19 @@
 // The kinds of steps in the life of machines. Each chooses a step that fits the state of the engines.
 import type { Random } from '../../support/random.ts';
 import {
-  countTolerated,
   findEngine,
   listCopiedNodes,
   listManagers,
   type SwarmNode,
   waitForCertificate,
 } from './engine-state.ts';
+import { ephemeralStepKinds } from './ephemeral-steps.ts';
 import type { MachineLab } from './lab.ts';
+import { findHeldForData } from './line-rules.ts';
+import { lineStepKinds } from './line-steps.ts';
 import { maintenanceStepKinds } from './maintenance-steps.ts';
 import {
+  findNodeMachine,
   findRunningNode,
   isOrphan,
   listCopies,
@@ -23,6 +26,8 @@ import {
   mayMissRaftGroupUnnoticed,
 } from './model.ts';
 import { parentStepKinds } from './parent-steps.ts';
+import { pick, pickLabels, pickPreferring } from './pick.ts';
+import { canFail, canStopNode, destroyMember, erase, isErasable, powerOn } from './power.ts';
 import {
   type JoinOptions,
   toActivationRequest,
@@ -40,21 +45,6 @@ import { joinWithDocker, leaveWithDocker, removeWithDocker, updateWithDocker } f
 
 const maxManagers = 3;
 
-const pick = <T>(random: Random, items: readonly T[]): T | undefined =>
-  items.length === 0 ? undefined : random.pick(items);
-
-/** Picks one of the preferred items at least half of the time, if there are any. */
-const pickPreferring = <T>(
-  random: Random,
-  items: readonly T[],
-  isPreferred: (item: T) => boolean,
-): T | undefined =>
-  pick(random, random.next() < 0.5 && items.some(isPreferred) ? items.filter(isPreferred) : items);
-
-const pickLabels = (random: Random): Record<string, string> => ({
-  [random.pick(['zone', 'disk'])]: random.pick(['a', 'b']),
-});
-
 const pickRole = ({ state }: Model, random: Random): string =>
   listManagers(state).length < maxManagers && random.next() < 0.4 ? 'MANAGER' : 'WORKER';
 
@@ -69,11 +59,6 @@ const listFree = (model: Model): Machine[] =>
 
 const listOrphans = (model: Model): Machine[] =>
   listRunning(model).filter((machine) => isOrphan(model, machine));
-
-/** The loss of the majority has tests of its own. */
-const canFail = ({ state }: Model, node: SwarmNode | undefined): boolean =>
-  !node ||
-  (!listCopiedNodes(state).includes(node) && (!node.isReachable || countTolerated(listManagers(state)) > 0));
 
 const chooseJoin = ({ model }: MachineLab, random: Random, isRejoin: boolean): Step | undefined => {
   const candidates = [...listFree(model), ...listOrphans(model)];
@@ -104,23 +89,13 @@ const chooseRoleChange = (
   const request = toRoleRequest(model, node, role);
   return {
     description: `${node.hostname} ${node.id}`,
+    machine: findNodeMachine(model, node.id),
     request,
     withoutSkep:
       request.refusals.length === 0 && !request.possibleGuard
         ? () => updateWithDocker(model.state, node.id, { role })
         : undefined,
   };
-};
-
-export const powerOff = async (machine: Machine): Promise<void> => {
-  machine.power = 'OFF';
-  await Promise.all([machine.agent.end(), machine.host.powerOff()]);
-};
-
-export const powerOn = async (machine: Machine): Promise<void> => {
-  await machine.host.start();
-  await machine.agent.start();
-  machine.power = 'ON';
 };
 
 export const stepKinds: Readonly<Record<string, StepKind>> = {
@@ -157,9 +132,10 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       const node = findRunningNode(model.state, machine);
       return {
         description: machine.name,
+        machine,
         request: toLeaveRequest(model, machine),
         withoutSkep:
-          strays.includes(machine) || canFail(model, node)
+          strays.includes(machine) || canStopNode(model, machine)
             ? () => leaveWithDocker(machine.host, node?.role !== 'WORKER')
             : undefined,
       };
@@ -175,6 +151,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       const forget = random.next() < 0.3;
       return {
         description: `${node.hostname} ${node.id}${forget ? ' and forget' : ''}`,
+        machine: findNodeMachine(model, node.id),
         request: toDecommissionRequest(model, node, forget, random.next() < 0.4),
         withoutSkep:
           node.role === 'WORKER' && !copied ? () => removeWithDocker(model.state, node) : undefined,
@@ -235,6 +212,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       return (
         node && {
           description: `${node.hostname} ${node.id}`,
+          machine: findNodeMachine(model, node.id),
           request: toDrainRequest(model, node),
           withoutSkep: () => updateWithDocker(model.state, node.id, { availability: 'DRAIN' }),
         }
@@ -261,6 +239,8 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
 
   ...maintenanceStepKinds,
   ...parentStepKinds,
+  ...lineStepKinds,
+  ...ephemeralStepKinds,
 
   rename: {
     weight: 1,
@@ -284,16 +264,14 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
     choose: ({ model }, random) => {
       const member = pickPreferring(
         random,
-        listMembers(model).filter(({ node }) => canFail(model, node)),
+        listMembers(model).filter(({ machine }) => canFail(model, machine)),
         (member) => [...model.homes.values()].includes(member.machine),
       );
       return (
         member && {
           description: member.machine.name,
-          withoutSkep: async () => {
-            await waitForCertificate(member.machine.host, member.node);
-            await powerOff(member.machine);
-          },
+          machine: member.machine,
+          withoutSkep: () => destroyMember(model, member.machine),
         }
       );
     },
@@ -316,17 +294,11 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
     weight: 8,
     enables: ['join', 'replace'],
     choose: ({ model, enrol }, random) => {
-      const isGone = ({ power, isForgotten }: Machine): boolean =>
-        power === 'OFF' || (power === 'ON' && isForgotten);
-      const machine = pick(random, model.machines.filter(isGone));
+      const machine = pick(random, model.machines.filter(isErasable));
       return (
         machine && {
           description: machine.name,
-          withoutSkep: async () => {
-            machine.power = 'ERASED';
-            await machine.agent.end();
-            await machine.host.replace();
-          },
+          withoutSkep: () => erase(machine),
           withServer: () => enrol(machine.host),
         }
       );
@@ -352,6 +324,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       const role = pickRole(model, random);
       return {
         description: `${old.name} by ${machine.name} as ${role}`,
+        machine: old,
         request: toReplaceRequest(model, old, machine, role),
       };
     },
@@ -367,8 +340,11 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       );
       const copy = pick(random, listFree(model));
       if (!original || !copy || listCopiedNodes(model.state).length > 0) return undefined;
+      // Nobody could tell when a line must end that hold.
+      if (findHeldForData(model)) return undefined;
       return {
         description: `${original.machine.name} onto ${copy.name}`,
+        machine: original.machine,
         withoutSkep: async () => {
           await waitForCertificate(original.machine.host, original.node);
           copy.copiedNodeIds.add(original.node.id);

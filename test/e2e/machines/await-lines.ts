@@ -1,0 +1,54 @@
+// Waits for what the install lines must do by themselves after a step: remove a host, or activate a held node.
+import { until } from '../../support/until.ts';
+import { findNode, pollPauseMs } from './engine-state.ts';
+import type { MachineLab } from './lab.ts';
+import { findHeldForData, isHoldOver, isRemovable, readUserDecisions } from './line-rules.ts';
+import { listKnownMachines, type Machine, type Model } from './model.ts';
+
+/** The line's minute starts again when the server does. */
+const timeoutMs = 180_000;
+
+export const isHostListed = async ({ system }: MachineLab, { hostId }: Machine): Promise<boolean> =>
+  (await system.graphql('query($id: ID!) { host(id: $id) { id } }', { id: hostId })).host !== null;
+
+/** An operation of a line holds its locks a moment longer than the engines need to show its effect. */
+export const waitUntilIdle = ({ system }: MachineLab): Promise<boolean> =>
+  until(async () => {
+    const { operations } = await system.graphql(
+      '{ operations(filter: { open: true }) { edges { cursor } } }',
+    );
+    return operations.edges.length === 0;
+  }, 'no operation is open');
+
+/** Call it after the changes of the removal are recorded. */
+export const recordRemoval = (model: Model, machine: Machine): void => {
+  if (findNode(model.state, machine.lineNodeId))
+    throw new Error(`host ${machine.name} was removed, but its node is still listed`);
+  machine.removal = readUserDecisions(model, machine);
+  machine.isForgotten = true;
+};
+
+export const waitForRemoval = (lab: MachineLab, machine: Machine): Promise<boolean> =>
+  until(
+    async () => !(await isHostListed(lab, machine)),
+    `the line removes ${machine.name}`,
+    timeoutMs,
+    pollPauseMs,
+  );
+
+/** Call it when the engines are at rest. */
+export const awaitLines = async (lab: MachineLab): Promise<void> => {
+  const { model } = lab;
+  for (const machine of listKnownMachines(model)) {
+    if (machine.power === 'ON' || !isRemovable(model, model.state, machine)) continue;
+    await waitForRemoval(lab, machine);
+    await waitUntilIdle(lab);
+    await lab.settle();
+    recordRemoval(model, machine);
+  }
+  const held = findHeldForData(model);
+  if (!held || !isHoldOver(model, model.state, held)) return;
+  const isActivated = (): Promise<boolean> => lab.settle().then(() => held.hold === undefined);
+  await until(isActivated, `the line activates ${held.name}`, 60_000, pollPauseMs);
+  await waitUntilIdle(lab);
+};

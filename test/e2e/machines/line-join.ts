@@ -1,0 +1,81 @@
+// Checks the join that an install line makes for a new or a returning host.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type AgentProcess, readLog } from '../../../lab/processes.ts';
+import { queryDatabase } from '../../support/database.ts';
+import { until } from '../../support/until.ts';
+import { waitUntilIdle } from './await-lines.ts';
+import { recordChanges } from './changes.ts';
+import { checkEffect } from './check-outcome.ts';
+import { findEngine, listCopiedNodes, pollPauseMs, readEngineState } from './engine-state.ts';
+import type { MachineLab } from './lab.ts';
+import { findHeldForData, predictHold, toLineAuthor } from './line-rules.ts';
+import { type Line, listRunningHosts, type Machine, type Model, toFutureNode } from './model.ts';
+import { readHistory } from './skep-history.ts';
+import { requireNone } from './violation.ts';
+
+const timeoutMs = 120_000;
+
+/** While there is a copy, nobody can tell whether a service waits for a node. */
+export const canPredictJoin = (model: Model): boolean =>
+  listCopiedNodes(model.state).length === 0 && !findHeldForData(model);
+
+/** Returns what the install script would report. */
+const readJoinStatus = ({ stateDir }: AgentProcess): string =>
+  /^join (.*)$/m.exec(readFileSync(join(stateDir, 'connection-status'), 'utf8'))?.[1] ?? 'waiting';
+
+export const waitForRevocationRefusal = ({ logPath }: AgentProcess): Promise<boolean> =>
+  until(() => /revoked/.test(readLog(logPath)), 'the agent logs that its line is revoked', timeoutMs);
+
+/** Skep keeps a host until it has read its volumes. The API does not show when that is. */
+const waitForVolumeScan = ({ system }: MachineLab, { hostId }: Machine): Promise<boolean> => {
+  const sql = `SELECT 1 FROM "Host" WHERE "id" = '${hostId}' AND "volumesReadAt" IS NOT NULL`;
+  return until(async () => (await queryDatabase(system.dir, sql)).length > 0, 'its volumes are known');
+};
+
+/** Whether the operation gave up before the killed agent was back depends on timing. */
+const hasJoinGivenUp = async ({ system }: MachineLab, { hostId }: Machine): Promise<boolean> => {
+  const findJoin = async () =>
+    (await readHistory(system.graphql)).find((entry) => entry.kind === 'JOINED' && entry.hostId === hostId);
+  const { operationId: id } = await until(findJoin, 'the history has the join');
+  const { operation } = await system.graphql('query($id: ID!) { operation(id: $id) { state } }', { id });
+  return operation.state !== 'SUCCEEDED';
+};
+
+/** Requires exactly one new node: a worker with the line's labels. @returns the result in a few words. */
+export const requireLineJoin = async (
+  lab: MachineLab,
+  machine: Machine,
+  line: Line,
+  wasAgentKilled = false,
+): Promise<string> => {
+  const { model } = lab;
+  const availability = machine.hasReturnedDrained ? 'DRAIN' : line.availability;
+  const requested = { role: 'WORKER', availability, labels: line.labels };
+  const hold = predictHold(model, machine, toFutureNode(machine, requested));
+  const effect = { joins: { machine, settings: hold ? { ...requested, availability: 'DRAIN' } : requested } };
+  const requireJoined = async () => {
+    const state = await readEngineState(listRunningHosts(model), model.state);
+    requireNone(checkEffect(effect, model.state, state));
+    return state;
+  };
+
+  // No install script waits for a returning host, and its status is still that of its earlier join.
+  if (machine.lineNodeId) await until(requireJoined, 'the host has joined again', timeoutMs, pollPauseMs);
+  else {
+    await until(() => !readJoinStatus(machine.agent).startsWith('waiting'), 'the join has ended', timeoutMs);
+    const status = readJoinStatus(machine.agent);
+    if (!(hold ? /^failed .*stays drained/ : /^joined$/).test(status))
+      throw new Error(`the node must be ${hold ? 'held' : 'joined'}, but the line reports: ${status}`);
+    await requireJoined();
+  }
+  await waitUntilIdle(lab);
+  const state = await requireJoined();
+  const isInterrupted = wasAgentKilled && (await hasJoinGivenUp(lab, machine));
+  recordChanges(model, state, { ...toLineAuthor(line, 'join'), isInterrupted });
+  machine.lineNodeId = findEngine(state, machine.host)?.nodeId ?? undefined;
+  machine.hold = hold;
+  machine.hasJoinedWithDocker = false;
+  if (line.isEphemeral) await waitForVolumeScan(lab, machine);
+  return hold ? `HELD ${hold.services.length > 0 ? 'LOCAL_DATA' : 'NAME_TAKEN'}` : 'JOINED';
+};

@@ -1,0 +1,83 @@
+// What an install line must do with its hosts, and what it must leave alone, according to the manual.
+import { type EngineState, findNode, meetsConstraints, type SwarmNode, takesTasks } from './engine-state.ts';
+import {
+  findNodeMachine,
+  type Line,
+  listEmptyStarts,
+  listKnownMachines,
+  type Machine,
+  type Model,
+} from './model.ts';
+import type { Author } from './past.ts';
+
+const lineActions = {
+  join: { mutation: 'joinHosts', reason: null },
+  removal: { mutation: 'removeEphemeralHost', reason: 'it has been gone for 1 minute' },
+  leave: { mutation: 'removeEphemeralHost', reason: 'the host asked to leave' },
+  return: { mutation: 'leaveSwarm', reason: 'the host has returned, and its old node was removed' },
+};
+
+export const toLineAuthor = ({ id, name }: Line, action: keyof typeof lineActions): Author => ({
+  actor: { kind: 'INSTALL_LINE', name: `line:${name ?? id}` },
+  ...lineActions[action],
+});
+
+export const isEphemeral = (machine: Machine | undefined): boolean =>
+  machine?.line?.isEphemeral === true && !machine.isForgotten;
+
+/** Whether its line removes the host when it is gone, and lets it leave. */
+export const isRemovable = ({ changeList }: Model, state: EngineState, machine: Machine): boolean => {
+  const currentId = changeList.nodeIds.get(machine);
+  const hasForeignNode = currentId !== machine.lineNodeId && findNode(state, currentId) !== undefined;
+  return (
+    isEphemeral(machine) &&
+    !machine.hasData &&
+    !hasForeignNode &&
+    findNode(state, machine.lineNodeId)?.role !== 'MANAGER'
+  );
+};
+
+const hasPermanentNamesake = (model: Model, state: EngineState, node: SwarmNode): boolean =>
+  state.nodes.some(
+    ({ id, hostname }) =>
+      id !== node.id && hostname === node.hostname && !isEphemeral(findNodeMachine(model, id)),
+  );
+
+/** Returns why the line must leave this node drained, if it must. */
+export const predictHold = (model: Model, machine: Machine, node: SwarmNode): Machine['hold'] => {
+  if (node.availability !== 'ACTIVE') return undefined;
+  if (hasPermanentNamesake(model, model.state, node)) return { services: [] };
+  const services = listEmptyStarts(model, machine, node);
+  return services.length > 0 ? { services } : undefined;
+};
+
+/** At most one node is held for data at a time, because one could end the hold of another. */
+export const findHeldForData = (model: Model): Machine | undefined =>
+  listKnownMachines(model).find(({ hold }) => hold !== undefined && hold.services.length > 0);
+
+/** Whether the line activates the held node. It looks only at nodes, so it is also right while tasks still move. */
+export const isHoldOver = (model: Model, state: EngineState, machine: Machine): boolean => {
+  const node = findNode(state, machine.lineNodeId);
+  if (!node || machine !== findHeldForData(model) || machine.power !== 'ON' || machine.line?.isRevoked)
+    return false;
+  return (
+    !hasPermanentNamesake(model, state, node) &&
+    state.services.every(
+      (service) =>
+        !(machine.hold?.services.includes(service.name) || meetsConstraints(service, node)) ||
+        state.nodes.some((other) => other !== node && takesTasks(other) && meetsConstraints(service, other)),
+    )
+  );
+};
+
+/** Returns what a user has decided about the host's node, which its return must not undo. */
+export const readUserDecisions = ({ changeList }: Model, machine: Machine): Machine['removal'] => {
+  const changes = changeList.changes.filter(
+    ({ nodeId, author }) => nodeId === machine.lineNodeId && author.actor.kind !== 'INSTALL_LINE',
+  );
+  const availability = changes.findLast(({ kind }) => kind === 'AVAILABILITY')?.new;
+  return {
+    isDrained: availability ? availability !== 'ACTIVE' : machine.hasReturnedDrained === true,
+    isTakenOut: machine.isRetired || changes.some(({ kind }) => kind === 'LEFT' || kind === 'REMOVED'),
+  };
+};
