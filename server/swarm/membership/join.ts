@@ -24,7 +24,13 @@ import { updateLabels } from '../nodes/labels.ts';
 import { awaitWrites, orderPromotions, sortTargets } from '../nodes/roles.ts';
 import { predictNode } from './future-node.ts';
 import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
-import { findAttemptedNodeId, isInstallLine, joinByLine, passNodeToLine } from './line-join.ts';
+import {
+  findAttemptedNodeId,
+  isFromEarlierAttempt,
+  isInstallLine,
+  joinByLine,
+  passNodeToLine,
+} from './line-join.ts';
 import { listMembers, updateMember } from './repeated-join.ts';
 import { resolveJoin } from './resolve-join.ts';
 import { listUnfinishedJoins, warnAboutUnfinishedJoins } from './unfinished-joins.ts';
@@ -245,11 +251,11 @@ export const joinHostsAction = (deps: JoinDeps) => {
           ),
         waitUntilReady: (id) => run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, id)),
       });
+      if (!isNew || isFromEarlierAttempt(plan, nodeId)) return;
       const isHeld = hosts.find(hostId)?.autoJoin?.state === 'HELD';
-      if (isNew && (isHeld || isHoldExpected || hasStarted)) await recordUnfinishedJoin(plan.cluster, nodeId);
+      if (isHeld || isHoldExpected || hasStarted) await recordUnfinishedJoin(plan.cluster, nodeId);
       const labels = toLabelMap(requested.labels);
-      if (isNew)
-        recordJoined(run, nodeId, { labels, role: plan.role, availability: isHeld ? 'DRAIN' : availability });
+      recordJoined(run, nodeId, { labels, role: plan.role, availability: isHeld ? 'DRAIN' : availability });
     } catch (error) {
       const nodeId = hosts.find(hostId)?.report?.swarm?.nodeId;
       const isOwn = nodeId && clusters.find(plan.cluster)?.nodes.get(nodeId)?.hostId === hostId;

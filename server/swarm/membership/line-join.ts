@@ -45,6 +45,10 @@ export const findAttemptedNodeId = ({ autoJoin, report }: Host): string | null =
   autoJoin?.nodeId ??
   (autoJoin?.operationId && report?.swarm?.localState === 'ACTIVE' ? report.swarm.nodeId : null);
 
+/** An attempt that starts before the host has reported the node of an earlier one first takes itself for the join. */
+export const isFromEarlierAttempt = ({ knownNodeIds }: JoinPlan, nodeId: string): boolean =>
+  knownNodeIds?.includes(nodeId) === true;
+
 /** @throws Failure FORBIDDEN, HOST_REVOKED */
 const assertMayJoin = ({ joinLines, hosts }: LineJoinDeps, { operation }: Run, hostId: string): void => {
   const host = findHost(hosts, hostId, null);
@@ -168,7 +172,8 @@ export const joinByLine = async (
   if (claimedId) await steps.waitUntilReady(claimedId);
   const nodeId = claimedId ?? (await claimNode(deps, run, plan, host, steps));
   const release = await run.acquireLocks([`node:${nodeId}`], lockTimeoutMs);
-  await configureNode(deps, run, plan, requested, nodeId, steps.isNew).finally(release);
+  const isNew = steps.isNew && !isFromEarlierAttempt(plan, nodeId);
+  await configureNode(deps, run, plan, requested, nodeId, isNew).finally(release);
   return nodeId;
 };
 
