@@ -56,6 +56,10 @@ const detectForService = (
     service.replicas === 1 && targets.length === 1 && current.every((home) => homes.includes(home))
       ? planReturn(cluster, service, tasks, targets)
       : null;
+  const down = targets.find(({ status }) => status.state !== 'READY');
+  const returnText = down
+    ? `When ${down.hostname} is up again, return it to the current data (if you do it now, ${name} stops until then)`
+    : 'Return it to the current data';
   const input = { cluster: cluster.id, service: name };
   return [
     {
@@ -68,7 +72,7 @@ const detectForService = (
       since: null,
       cause: `it started on the ${listPlaces(copies)}, which has been outdated since the data was moved${current[0] ? ` to ${current[0].hostname}` : ''}. What it writes now stays on ${first.hostname}`,
       next: way
-        ? nextStep('Return it to the current data', way.commands.join(' && '), way.mutation)
+        ? nextStep(returnText, way.commands.join(' && '), down ? null : way.mutation)
         : nextStep(
             `Keep ${name} off ${first.hostname}, also in its stack file`,
             sh`skep service update --constraint-add ${`node.id!=${first.nodeId}`} ${name}`,
