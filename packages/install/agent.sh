@@ -358,7 +358,7 @@ write_command() {
   } 2> /dev/null > "$file"; then
     chmod 755 "$file"
   else
-    say "Warning: cannot write $file. Instead of 'skep-agent leave', run: $node $programs/agent.cjs leave --state $state"
+    say "Warning: cannot write $file. If this host is ephemeral, replace 'skep-agent leave' with: $node $programs/agent.cjs leave --state $state"
   fi
 }
 

@@ -13,18 +13,28 @@ export const toStartKey = ({ id, startedAt }: VolumeContainer): string => `${id}
 export const hasRunSinceStop = ({ knownStarts }: MoveRecord, container: VolumeContainer): boolean =>
   container.isRunning || (container.startedAt !== null && !knownStarts.includes(toStartKey(container)));
 
+/** Whether a volume that had data when the move was planned has none now. */
+const isEmptied = async (deps: MoveDeps, { source, volumes }: MoveRecord, name: string): Promise<boolean> => {
+  if (!volumes.some((volume) => volume.name === name && volume.bytes > 0)) return false;
+  const result = await inspectVolumes(deps, source.hostId, { volumes: [name], withSizes: true });
+  return result.volumes[0]?.bytes === 0;
+};
+
 const checkVolume = async (
   deps: MoveDeps,
   move: MoveRecord,
   { name, heldBy, containers }: VolumeDetails,
   signal: AbortSignal,
 ): Promise<VolumeState> => {
-  const { operationId, source, services, pending, verifiedCopies, isCopyStarted } = move;
+  const { operationId, source, services, pending, verifiedCopies, isCopyStarted, isStopped } = move;
+  const isHeld = heldBy.includes(operationId);
+  if (!isHeld && isStopped && pending.includes('SERVICES') && (await isEmptied(deps, move, name)))
+    return 'LOST';
   if (!isCopyStarted) return 'INTACT';
   const { hostId } = source;
   const copy = verifiedCopies.find((other) => other.name === name);
   const users = containers.filter((container) => hasRunSinceStop(move, container));
-  if (heldBy.includes(operationId)) {
+  if (isHeld) {
     // What the services write is newer than the copy, and so is everything after they were put back.
     const hasForeignUser = users.some(({ serviceId }) => !services.some(({ id }) => id === serviceId));
     return copy && hasForeignUser && pending.includes('SERVICES') ? 'CHANGED' : 'INTACT';

@@ -6,12 +6,14 @@ import { formatList } from '../../../shared/wording.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { requireCluster } from '../../swarm/clusters/find.ts';
 import { isSchedulable } from '../../swarm/nodes/impact/cluster-model.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { suggestKeepingWithData } from '../../swarm/nodes/impact/remedies.ts';
 import { isGlobal } from '../../swarm/nodes/impact/state.ts';
 import { isEligibleNode } from '../../swarm/nodes/placement.ts';
 import { holdsLocalData } from '../../swarm/services/inventory/record.ts';
+import { findPinHosts } from '../../swarm/services/pins/offer.ts';
 import type { MoveDeps } from './deps.ts';
 import type { ClusterView } from './find-group.ts';
 import { type PlannedMove, sumBytes } from './plan.ts';
@@ -52,7 +54,7 @@ export const copyLossWarning: Warning = withMessage({
 
 /** A task that ends on a paused node is replaced on another one, unless its constraints rule that out. */
 export const warnAboutPause = (
-  { dataTracker, state }: MoveDeps,
+  { dataTracker, state, clusters }: MoveDeps,
   { clusterId, nodes, specs }: ClusterView,
   moves: readonly PlannedMove[],
 ): Warning[] => {
@@ -68,12 +70,13 @@ export const warnAboutPause = (
     const hostnames = formatList([...new Set(exposed.map(({ hostname }) => hostname))]);
     const detail = `would restart on another node if it fails while ${hostnames} is paused, without its ${formatNames(exposed.map(formatLocalData), 3)}`;
     const subject = serviceSubject({ serviceId: id, name: spec.name }, detail);
+    const canPin = findPinHosts({ state, dataTracker }, requireCluster(clusters, clusterId), id) !== null;
     const finding = {
       code: 'LOCAL_DATA',
       target: id,
       title: `${spec.name} may restart without its data during the move`,
       subjects: [subject],
-      nextSteps: [suggestKeepingWithData(spec.name)],
+      nextSteps: canPin ? [suggestKeepingWithData(spec.name)] : [],
     };
     return [withMessage(finding, formatSubject(subject))];
   });

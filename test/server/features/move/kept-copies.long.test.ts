@@ -166,6 +166,23 @@ describe('the copies of a move, on SIMULATED engines', () => {
     },
   );
 
+  it('starts nothing after a cancellation if the source was replaced with an empty volume', async () => {
+    const { source } = swarm;
+    const db = await startMove('emptied', 'move.unused');
+    await pruneContainers(source.host);
+    const [data] = db.volumes;
+    const files = readVolume(source.host, data) ?? {};
+    getSimulatedEngine(source.host).disk.volumes.delete(data);
+    writeVolume(source.host, data, {});
+    expect((await db.cancel()).failure.message).toMatch(/^emptied stays stopped/);
+    expect((await swarm.readService('emptied')).Spec.Mode.Replicated.Replicas).toBe(0);
+
+    writeVolume(source.host, data, files);
+    removeCopies(db.volumes);
+    await swarm.perform('scaleService', { services: [{ service: 'emptied', replicas: 1 }] });
+    await expectSettled();
+  });
+
   it('does not switch if a container has used the source since it was copied', async () => {
     const { system, source, target } = swarm;
     const db = await startMove('touched', 'move.copied');
