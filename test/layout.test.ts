@@ -13,6 +13,8 @@ const slices = [
   'access',
   'hosts',
   'swarm/clusters',
+  'swarm/tokens',
+  'swarm/tasks',
   'swarm/approvals',
   'swarm/versions',
   'swarm/nodes',

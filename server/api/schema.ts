@@ -4,6 +4,7 @@ import '../operations/schema.ts';
 import '../access/schema.ts';
 import '../hosts/schema.ts';
 import '../swarm/clusters/schema.ts';
+import '../swarm/tokens/schema.ts';
 import '../swarm/nodes/schema.ts';
 import '../swarm/membership/schema.ts';
 import '../swarm/outages/schema.ts';

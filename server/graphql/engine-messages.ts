@@ -15,7 +15,7 @@ const redactions: readonly [pattern: RegExp, replacement: string][] = [
   [/has active endpoints \([^)]*\)/g, 'has active endpoints'],
 ];
 
-/** Matches the service in Skep's own explanation of a taken host port (swarm/nodes/placement.ts). */
+/** Matches the service in Skep's own explanation of a taken host port (swarm/tasks/placement.ts). */
 const portUserPattern = /(?<=port \S+ in use by )(?!another service)[\w-]+/g;
 
 /** A service that no longer exists is judged by the prefix of its name. */

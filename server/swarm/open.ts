@@ -33,7 +33,6 @@ import { createNodeHistory } from './nodes/history.ts';
 import { createReadJoinAddresses } from './nodes/join-addresses.ts';
 import { createFindLabelLoss } from './nodes/label-history.ts';
 import { createSortedNodes } from './nodes/list.ts';
-import { createExplainKills, createKillCache } from './nodes/out-of-memory.ts';
 import { createFindNodes } from './nodes/reference.ts';
 import { createRoleSettler } from './nodes/settle.ts';
 import { createWorkloadReader } from './nodes/workload.ts';
@@ -53,6 +52,7 @@ import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
 import { createSwarmState, type SwarmState } from './services/state.ts';
 import { createTaskExplainer } from './services/task-explainer.ts';
+import { createExplainKills, createKillCache } from './tasks/out-of-memory.ts';
 import { createVersionStore } from './versions/store.ts';
 
 export type Swarm = Awaited<ReturnType<typeof openSwarm>>;

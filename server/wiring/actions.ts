@@ -101,7 +101,6 @@ import {
   renameClusterAction,
 } from '../swarm/clusters/actions/adopt.ts';
 import { initClusterAction } from '../swarm/clusters/actions/init.ts';
-import { revealJoinTokenAction, rotateJoinTokenAction } from '../swarm/clusters/actions/join-tokens.ts';
 import { rotateCaAction } from '../swarm/clusters/actions/rotate-ca.ts';
 import { revealUnlockKeyAction, rotateUnlockKeyAction } from '../swarm/clusters/actions/unlock-key.ts';
 import { updateClusterAction } from '../swarm/clusters/actions/update.ts';
@@ -147,6 +146,7 @@ import { rotateSecretOrConfigAction } from '../swarm/services/rotate.ts';
 import { scaleServiceAction } from '../swarm/services/scale.ts';
 import type { SwarmState } from '../swarm/services/state.ts';
 import { updateServiceAction } from '../swarm/services/update.ts';
+import { revealJoinTokenAction, rotateJoinTokenAction } from '../swarm/tokens/join-tokens.ts';
 
 export type ActionDeps = AccountDeps &
   CreateEnrolmentDeps &

@@ -2,10 +2,10 @@
 
 import type { Hosts } from '../../server/hosts/registry.ts';
 import type { Clusters } from '../../server/swarm/clusters/registry.ts';
-import { engineTaskSchema, type Task } from '../../server/swarm/nodes/tasks.ts';
 import { createSwarmState } from '../../server/swarm/services/state.ts';
 import { engineServiceSchema, type Service } from '../../server/swarm/services/swarm-service.ts';
 import { createTaskExplainer } from '../../server/swarm/services/task-explainer.ts';
+import { engineTaskSchema, type Task } from '../../server/swarm/tasks/tasks.ts';
 import { createClock } from '../../shared/clock.ts';
 
 /** All times are seconds since this moment. */

@@ -8,11 +8,11 @@ import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { predictNode } from '../../swarm/membership/future-node.ts';
-import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import type { EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
 import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
 import { findPinHosts } from '../../swarm/services/pins/offer.ts';
+import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 
 export type UnpinnedDataDeps = EmptyStartDeps;
 

@@ -1,7 +1,7 @@
 // Builds the steps that join hosts and give nodes their declared role, availability and labels.
 
-import { joinRolePermissions } from '../../swarm/clusters/actions/join-permissions.ts';
 import type { Availability, NodeRole } from '../../swarm/clusters/observe/observation.ts';
+import { joinRolePermissions } from '../../swarm/tokens/join-permissions.ts';
 import type { NodeComparison } from './compare-nodes.ts';
 import type { FleetDocument } from './document.ts';
 import { type Difference, type FleetStep, stepStages } from './fleet-plan.ts';

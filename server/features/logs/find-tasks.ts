@@ -5,9 +5,9 @@ import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { getStackName, isInStacks } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { LastKnown } from '../../swarm/last-known/last-known.ts';
-import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
+import { hasNotEnded, type Task } from '../../swarm/tasks/tasks.ts';
 
 /**
  * A node is referenced by its id. `stacks` lists the stacks that the caller is limited to, or is null if

@@ -7,10 +7,10 @@ import { formatNames } from '../../platform/format-names.ts';
 import { inOwnCluster, nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { BaselineDeps } from '../../swarm/drain/baseline.ts';
-import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { suggestEndingHold } from '../../swarm/nodes/hold-step.ts';
 import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
+import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 import { isNodeUnavailable } from './rules.ts';
 
 /** Returns the names of the servers that fit on this node, and on no active one. */

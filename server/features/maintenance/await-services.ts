@@ -7,8 +7,8 @@ import { releaseFullHold } from '../../swarm/drain/affinities.ts';
 import { waitForKnownNodes } from '../../swarm/drain/await-known-nodes.ts';
 import { awaitWorkload, createWorkloadCheck, formatShortfalls } from '../../swarm/drain/await-workload.ts';
 import type { Baseline } from '../../swarm/drain/baseline.ts';
-import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
-import { hasNotEnded } from '../../swarm/nodes/tasks.ts';
+import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
+import { hasNotEnded } from '../../swarm/tasks/tasks.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import {
   defaultWorkloadDeadlineSeconds,

@@ -7,9 +7,9 @@ import { requireCluster } from '../../swarm/clusters/find.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { findLocalData, type HostResources } from '../../swarm/nodes/impact/local-data.ts';
 import type { ImpactService } from '../../swarm/nodes/impact/state.ts';
-import type { Task } from '../../swarm/nodes/tasks.ts';
 import type { DataHome } from '../../swarm/services/inventory/homes.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
+import type { Task } from '../../swarm/tasks/tasks.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintenancePlan, TaskDataHome } from './plan.ts';
 

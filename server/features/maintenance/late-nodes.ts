@@ -7,7 +7,7 @@ import { waitFor } from '../../operations/wait.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { setAvailability } from '../../swarm/nodes/availability.ts';
-import { hasNotEnded, isEnding } from '../../swarm/nodes/tasks.ts';
+import { hasNotEnded, isEnding } from '../../swarm/tasks/tasks.ts';
 import { listHomeNodeIds } from './data-homes.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintainedNode, MaintenancePlan } from './plan.ts';

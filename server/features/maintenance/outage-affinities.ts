@@ -13,13 +13,13 @@ import { serviceSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
 import { addAffinity } from '../../swarm/drain/graceful.ts';
-import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { listTasksWithOlderCredentials } from '../../swarm/services/moved-tasks.ts';
 import {
   assertAgentsCanWrite,
   authorizeTemporary,
   findUnfinishedUpdate,
 } from '../../swarm/services/write-temporary.ts';
+import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 import {
   listHomeNodeIds,
   readServicesWithData,

@@ -10,7 +10,6 @@ import { nextStep } from '../../platform/next-step.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
 import type { Baseline, BaselineDeps } from '../../swarm/drain/baseline.ts';
 import type { MovesRequest } from '../../swarm/drain/plan-moves.ts';
-import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { getServiceLock } from '../../swarm/services/deps.ts';
 import {
   getServiceKind,
@@ -20,6 +19,7 @@ import {
 import type { ServiceRead } from '../../swarm/services/read.ts';
 import { forceUpdate } from '../../swarm/services/write-housekeeping.ts';
 import { authorizeTemporary, findUnfinishedUpdate } from '../../swarm/services/write-temporary.ts';
+import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain } from './outage.ts';
 

@@ -11,7 +11,7 @@ import { formatNames } from '../../platform/format-names.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { createObstacleFinder } from '../../swarm/nodes/impact/obstacles.ts';
-import { computeCapacities, findRefusals, type PlacedTask } from '../../swarm/nodes/placement.ts';
+import { computeCapacities, findRefusals, type PlacedTask } from '../../swarm/tasks/placement.ts';
 import type { Source } from './check-source.ts';
 import type { MoveDeps } from './deps.ts';
 import type { ClusterView, Group } from './find-group.ts';

@@ -4,12 +4,12 @@ import { toUserSpec } from '../../../shared/user-spec.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { expandSource } from '../../swarm/nodes/impact/local-data.ts';
 import { type ImpactService, toImpactService } from '../../swarm/nodes/impact/state.ts';
-import { hasNotEnded } from '../../swarm/nodes/tasks.ts';
 import { requireService } from '../../swarm/services/deps.ts';
 import type { DataRecord } from '../../swarm/services/inventory/record.ts';
 import { listNodeIdsOfHosts } from '../../swarm/services/pins/labels.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
 import { parseSettableFields } from '../../swarm/services/swarm-service.ts';
+import { hasNotEnded } from '../../swarm/tasks/tasks.ts';
 import type { MoveDeps } from './deps.ts';
 
 export type ClusterView = {

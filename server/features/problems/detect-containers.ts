@@ -4,7 +4,7 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { type NextStep, nextStep } from '../../platform/next-step.ts';
-import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
+import { hasNotEnded, type Task } from '../../swarm/tasks/tasks.ts';
 import type { ReportedTask } from '../usage/usage.ts';
 import type { Finding, ProblemKind } from './problem.ts';
 

@@ -6,13 +6,13 @@ import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { formatLocalData, formatMount } from '../../swarm/nodes/impact/local-data.ts';
-import { isRunning, type Task } from '../../swarm/nodes/tasks.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import { type DataHome, findHomeNode } from '../../swarm/services/inventory/homes.ts';
 import { suggestUnpin } from '../../swarm/services/pins/next-steps.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
+import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
+import { isRunning, type Task } from '../../swarm/tasks/tasks.ts';
 import { formatNodeReferences, planReturn } from './plan-return.ts';
 import type { Finding } from './problem.ts';
 

@@ -2,13 +2,13 @@
 
 import { formatSortedNames } from '../../platform/format-names.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
-import { lacksAddress } from '../../swarm/nodes/task-cause.ts';
 import { type AddressUsage, formatSubnets, isNearlyFull } from '../../swarm/services/address-usage.ts';
 import {
   describeAddressUsers,
   describeNetwork,
   suggestLargerSubnet,
 } from '../../swarm/services/full-subnet.ts';
+import { lacksAddress } from '../../swarm/tasks/task-cause.ts';
 import { type Finding, getProblemId } from './problem.ts';
 
 /** An update briefly needs addresses for old and new tasks. */

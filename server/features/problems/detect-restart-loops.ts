@@ -4,8 +4,6 @@
 import { kindLabel } from '../../../shared/kind-settings.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
-import type { Cause } from '../../swarm/nodes/task-cause.ts';
-import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import {
   getDeclaredKind,
   getRestartDelayMs,
@@ -13,6 +11,8 @@ import {
 } from '../../swarm/services/kinds/service-kind.ts';
 import { hasFailed, isJob } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
+import type { Cause } from '../../swarm/tasks/task-cause.ts';
+import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../swarm/tasks/tasks.ts';
 import { getStartupGraceMs, getStateAgeMs, isRunning } from './task-timing.ts';
 
 export type RestartLoop = {

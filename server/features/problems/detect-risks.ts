@@ -16,9 +16,9 @@ import { analyzeChange } from '../../swarm/nodes/impact/impact.ts';
 import { hasLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import type { ImpactService, ImpactState } from '../../swarm/nodes/impact/state.ts';
 import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
-import { countFreeSlots } from '../../swarm/nodes/placement.ts';
 import { getCachedImpactState } from '../../swarm/services/impact-state.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
+import { countFreeSlots } from '../../swarm/tasks/placement.ts';
 import type { Finding } from './problem.ts';
 
 /** Deployments and drains pass through such states. */

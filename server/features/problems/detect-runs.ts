@@ -3,13 +3,13 @@
 import { minPeriodMs } from '../../../shared/kind-settings.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
-import { hasCompleted, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
 import { suggestForcedUpdate } from '../../swarm/services/kinds/exited-server.ts';
 import { listSlotRuns, type SlotRuns } from '../../swarm/services/kinds/run-status.ts';
 import { listEndedRuns } from '../../swarm/services/kinds/run-times.ts';
 import { getRestartDelayMs, restartsAfterSuccess } from '../../swarm/services/kinds/service-kind.ts';
 import { hasCrashed } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
+import { hasCompleted, isDelayed, type Task } from '../../swarm/tasks/tasks.ts';
 import { findVacatedNodes } from './displaced-tasks.ts';
 import type { Finding } from './problem.ts';
 import { type DetectionContext, identifyFinding } from './service-finding.ts';

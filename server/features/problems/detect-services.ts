@@ -1,11 +1,11 @@
 // Finds at most one problem for each service of a cluster, by the rules of the service's kind.
 import { setImmediate } from 'node:timers/promises';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
-import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import { hasFailed, isJob, isUpdating } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
+import { hasNotEnded, type Task } from '../../swarm/tasks/tasks.ts';
 import { detectRunProblem } from './detect-runs.ts';
 import { detectTaskProblem, detectUnplaceable } from './detect-tasks.ts';
 import { detectUpdateProblem } from './detect-updates.ts';

@@ -5,8 +5,6 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
-import { awaitRestartText, type Cause } from '../../swarm/nodes/task-cause.ts';
-import { getLifetimeMs, isDelayed, isEnding, type Task } from '../../swarm/nodes/tasks.ts';
 import { suggestForcedUpdate } from '../../swarm/services/kinds/exited-server.ts';
 import { isOnActiveNode } from '../../swarm/services/kinds/run-status.ts';
 import { getRestartDelayMs } from '../../swarm/services/kinds/service-kind.ts';
@@ -21,6 +19,8 @@ import {
   isUpdating,
 } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
+import { awaitRestartText, type Cause } from '../../swarm/tasks/task-cause.ts';
+import { getLifetimeMs, isDelayed, isEnding, type Task } from '../../swarm/tasks/tasks.ts';
 import { findRestartLoop, getRestartGraceMs, type RestartLoop } from './detect-restart-loops.ts';
 import { findVacatedNodes } from './displaced-tasks.ts';
 import type { Finding, ProblemKind } from './problem.ts';

@@ -1,12 +1,12 @@
 // Detects updates of a service that are paused or make no progress.
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
-import { wasRejectedForAddress } from '../../swarm/nodes/task-cause.ts';
-import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
 import { listSlotRuns } from '../../swarm/services/kinds/run-status.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import { getUpdateState, hasFailed, isPaused } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
+import { wasRejectedForAddress } from '../../swarm/tasks/task-cause.ts';
+import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../swarm/tasks/tasks.ts';
 import type { Finding } from './problem.ts';
 import { type DetectionContext, identifyFinding } from './service-finding.ts';
 import { getFailureGraceMs, getStartupGraceMs, isRunning } from './task-timing.ts';

@@ -1,5 +1,5 @@
-import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import type { NodeStates } from '../../swarm/services/kinds/run-status.ts';
+import { hasNotEnded, type Task } from '../../swarm/tasks/tasks.ts';
 import type { Finding } from './problem.ts';
 
 /**

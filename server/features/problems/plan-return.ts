@@ -4,12 +4,12 @@ import type { NextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
-import type { Task } from '../../swarm/nodes/tasks.ts';
 import { listOccupiedNodeIds } from '../../swarm/services/pins/data-places.ts';
 import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
 import { toPinnableHosts } from '../../swarm/services/pins/offer.ts';
 import { listConflictingConstraints } from '../../swarm/services/pins/rules.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
+import type { Task } from '../../swarm/tasks/tasks.ts';
 
 /** `mutation` is null unless it does all that the commands do. */
 type Return = { commands: string[]; mutation: NextStep['mutation'] };

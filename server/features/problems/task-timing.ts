@@ -1,8 +1,9 @@
 // Defines how long a task may stay in a state before it is late. All functions are pure.
-import { wasRejectedForAddress } from '../../swarm/nodes/task-cause.ts';
-import type { Task } from '../../swarm/nodes/tasks.ts';
+
 import { isUpdating } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
+import { wasRejectedForAddress } from '../../swarm/tasks/task-cause.ts';
+import type { Task } from '../../swarm/tasks/tasks.ts';
 
 const slowStartMs = 120_000;
 const rejectionGraceMs = 60_000;

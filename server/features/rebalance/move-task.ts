@@ -5,7 +5,6 @@ import type { Target } from '../../operations/operation.ts';
 import { computeDeadline, waitFor, waitUntilObserved } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { defaultStableMs, stableAfterFailureMs } from '../../swarm/drain/await-workload.ts';
-import type { Task } from '../../swarm/nodes/tasks.ts';
 import type { ServicesDeps } from '../../swarm/services/deps.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
@@ -13,6 +12,7 @@ import { converge } from '../../swarm/services/rollout/converge.ts';
 import { getRolloutStatus, hasFailed } from '../../swarm/services/rollout/rollout-status.ts';
 import { summarizeTaskErrors } from '../../swarm/services/rollout/task-errors.ts';
 import { addTemporary, removeTemporary } from '../../swarm/services/write-temporary.ts';
+import type { Task } from '../../swarm/tasks/tasks.ts';
 
 export type Move = {
   clusterId: string;

@@ -9,7 +9,6 @@ import { catchFailure, Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { ClusterReader } from '../../swarm/clusters/observe/read.ts';
-import { getAttribute } from '../../swarm/nodes/constraints.ts';
 import {
   buildClusterModel,
   type ClusterModel,
@@ -17,7 +16,6 @@ import {
 } from '../../swarm/nodes/impact/cluster-model.ts';
 import { selectAnonymousData } from '../../swarm/nodes/impact/data-risks.ts';
 import { findLocalData, formatAnonymousData, formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
-import { countFreeSlots } from '../../swarm/nodes/placement.ts';
 import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
 import type { ServicesDeps } from '../../swarm/services/deps.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
@@ -30,6 +28,8 @@ import {
   findUnfinishedUpdate,
   isUpdateRunning,
 } from '../../swarm/services/write-temporary.ts';
+import { getAttribute } from '../../swarm/tasks/constraints.ts';
+import { countFreeSlots } from '../../swarm/tasks/placement.ts';
 import { type NodeSpread, predictMoves } from './spread.ts';
 
 export type RebalanceDeps = ServicesDeps & { workload: WorkloadReader; read: ClusterReader };

@@ -3,8 +3,8 @@
 import { posix } from 'node:path';
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep } from '../../platform/next-step.ts';
-import { isRunning } from '../../swarm/nodes/tasks.ts';
 import { type DataRecord, formatRecord } from '../../swarm/services/inventory/record.ts';
+import { isRunning } from '../../swarm/tasks/tasks.ts';
 import { getReferencedIds } from '../stacks/references.ts';
 import type { LostFile, LostState } from './lost-state.ts';
 

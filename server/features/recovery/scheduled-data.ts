@@ -2,7 +2,7 @@
 
 import { carryOverPin } from '../../../shared/service-pins.ts';
 import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
-import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
+import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 import type { LostService } from './lost-state.ts';
 
 /**

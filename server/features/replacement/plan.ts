@@ -8,8 +8,8 @@ import type { Availability, NodeObservation, NodeRole } from '../../swarm/cluste
 import { predictNode } from '../../swarm/membership/future-node.ts';
 import { withLabels } from '../../swarm/nodes/label-moves.ts';
 import { withRole } from '../../swarm/nodes/node-effect.ts';
-import { hasNotEnded } from '../../swarm/nodes/tasks.ts';
 import { createEmptyStartFinder, type EmptyStart } from '../../swarm/services/inventory/empty-starts.ts';
+import { hasNotEnded } from '../../swarm/tasks/tasks.ts';
 import type { PlannedStep } from '../child-operations/step.ts';
 import type { ReplacementDeps } from './deps.ts';
 

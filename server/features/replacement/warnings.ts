@@ -8,10 +8,10 @@ import { listSubjects, suggestPlacement, warnIfAny } from '../../operations/task
 import { hostSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
-import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
 import { warnAboutHold } from '../../swarm/services/inventory/hold.ts';
 import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
+import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 import type { ReplacementDeps } from './deps.ts';
 import { getInterimAvailability, type ReplacementPlan, type ReplacementState } from './plan.ts';
 

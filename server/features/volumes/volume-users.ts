@@ -5,8 +5,8 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { expandSource } from '../../swarm/nodes/impact/local-data.ts';
-import type { Task } from '../../swarm/nodes/tasks.ts';
 import type { DataRecord } from '../../swarm/services/inventory/record.ts';
+import type { Task } from '../../swarm/tasks/tasks.ts';
 import type { PruneDeps } from '../usage/prune.ts';
 
 /** `movedTo` is the hostname of the node where the service runs without this volume's data. */

@@ -13,12 +13,12 @@ import { waitFor } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { ClusterReader } from '../clusters/observe/read.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import { hasNotEnded } from '../nodes/tasks.ts';
 import type { ServicesDeps } from '../services/deps.ts';
 import type { ServiceRead } from '../services/read.ts';
 import { removeAllTemporary, retryRead, warnOfLeftover } from '../services/remove-temporary.ts';
 import type { Service } from '../services/swarm-service.ts';
 import { removeTemporary } from '../services/write-temporary.ts';
+import { hasNotEnded } from '../tasks/tasks.ts';
 import type { GracefulPlan } from './graceful.ts';
 import { canReleaseHold } from './holds.ts';
 

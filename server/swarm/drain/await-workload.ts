@@ -3,14 +3,14 @@ import type { Run, UpdateStep } from '../../operations/action.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
-import { matchesAllConstraints } from '../nodes/constraints.ts';
-import type { Task } from '../nodes/tasks.ts';
 import type { WorkloadReader } from '../nodes/workload.ts';
 import type { ServicesDeps } from '../services/deps.ts';
 import { getServiceKind } from '../services/kinds/service-kind.ts';
 import type { ServiceRead } from '../services/read.ts';
 import { groupTasksBySlot, hasFailed } from '../services/rollout/rollout-status.ts';
 import { summarizeTaskErrors } from '../services/rollout/task-errors.ts';
+import { matchesAllConstraints } from '../tasks/constraints.ts';
+import type { Task } from '../tasks/tasks.ts';
 import { type Baseline, groupRunningTasks, type ServiceBaseline } from './baseline.ts';
 
 export type WorkloadDeps = ServicesDeps & { workload: WorkloadReader };

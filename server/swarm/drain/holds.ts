@@ -6,10 +6,10 @@ import { groupBy } from '../../../shared/group-by.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { stripTemporaryChanges, type TemporaryHold } from '../../../shared/temporary-changes.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { matchesAllConstraints } from '../nodes/constraints.ts';
 import { toImpactService } from '../nodes/impact/state.ts';
-import { hasNotEnded, isRunning } from '../nodes/tasks.ts';
 import type { ServiceRead } from '../services/read.ts';
+import { matchesAllConstraints } from '../tasks/constraints.ts';
+import { hasNotEnded, isRunning } from '../tasks/tasks.ts';
 
 export type HoldSettings = Omit<TemporaryHold, 'kind' | 'operationId'>;
 

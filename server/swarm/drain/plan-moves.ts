@@ -17,7 +17,6 @@ import { copyDataStep, suggestMaintenance, suggestMovingVolumes } from '../nodes
 import type { ImpactState } from '../nodes/impact/state.ts';
 import { describeMissedData, suggestKeepingData } from '../nodes/impact/warnings.ts';
 import { toNodeReference } from '../nodes/node-reference.ts';
-import { hasNotEnded } from '../nodes/tasks.ts';
 import { listTasksWithOlderCredentials } from '../services/moved-tasks.ts';
 import type { ServiceRead } from '../services/read.ts';
 import {
@@ -25,6 +24,7 @@ import {
   authorizeTemporary,
   findUnfinishedUpdate,
 } from '../services/write-temporary.ts';
+import { hasNotEnded } from '../tasks/tasks.ts';
 import type { WorkloadDeps } from './await-workload.ts';
 import { changesPlacement, type HoldSettings, planHold } from './holds.ts';
 

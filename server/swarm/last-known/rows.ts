@@ -6,10 +6,10 @@ import { redactFields } from '../../../shared/redact.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { Seal } from '../../platform/seal.ts';
 import { mapInSlices, yieldToEventLoop } from '../../platform/time-slices.ts';
-import type { Task } from '../nodes/tasks.ts';
 import { restartsAfterSuccess } from '../services/kinds/service-kind.ts';
 import { createSwarmState, type SwarmState } from '../services/state.ts';
 import { engineServiceSchema, type Service } from '../services/swarm-service.ts';
+import type { Task } from '../tasks/tasks.ts';
 
 export type RowDeps = { db: Database; seal: Seal };
 /** A row is written only if its `mark` differs from the stored one. */

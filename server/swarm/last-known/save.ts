@@ -6,9 +6,9 @@ import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import type { Task } from '../nodes/tasks.ts';
 import type { SwarmState } from '../services/state.ts';
 import type { Service } from '../services/swarm-service.ts';
+import type { Task } from '../tasks/tasks.ts';
 import {
   networksKey,
   observedAtKey,

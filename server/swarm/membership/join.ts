@@ -11,8 +11,6 @@ import { waitUntilObserved } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { defaultListenAddr } from '../clusters/actions/init.ts';
-import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
-import { readJoinToken } from '../clusters/actions/join-tokens.ts';
 import { anyValue, type ExpectationDetails, joinedPath } from '../clusters/changes/attribution.ts';
 import { correctJoinSettings, type JoinSettings } from '../clusters/changes/history-entry.ts';
 import { pickUserFields } from '../clusters/changes/node-changes.ts';
@@ -22,6 +20,8 @@ import { setAvailability, toEngineAvailability } from '../nodes/availability.ts'
 import { confirmWrites } from '../nodes/confirm-writes.ts';
 import { updateLabels } from '../nodes/labels.ts';
 import { awaitWrites, orderPromotions, sortTargets } from '../nodes/roles.ts';
+import { authorizeJoinRole } from '../tokens/join-permissions.ts';
+import { readJoinToken } from '../tokens/join-tokens.ts';
 import { predictNode } from './future-node.ts';
 import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
 import {

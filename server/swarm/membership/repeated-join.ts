@@ -12,7 +12,6 @@ import type { Warning } from '../../operations/operation.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { hostSubject, withMessage } from '../../platform/finding.ts';
 import { inOwnCluster, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
-import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
 import { findAddressDifferences, formatDifference } from '../clusters/actions/member-addresses.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { suggestEndingHold } from '../nodes/hold-step.ts';
@@ -21,6 +20,7 @@ import { hasLabels, updateLabels } from '../nodes/labels.ts';
 import { type NodeEffectDeps, withRole } from '../nodes/node-effect.ts';
 import { requireNodes } from '../nodes/plan.ts';
 import { ensureManager } from '../nodes/roles.ts';
+import { authorizeJoinRole } from '../tokens/join-permissions.ts';
 import type { MembershipDeps } from './deps.ts';
 import { findMemberNode, type JoinPlan, type PlannedHost } from './join-plan.ts';
 

@@ -12,7 +12,6 @@ import { Failure } from '../../platform/failure.ts';
 import { pickFindingDetails } from '../../platform/finding.ts';
 import { formatNextStep, nextStep } from '../../platform/next-step.ts';
 import { checkAddressIsLocal, requireFreeHost } from '../clusters/actions/init.ts';
-import { authorizeJoinRole } from '../clusters/actions/join-permissions.ts';
 import { getWritableCluster, requireCluster } from '../clusters/find.ts';
 import {
   findMovedManager,
@@ -26,6 +25,7 @@ import { type NodeEffectDeps, predictNodeEffect } from '../nodes/node-effect.ts'
 import { requireNodes } from '../nodes/plan.ts';
 import { toQuorumImpact, warnAboutManagerCount } from '../nodes/role-rules.ts';
 import { validatePromotion } from '../nodes/validate-roles.ts';
+import { authorizeJoinRole } from '../tokens/join-permissions.ts';
 import type { MembershipDeps } from './deps.ts';
 import { predictNode } from './future-node.ts';
 import { findMemberNode, type JoinPlan } from './join-plan.ts';

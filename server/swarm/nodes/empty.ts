@@ -7,9 +7,9 @@ import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import type { ClusterReader } from '../clusters/observe/read.ts';
+import { hasNotEnded, isActiveJobTask, isDelayed, type Task } from '../tasks/tasks.ts';
 import { setAvailability } from './availability.ts';
 import type { NodeUpdater } from './change.ts';
-import { hasNotEnded, isActiveJobTask, isDelayed, type Task } from './tasks.ts';
 import type { WorkloadReader } from './workload.ts';
 
 export type EmptyDeps = { change: NodeUpdater; read: ClusterReader; workload: WorkloadReader; clock: Clock };

@@ -3,11 +3,11 @@
 
 import { getPinnedName } from '../../../shared/service-pins.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { matchesConstraint } from './constraints.ts';
-import { countFreeSlots, findRefusals, type NodeCapacity, type Refusal } from './placement.ts';
+import { matchesConstraint } from '../tasks/constraints.ts';
+import { countFreeSlots, findRefusals, type NodeCapacity, type Refusal } from '../tasks/placement.ts';
+import type { Cause } from '../tasks/task-cause.ts';
+import type { TaskRequirements } from '../tasks/task-requirements.ts';
 import type { RenamedNode } from './renamed-node.ts';
-import type { Cause } from './task-cause.ts';
-import type { TaskRequirements } from './task-requirements.ts';
 
 export type ExcludedNode = { id: string; hostname: string; refusals: Refusal[] };
 export type Placement = {

@@ -8,12 +8,12 @@ import { catchFailure, Failure } from '../../platform/failure.ts';
 import { serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
+import { isEligibleNode } from '../tasks/placement.ts';
 import { buildClusterModel, type ClusterModel } from './impact/cluster-model.ts';
 import { analyzeChange } from './impact/impact.ts';
 import type { ImpactState } from './impact/state.ts';
 import { warnAboutLocalData } from './impact/warnings.ts';
 import { type LabelChange, withLabels } from './label-moves.ts';
-import { isEligibleNode } from './placement.ts';
 import { listStrandedServices, warnAboutStranded } from './stranded-services.ts';
 import type { WorkloadReader } from './workload.ts';
 

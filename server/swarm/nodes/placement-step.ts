@@ -2,9 +2,9 @@
 
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
+import type { Refusal } from '../tasks/placement.ts';
 import { type ExcludedNode, findOtherObstacles, type Placement } from './explain-placement.ts';
 import { toNodeReference } from './node-reference.ts';
-import type { Refusal } from './placement.ts';
 import { suggestNewHostname } from './renamed-node.ts';
 
 type ServiceRef = { cluster: string; service: string };

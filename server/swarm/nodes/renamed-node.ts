@@ -3,7 +3,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
-import { parseConstraint } from './constraints.ts';
+import { parseConstraint } from '../tasks/constraints.ts';
 
 export type RenamedNode = {
   nodeId: string;

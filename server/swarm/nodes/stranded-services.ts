@@ -4,7 +4,7 @@ import { getNames, listSubjects, suggestPlacement, warnIfAny } from '../../opera
 import { serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { matchesAllConstraints } from './constraints.ts';
+import { matchesAllConstraints } from '../tasks/constraints.ts';
 import type { ClusterModel } from './impact/cluster-model.ts';
 
 type StrandedService = { serviceId: string; name: string };

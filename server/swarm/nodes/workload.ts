@@ -12,6 +12,9 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import type { ExplainKills } from '../tasks/out-of-memory.ts';
+import { getTaskRequirements } from '../tasks/task-requirements.ts';
+import { isActiveJobTask, parseTasks, type Task } from '../tasks/tasks.ts';
 import type { ClusterModel } from './impact/cluster-model.ts';
 import { readHostResources } from './impact/read-resources.ts';
 import {
@@ -20,9 +23,6 @@ import {
   toImpactService,
   toPartialImpactService,
 } from './impact/state.ts';
-import type { ExplainKills } from './out-of-memory.ts';
-import { getTaskRequirements } from './task-requirements.ts';
-import { isActiveJobTask, parseTasks, type Task } from './tasks.ts';
 
 export type Service = WorkloadService;
 /** The states of the tasks are in upper case. */

@@ -2,8 +2,8 @@
 import type { Notice } from '../../../protocol/messages.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import type { KillCache } from '../nodes/out-of-memory.ts';
 import type { WritableSwarmState } from '../services/state.ts';
+import type { KillCache } from '../tasks/out-of-memory.ts';
 import { isObjectKind, type ObjectKind, objectKinds } from './object.ts';
 
 /** Accumulated since the last read. `services` have changed, and `taskServices` may have changed tasks. */

@@ -3,7 +3,7 @@
 import type { Network } from '../../../protocol/results/networks.ts';
 import { isObject } from '../../../shared/json.ts';
 import { subnetContains } from '../../platform/subnet.ts';
-import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { hasNotEnded, type Task } from '../tasks/tasks.ts';
 import type { Service } from './swarm-service.ts';
 
 export type ServiceWithTasks = { service: Service; tasks: readonly Task[] };

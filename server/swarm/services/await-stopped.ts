@@ -10,7 +10,7 @@ import { withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { formatNextStep, nextStep } from '../../platform/next-step.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
-import { hasNotEnded, isEnding } from '../nodes/tasks.ts';
+import { hasNotEnded, isEnding } from '../tasks/tasks.ts';
 import type { ServicesDeps } from './deps.ts';
 
 const pollIntervalMs = 250;

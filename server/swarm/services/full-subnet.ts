@@ -7,7 +7,7 @@ import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { subnetsOverlap } from '../../platform/subnet.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import { type Cause, wasRejectedForAddress } from '../nodes/task-cause.ts';
+import { type Cause, wasRejectedForAddress } from '../tasks/task-cause.ts';
 import {
   type AddressUsage,
   computeAddressUsage,

@@ -9,7 +9,7 @@ import {
   type ImpactTask,
   toImpactService,
 } from '../nodes/impact/state.ts';
-import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { hasNotEnded, type Task } from '../tasks/tasks.ts';
 import { toSpecChange } from './options.ts';
 import type { SwarmState } from './state.ts';
 import type { Service } from './swarm-service.ts';

@@ -2,8 +2,8 @@
 import type { Clock } from '../../../shared/clock.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
-import type { ExplainKills } from '../nodes/out-of-memory.ts';
-import { parseTasks } from '../nodes/tasks.ts';
+import type { ExplainKills } from '../tasks/out-of-memory.ts';
+import { parseTasks } from '../tasks/tasks.ts';
 import type { OnServiceRead } from './read.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';

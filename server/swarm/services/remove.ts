@@ -12,7 +12,7 @@ import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
-import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { hasNotEnded, type Task } from '../tasks/tasks.ts';
 import { toServiceSubject } from '../versions/service-state.ts';
 import { emptyContent } from '../versions/version.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';

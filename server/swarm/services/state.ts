@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ContainerEvent } from '../../../protocol/messages.ts';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { byName, sortedBy } from '../../platform/order.ts';
-import type { Task } from '../nodes/tasks.ts';
+import type { Task } from '../tasks/tasks.ts';
 import { withObservedTimes } from './kinds/run-times.ts';
 import type { Service } from './swarm-service.ts';
 

@@ -14,12 +14,12 @@ import {
 } from '../nodes/explain-placement.ts';
 import type { ImpactTask } from '../nodes/impact/state.ts';
 import { type FindLabelLoss, formatLabelLoss } from '../nodes/label-history.ts';
-import { computeCapacities, isEligibleNode, type NodeCapacity } from '../nodes/placement.ts';
 import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
 import { findRenamedNode } from '../nodes/renamed-node.ts';
-import { type Cause, getTaskCause } from '../nodes/task-cause.ts';
-import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../nodes/task-requirements.ts';
-import { isDelayed, isEnding, type Task } from '../nodes/tasks.ts';
+import { computeCapacities, isEligibleNode, type NodeCapacity } from '../tasks/placement.ts';
+import { type Cause, getTaskCause } from '../tasks/task-cause.ts';
+import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../tasks/task-requirements.ts';
+import { isDelayed, isEnding, type Task } from '../tasks/tasks.ts';
 import { createAddressUsageCache, explainFullSubnet } from './full-subnet.ts';
 import { explainExitedServer } from './kinds/exited-server.ts';
 import { getServiceKind } from './kinds/service-kind.ts';

@@ -29,7 +29,7 @@ import { requireCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
 import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
-import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { hasNotEnded, type Task } from '../tasks/tasks.ts';
 import { hasOnlyUnstartedReplacements } from './contested-slots.ts';
 import { getServiceLock, type ServicesDeps } from './deps.ts';
 import { getServiceKind } from './kinds/service-kind.ts';

@@ -16,7 +16,6 @@ import { mapInSlices } from '../../../platform/time-slices.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import type { ManagerDeps } from '../../../swarm/clusters/managers/query-manager.ts';
 import { formatExclusionReasons } from '../../../swarm/nodes/explain-placement.ts';
-import { getTaskRequirements } from '../../../swarm/nodes/task-requirements.ts';
 import type { ServicesDeps } from '../../../swarm/services/deps.ts';
 import {
   emptyOptionsInput,
@@ -29,6 +28,7 @@ import { getHostAccessGrants, listHostNetworks } from '../../../swarm/services/p
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../../swarm/services/task-explainer.ts';
+import { getTaskRequirements } from '../../../swarm/tasks/task-requirements.ts';
 import type { StackState } from '../stack-state.ts';
 import { type StackStep, withLocation } from './step.ts';
 

@@ -1,8 +1,9 @@
 // Distinguishes a release that has crashed from its start from one that has a later outage. All functions are pure.
-import { getLifetimeMs, hasNotEnded, type Task } from '../../../swarm/nodes/tasks.ts';
+
 import { getServiceKind } from '../../../swarm/services/kinds/service-kind.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
 import { groupTasksBySlot, hasFailed } from '../../../swarm/services/rollout/rollout-status.ts';
+import { getLifetimeMs, hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
 
 /** A release has proven itself once one of its tasks has lasted this long. */
 const provenAfterMs = 120_000;

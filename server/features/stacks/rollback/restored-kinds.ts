@@ -3,8 +3,8 @@
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
-import type { Task } from '../../../swarm/nodes/tasks.ts';
 import { getSpecKind } from '../../../swarm/services/kinds/service-kind.ts';
+import type { Task } from '../../../swarm/tasks/tasks.ts';
 import type { RecordedKinds, VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
 import type { StackHistory } from '../history.ts';

@@ -3,7 +3,7 @@
 
 import { kindLabel } from '../../../../shared/kind-settings.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import { hasNotEnded, type Task } from '../../../swarm/nodes/tasks.ts';
+import { hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
 import type { VersionContent, VersionService } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
 import type { StepReason } from '../plan/step.ts';

@@ -4,8 +4,8 @@ import { skipTarget } from '../../../operations/skip-targets.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
-import { hasNotEnded, type Task } from '../../../swarm/nodes/tasks.ts';
 import type { RemoveDeps } from '../../../swarm/services/remove.ts';
+import { hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
 
 const pollIntervalMs = 250;
 

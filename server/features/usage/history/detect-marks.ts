@@ -3,10 +3,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isTemporaryConstraint } from '../../../../shared/temporary-changes.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { hasNotEnded, type Task } from '../../../swarm/nodes/tasks.ts';
 import { withoutPinFields } from '../../../swarm/services/pins/keep-pin.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
 import type { SettableFields } from '../../../swarm/services/swarm-service.ts';
+import { hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
 import type { ObservedMark } from './mark-store.ts';
 
 const withoutDigest = (image: string | null): string | null => image?.split('@')[0] ?? null;

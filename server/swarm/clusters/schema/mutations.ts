@@ -1,19 +1,16 @@
-// Mutations that create, adopt and update clusters, and that rotate and reveal their secrets.
+// Mutations that create, adopt and update clusters, and those for their root CA and unlock key.
 
 import { builder } from '../../../graphql/builder.ts';
 import {
-  type InputFields,
   operationMutation,
   type PayloadFields,
   payloadMutation,
 } from '../../../operations/schema/operation-mutation.ts';
 import { adoptClusterMutation, forgetClusterMutation, renameClusterMutation } from '../actions/adopt.ts';
 import { initClusterMutation } from '../actions/init.ts';
-import { revealJoinTokenMutation, rotateJoinTokenMutation } from '../actions/join-tokens.ts';
 import { rotateCAMutation } from '../actions/rotate-ca.ts';
 import { revealUnlockKeyMutation, rotateUnlockKeyMutation } from '../actions/unlock-key.ts';
 import { updateClusterMutation } from '../actions/update.ts';
-import { NodeRoleEnum } from './enums.ts';
 
 operationMutation(initClusterMutation, {
   description:
@@ -100,32 +97,6 @@ operationMutation(rotateCAMutation, {
   fields: (t) => ({
     cluster: t.id({ required: true }),
     deadlineSeconds: t.int({ description: '1 to 86400. Default 300.' }),
-  }),
-});
-const tokenFields = (t: InputFields) => ({
-  cluster: t.id({ required: true }),
-  role: t.field({ type: NodeRoleEnum, required: true }),
-});
-operationMutation(rotateJoinTokenMutation, {
-  description: 'Creates a new join token for a role. The old token stops working; members are not affected.',
-  fields: tokenFields,
-});
-
-payloadMutation(revealJoinTokenMutation, {
-  description:
-    'Reads a join token from a manager and records that first. The token of the role MANAGER also requires the permission node:promote. joinHosts works without a token.',
-  fields: tokenFields,
-  payload: (t: PayloadFields<{ token: string; command: string }>) => ({
-    token: t.string({
-      nullable: true,
-      description: 'Null if the operation has not succeeded yet, or on a retry.',
-      resolve: ({ secret }) => secret?.token,
-    }),
-    command: t.string({
-      nullable: true,
-      description: 'The `docker swarm join` command to run.',
-      resolve: ({ secret }) => secret?.command,
-    }),
   }),
 });
 payloadMutation(revealUnlockKeyMutation, {

@@ -2,9 +2,9 @@
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import { isRaftMember } from '../../clusters/health/quorum.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
-import { createConstraintMatcher } from '../constraints.ts';
-import { computeCapacities, fitsPlatform, hasPlugin, type NodeCapacity } from '../placement.ts';
-import { hasNotEnded } from '../tasks.ts';
+import { createConstraintMatcher } from '../../tasks/constraints.ts';
+import { computeCapacities, fitsPlatform, hasPlugin, type NodeCapacity } from '../../tasks/placement.ts';
+import { hasNotEnded } from '../../tasks/tasks.ts';
 import { createObstacleFinder, getRisk, type Obstacle } from './obstacles.ts';
 import type { ImpactService, ImpactState, ImpactTask } from './state.ts';
 

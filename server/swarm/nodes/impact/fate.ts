@@ -3,7 +3,7 @@
 import type { LocalData, ServiceFate, ServiceImpact } from '../../../operations/service-impact.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
-import { listPinnedNodes } from '../constraints.ts';
+import { listPinnedNodes } from '../../tasks/constraints.ts';
 import { computePlacement, explainUnschedulable } from '../explain-placement.ts';
 import type { ClusterModel, ModelTask } from './cluster-model.ts';
 import { assessDataRisks, summarizeDataRisks } from './data-risks.ts';

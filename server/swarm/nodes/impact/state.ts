@@ -4,8 +4,8 @@ import type { WorkloadService } from '../../../../protocol/results/workload.ts';
 import type { RestartPolicy, ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { AnonymousData, ServiceImpact } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
-import type { PlacedTask } from '../placement.ts';
-import { getTaskRequirements, type TaskRequirements } from '../task-requirements.ts';
+import type { PlacedTask } from '../../tasks/placement.ts';
+import { getTaskRequirements, type TaskRequirements } from '../../tasks/task-requirements.ts';
 import { classifyMounts, disposableLabel, type HostResources, type StorageMount } from './local-data.ts';
 
 export type ImpactService = TaskRequirements & {

@@ -1,7 +1,7 @@
 // The Task type, which mirrors Docker's task.
 import { builder } from '../../../graphql/builder.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
-import type { Task } from '../tasks.ts';
+import type { Task } from '../../tasks/tasks.ts';
 
 export const TaskRef = builder.objectRef<Task>('Task').implement({
   description: 'A task of a service, as in `docker service ps`.',

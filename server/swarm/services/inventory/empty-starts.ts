@@ -4,11 +4,11 @@
 import type { LocalData } from '../../../operations/service-impact.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
-import { matchesAllConstraints } from '../../nodes/constraints.ts';
 import type { StorageMount } from '../../nodes/impact/local-data.ts';
 import { type FindPinHosts, type ImpactService, toImpactService } from '../../nodes/impact/state.ts';
 import type { DataAdvice } from '../../nodes/impact/warnings.ts';
-import { hasNotEnded, isEnding, type Task } from '../../nodes/tasks.ts';
+import { matchesAllConstraints } from '../../tasks/constraints.ts';
+import { hasNotEnded, isEnding, type Task } from '../../tasks/tasks.ts';
 import { toCachedImpactService } from '../impact-state.ts';
 import { toSpecChange } from '../options.ts';
 import { findPinHosts } from '../pins/offer.ts';

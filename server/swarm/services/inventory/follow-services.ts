@@ -5,7 +5,7 @@ import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import type { HostResources } from '../../nodes/impact/local-data.ts';
 import { type ResourceDeps, readHostResources } from '../../nodes/impact/read-resources.ts';
-import type { Task } from '../../nodes/tasks.ts';
+import type { Task } from '../../tasks/tasks.ts';
 import { toCachedImpactService, toImpactTasks } from '../impact-state.ts';
 import { restartsAfterSuccess } from '../kinds/service-kind.ts';
 import type { CachedService, SwarmState } from '../state.ts';

@@ -5,7 +5,7 @@ import type { LocalData } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { expandSource, type HostResources, isSharedOn } from '../../nodes/impact/local-data.ts';
 import type { ImpactService } from '../../nodes/impact/state.ts';
-import { hasNotEnded, isRunning, type Task } from '../../nodes/tasks.ts';
+import { hasNotEnded, isRunning, type Task } from '../../tasks/tasks.ts';
 
 /** A volume or bind source on the node where a slot of a service has used it. */
 export type DataHome = LocalData & {

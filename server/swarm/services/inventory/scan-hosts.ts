@@ -7,7 +7,7 @@ import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { type ResourceDeps, readNodeResources } from '../../nodes/impact/read-resources.ts';
-import type { Task } from '../../nodes/tasks.ts';
+import type { Task } from '../../tasks/tasks.ts';
 import type { SwarmState } from '../state.ts';
 import { mayReachCopy } from './follow-hosts.ts';
 import type { Inventory, InventoryChange } from './inventory.ts';

@@ -8,7 +8,7 @@ import type { Cluster } from '../../clusters/cluster.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import type { Clusters } from '../../clusters/registry.ts';
 import type { ResourceDeps } from '../../nodes/impact/read-resources.ts';
-import { hasNotEnded, type Task } from '../../nodes/tasks.ts';
+import { hasNotEnded, type Task } from '../../tasks/tasks.ts';
 import type { SwarmState } from '../state.ts';
 import { followHosts, hasService } from './follow-hosts.ts';
 import { createServiceFollower, recheckMs } from './follow-services.ts';

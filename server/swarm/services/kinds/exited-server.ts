@@ -3,8 +3,8 @@
 import { kindLabel } from '../../../../shared/kind-settings.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
-import type { Cause } from '../../nodes/task-cause.ts';
-import type { Task } from '../../nodes/tasks.ts';
+import type { Cause } from '../../tasks/task-cause.ts';
+import type { Task } from '../../tasks/tasks.ts';
 import { hasExitedForGood } from '../rollout/rollout-status.ts';
 import type { Service } from '../swarm-service.ts';
 import { getServiceKind } from './service-kind.ts';

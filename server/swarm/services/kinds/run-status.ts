@@ -1,5 +1,5 @@
 // Derives the state of the runs of a periodic or one-time service from its tasks. All functions are pure.
-import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../nodes/tasks.ts';
+import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../tasks/tasks.ts';
 import { groupTasksBySlot, hasCrashed, isGlobal, isJob } from '../rollout/rollout-status.ts';
 import type { Service } from '../swarm-service.ts';
 import { getRestartDelayMs, getServiceKind, restartsAfterSuccess } from './service-kind.ts';

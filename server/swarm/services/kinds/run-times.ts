@@ -2,7 +2,7 @@
 // its ended tasks to that moment (observed on 26.1), so last week's migration seems to have run for a week.
 // All functions are pure.
 import { groupBy } from '../../../../shared/group-by.ts';
-import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../nodes/tasks.ts';
+import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../tasks/tasks.ts';
 
 /** The time that a machine may need to reboot. */
 const rebootMs = 600_000;

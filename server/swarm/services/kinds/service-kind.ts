@@ -3,7 +3,7 @@
 import type { Json } from '../../../../shared/json.ts';
 import { kindLabel, minPeriodMs } from '../../../../shared/kind-settings.ts';
 import { defaultRestartPolicy } from '../../../../shared/service-defaults.ts';
-import { hasCompleted, type Task } from '../../nodes/tasks.ts';
+import { hasCompleted, type Task } from '../../tasks/tasks.ts';
 import { parseSettableFields, type SettableFields } from '../swarm-service.ts';
 import { type EndedRun, listEndedRuns, listStoppedRuns } from './run-times.ts';
 

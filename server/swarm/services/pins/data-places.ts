@@ -3,7 +3,7 @@ import type { LocalData } from '../../../operations/service-impact.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { expandSource } from '../../nodes/impact/local-data.ts';
 import { toImpactService } from '../../nodes/impact/state.ts';
-import { hasNotEnded, isEnding } from '../../nodes/tasks.ts';
+import { hasNotEnded, isEnding } from '../../tasks/tasks.ts';
 import { type DataHome, findHomeNode } from '../inventory/homes.ts';
 import { type DataRecord, holdsLocalData } from '../inventory/record.ts';
 import type { DataTracker } from '../inventory/tracker.ts';

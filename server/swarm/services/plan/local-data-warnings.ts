@@ -10,7 +10,6 @@ import { serviceSubject } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
-import { matchesAllConstraints } from '../../nodes/constraints.ts';
 import { buildClusterModel } from '../../nodes/impact/cluster-model.ts';
 import {
   selectAnonymousData,
@@ -22,6 +21,7 @@ import { formatLocalData } from '../../nodes/impact/local-data.ts';
 import { type ImpactService, isGlobal, toImpactService } from '../../nodes/impact/state.ts';
 import { warnAboutLocalData } from '../../nodes/impact/warnings.ts';
 import type { WorkloadReader } from '../../nodes/workload.ts';
+import { matchesAllConstraints } from '../../tasks/constraints.ts';
 import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import { type DataHome, findHomeNode } from '../inventory/homes.ts';
 import type { DataTracker } from '../inventory/tracker.ts';

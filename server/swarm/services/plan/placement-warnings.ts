@@ -2,7 +2,7 @@
 import type { Json } from '../../../../shared/json.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { formatExclusionReasons } from '../../nodes/explain-placement.ts';
-import { getTaskRequirements, type TaskRequirements } from '../../nodes/task-requirements.ts';
+import { getTaskRequirements, type TaskRequirements } from '../../tasks/task-requirements.ts';
 import type { ServicesDeps } from '../deps.ts';
 import { mergeSpecChange, type ServiceOptionsInput, toSpecChange } from '../options.ts';
 import type { ServiceRead } from '../read.ts';

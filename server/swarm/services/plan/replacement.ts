@@ -6,7 +6,7 @@ import { Failure } from '../../../platform/failure.ts';
 import { serviceSubject } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
-import { matchesAllConstraints } from '../../nodes/constraints.ts';
+import { matchesAllConstraints } from '../../tasks/constraints.ts';
 import type { ServiceOptionsInput } from '../options.ts';
 import type { ServiceRead } from '../read.ts';
 import type { Service } from '../swarm-service.ts';

@@ -10,7 +10,7 @@ import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { analyzeRollouts, assessRollout, planRollout, type Rollout } from '../../nodes/impact/rollouts.ts';
 import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
-import type { Task } from '../../nodes/tasks.ts';
+import type { Task } from '../../tasks/tasks.ts';
 import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
 import { type LocalDataDeps, warnAboutServiceData } from './local-data-warnings.ts';

@@ -2,7 +2,7 @@
 import type { Json } from '../../../../shared/json.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
-import { hasNotEnded } from '../../nodes/tasks.ts';
+import { hasNotEnded } from '../../tasks/tasks.ts';
 import { formatSubnets, isNearlyFull, type ServiceWithTasks } from '../address-usage.ts';
 import { describeNetwork, getAddressUsage } from '../full-subnet.ts';
 import { readServiceOptions } from '../options.ts';

@@ -4,7 +4,7 @@ import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { startInSlices } from '../../../platform/time-slices.ts';
-import { hasNotEnded, type Task } from '../../nodes/tasks.ts';
+import { hasNotEnded, type Task } from '../../tasks/tasks.ts';
 import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
 import { type Convergence, converge, type RolloutGroup } from './converge.ts';

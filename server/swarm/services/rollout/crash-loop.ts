@@ -1,5 +1,5 @@
 // Recognizes a crash loop whose tasks outlast the monitor time. All functions are pure.
-import { getLifetimeMs, hasCompleted, type Task } from '../../nodes/tasks.ts';
+import { getLifetimeMs, hasCompleted, type Task } from '../../tasks/tasks.ts';
 import type { ServiceRead } from '../read.ts';
 import { groupTasksBySlot, hasCrashed } from './rollout-status.ts';
 

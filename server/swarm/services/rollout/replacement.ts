@@ -5,7 +5,7 @@ import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { toUserSpec } from '../../../../shared/user-spec.ts';
 import { toFamiliarImage } from '../../../../stack-file/container-spec.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { hasCompleted } from '../../nodes/tasks.ts';
+import { hasCompleted } from '../../tasks/tasks.ts';
 import { getServiceKind, getSpecKind, hasSchedulerLabel } from '../kinds/service-kind.ts';
 import { withEngineDefaults } from '../plan/engine-defaults.ts';
 import type { ServiceRead } from '../read.ts';

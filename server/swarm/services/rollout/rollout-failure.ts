@@ -3,7 +3,7 @@
 import { kindLabel } from '../../../../shared/kind-settings.ts';
 import { Failure, type FailureCode } from '../../../platform/failure.ts';
 import { type FindingDetails, serviceSubject } from '../../../platform/finding.ts';
-import type { Task } from '../../nodes/tasks.ts';
+import type { Task } from '../../tasks/tasks.ts';
 import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import {

@@ -1,7 +1,7 @@
 // Pure functions that derive a service's rollout status and its obstacles from its tasks. For how the
 // orchestrator handles an ended task, see swarmkit's manager/orchestrator/restart/restart.go.
-import { isPullError } from '../../nodes/pull-error.ts';
-import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../nodes/tasks.ts';
+import { isPullError } from '../../tasks/pull-error.ts';
+import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../tasks/tasks.ts';
 import { getServiceKind, restartsAfterSuccess } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import type { Service } from '../swarm-service.ts';

@@ -2,7 +2,7 @@
 
 import { kindLabel } from '../../../../shared/kind-settings.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import { hasCompleted, isDelayed, type Task } from '../../nodes/tasks.ts';
+import { hasCompleted, isDelayed, type Task } from '../../tasks/tasks.ts';
 import { listStoppedRuns } from '../kinds/run-times.ts';
 import { getDeclaredKind, getServiceKind, hasSchedulerLabel } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';

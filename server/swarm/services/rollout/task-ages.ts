@@ -1,6 +1,6 @@
 // Measures how long tasks have been in their current state while an operation watches them.
 import type { Clock } from '../../../../shared/clock.ts';
-import type { Task } from '../../nodes/tasks.ts';
+import type { Task } from '../../tasks/tasks.ts';
 import type { ServiceRead } from '../read.ts';
 import { groupTasksBySlot } from './rollout-status.ts';
 

@@ -1,13 +1,13 @@
 // Describes why the tasks of a service do not run, for an operation's progress and its failure.
 
 import type { FailedTask } from '../../../platform/failure.ts';
-import { explainAllocationWait } from '../../nodes/allocation-wait.ts';
+import { explainAllocationWait } from '../../tasks/allocation-wait.ts';
 import {
   describeMemoryLimitExceeded,
   lateAddressText,
   wasRejectedForAddress,
-} from '../../nodes/task-cause.ts';
-import { hasCompleted, type Task } from '../../nodes/tasks.ts';
+} from '../../tasks/task-cause.ts';
+import { hasCompleted, type Task } from '../../tasks/tasks.ts';
 import type { Service } from '../swarm-service.ts';
 import { groupTasksBySlot, hasFailed, isFinishedRun } from './rollout-status.ts';
 

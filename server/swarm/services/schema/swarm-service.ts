@@ -8,7 +8,7 @@ import type { Cluster } from '../../clusters/cluster.ts';
 import { getServicePlace } from '../../clusters/object-rules/stack-scope.ts';
 import { LabelRef } from '../../nodes/schema/node.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
-import type { Task } from '../../nodes/tasks.ts';
+import type { Task } from '../../tasks/tasks.ts';
 import { toInspectOutput } from '../read.ts';
 import type { CachedService, SwarmState } from '../state.ts';
 import { getEnvName, type Service } from '../swarm-service.ts';

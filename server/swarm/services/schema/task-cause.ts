@@ -4,8 +4,8 @@ import { NextStepRef, withPlace } from '../../../graphql/next-step.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
 import { getStackName } from '../../clusters/object-rules/stack-scope.ts';
 import type { ExcludedNode } from '../../nodes/explain-placement.ts';
-import { placementRules, type Refusal } from '../../nodes/placement.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
+import { placementRules, type Refusal } from '../../tasks/placement.ts';
 import type { TaskReason } from '../task-explainer.ts';
 
 const PlacementRuleEnum = builder.enumType('PlacementRule', {

@@ -11,10 +11,10 @@ import type { Finding } from '../../../../server/features/problems/problem.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
-import { getTaskCause } from '../../../../server/swarm/nodes/task-cause.ts';
-import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import type { Service } from '../../../../server/swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../../../server/swarm/services/task-explainer.ts';
+import { getTaskCause } from '../../../../server/swarm/tasks/task-cause.ts';
+import type { Task } from '../../../../server/swarm/tasks/tasks.ts';
 import { createClock } from '../../../../shared/clock.ts';
 
 const now = new Date('2026-12-19T03:12:00Z');

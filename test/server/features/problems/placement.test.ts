@@ -12,13 +12,13 @@ import {
   explainUnschedulable,
   formatExclusionReasons,
 } from '../../../../server/swarm/nodes/explain-placement.ts';
+import { suggestPlacementStep, suggestStopFirst } from '../../../../server/swarm/nodes/placement-step.ts';
 import {
   computeCapacities,
   findRefusals,
   type PlacedTask,
-} from '../../../../server/swarm/nodes/placement.ts';
-import { suggestPlacementStep, suggestStopFirst } from '../../../../server/swarm/nodes/placement-step.ts';
-import { getHostPorts, getTaskRequirements } from '../../../../server/swarm/nodes/task-requirements.ts';
+} from '../../../../server/swarm/tasks/placement.ts';
+import { getHostPorts, getTaskRequirements } from '../../../../server/swarm/tasks/task-requirements.ts';
 
 /** As GET /nodes of engine 28.5 has it, as far as the scheduler looks at it. */
 const node = (name: string, more: { spec?: object; description?: object; status?: object } = {}) =>

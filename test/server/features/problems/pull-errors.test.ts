@@ -1,9 +1,9 @@
 // From Engine 29.6 a task fails with the error of the pull itself, which differs between the two image stores.
 import { expect, it } from 'vitest';
-import { getTaskCause } from '../../../../server/swarm/nodes/task-cause.ts';
-import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import type { ServiceRead } from '../../../../server/swarm/services/read.ts';
 import { lacksImage } from '../../../../server/swarm/services/rollout/rollout-status.ts';
+import { getTaskCause } from '../../../../server/swarm/tasks/task-cause.ts';
+import type { Task } from '../../../../server/swarm/tasks/tasks.ts';
 
 const image = 'reg.example/app:1';
 const about = {

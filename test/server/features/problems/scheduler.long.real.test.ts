@@ -3,10 +3,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findRealEngineBlocker } from '../../../../lab/machines.ts';
 import { nodeObservationSchema } from '../../../../server/swarm/clusters/observe/observation.ts';
-import { computeCapacities, findRefusals } from '../../../../server/swarm/nodes/placement.ts';
-import { getHostPorts, getTaskRequirements } from '../../../../server/swarm/nodes/task-requirements.ts';
-import { engineTaskSchema, type Task } from '../../../../server/swarm/nodes/tasks.ts';
 import { engineServiceSchema } from '../../../../server/swarm/services/swarm-service.ts';
+import { computeCapacities, findRefusals } from '../../../../server/swarm/tasks/placement.ts';
+import { getHostPorts, getTaskRequirements } from '../../../../server/swarm/tasks/task-requirements.ts';
+import { engineTaskSchema, type Task } from '../../../../server/swarm/tasks/tasks.ts';
 import { callDocker, changeNode } from '../../../support/docker.ts';
 import { engines } from '../../../support/engines.ts';
 import { createRandom } from '../../../support/random.ts';

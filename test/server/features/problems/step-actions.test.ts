@@ -10,7 +10,7 @@ const files = [
   'server/features/usage/diagnose-disk.ts',
   'server/swarm/clusters/health/reminders.ts',
   'server/swarm/nodes/placement-step.ts',
-  'server/swarm/nodes/task-cause.ts',
+  'server/swarm/tasks/task-cause.ts',
   'server/swarm/services/full-subnet.ts',
 ];
 /** Matches a command that is the last argument of a call. */

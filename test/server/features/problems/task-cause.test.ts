@@ -1,8 +1,8 @@
 // Explains the error messages of failed tasks, as recorded from engines 20.10 and 28.5.
 import { expect, it } from 'vitest';
-import { getTaskCause } from '../../../../server/swarm/nodes/task-cause.ts';
-import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import { explainFullSubnet } from '../../../../server/swarm/services/full-subnet.ts';
+import { getTaskCause } from '../../../../server/swarm/tasks/task-cause.ts';
+import type { Task } from '../../../../server/swarm/tasks/tasks.ts';
 
 const oci28 =
   'starting container failed: failed to create task for container: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init: ';

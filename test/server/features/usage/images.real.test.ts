@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { isPullError } from '../../../../server/swarm/nodes/pull-error.ts';
+import { isPullError } from '../../../../server/swarm/tasks/pull-error.ts';
 import { at } from '../../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';

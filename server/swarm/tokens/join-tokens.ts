@@ -2,22 +2,22 @@
 // https://docs.docker.com/reference/cli/docker/swarm/join-token/
 
 import * as z from 'zod';
-import type { ResultOf } from '../../../../protocol/results.ts';
-import type { GetClusterScope } from '../../../hosts/actions.ts';
-import type { Hosts } from '../../../hosts/registry.ts';
-import { defineAction } from '../../../operations/action.ts';
-import { assertCallerPresent, runSingleTarget } from '../../../operations/action-result.ts';
-import { defineMutation } from '../../../operations/mutation.ts';
-import { waitUntilObserved } from '../../../operations/wait.ts';
-import { Failure } from '../../../platform/failure.ts';
-import { anyValue } from '../changes/attribution.ts';
-import type { TokenRole } from '../cluster.ts';
-import { findCluster } from '../find.ts';
-import { findMovedManager, warnAboutMovedManager } from '../health/moved-manager.ts';
-import { changeThroughManager } from '../managers/change-through-manager.ts';
-import { type ManagerDeps, queryManager } from '../managers/query-manager.ts';
+import type { ResultOf } from '../../../protocol/results.ts';
+import type { GetClusterScope } from '../../hosts/actions.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import { defineAction } from '../../operations/action.ts';
+import { assertCallerPresent, runSingleTarget } from '../../operations/action-result.ts';
+import { defineMutation } from '../../operations/mutation.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
+import { Failure } from '../../platform/failure.ts';
+import { readWritableCluster, type SpecDeps } from '../clusters/actions/write-swarm-spec.ts';
+import { anyValue } from '../clusters/changes/attribution.ts';
+import type { TokenRole } from '../clusters/cluster.ts';
+import { findCluster } from '../clusters/find.ts';
+import { findMovedManager, warnAboutMovedManager } from '../clusters/health/moved-manager.ts';
+import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { findJoinRoleRefusal, type JoinPermissionDeps } from './join-permissions.ts';
-import { readWritableCluster, type SpecDeps } from './write-swarm-spec.ts';
 
 const tokenInputSchema = z.object({ cluster: z.string().min(1), role: z.enum(['WORKER', 'MANAGER']) });
 type TokenInput = z.infer<typeof tokenInputSchema>;

@@ -1,11 +1,11 @@
 // The permission that joining as a manager requires, whether Skep uses the join token or the caller does.
-import { wholeCluster } from '../../../../shared/grants.ts';
-import type { Permission } from '../../../../shared/permissions.ts';
-import type { Actor } from '../../../audit/actor.ts';
-import type { Authorize } from '../../../operations/action.ts';
-import { needsPermission, type PermissionHintDeps } from '../../../operations/needs-permission.ts';
-import { Failure } from '../../../platform/failure.ts';
-import type { NodeRole } from '../observe/observation.ts';
+import { wholeCluster } from '../../../shared/grants.ts';
+import type { Permission } from '../../../shared/permissions.ts';
+import type { Actor } from '../../audit/actor.ts';
+import type { Authorize } from '../../operations/action.ts';
+import { needsPermission, type PermissionHintDeps } from '../../operations/needs-permission.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { NodeRole } from '../clusters/observe/observation.ts';
 
 export type JoinPermissionDeps = PermissionHintDeps & { authorize: Authorize };
 
