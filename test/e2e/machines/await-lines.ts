@@ -2,7 +2,13 @@
 import { until } from '../../support/until.ts';
 import { findNode, pollPauseMs } from './engine-state.ts';
 import type { MachineLab } from './lab.ts';
-import { findHeldForData, isHoldOver, isRemovable, readUserDecisions } from './line-rules.ts';
+import {
+  findHeldForData,
+  hasAbandonedNode,
+  isHoldOver,
+  isRemovable,
+  readUserDecisions,
+} from './line-rules.ts';
 import { listKnownMachines, type Machine, type Model } from './model.ts';
 
 /** The line's minute starts again when the server does. */
@@ -36,11 +42,25 @@ export const waitForRemoval = (lab: MachineLab, machine: Machine): Promise<boole
     pollPauseMs,
   );
 
+/** The host is removed with its node. It then returns as retired, unless its line is revoked. */
+const awaitRetirement = async (lab: MachineLab, machine: Machine): Promise<void> => {
+  const { model } = lab;
+  const isRemoved = (): Promise<boolean> =>
+    lab.settle().then(() => !findNode(model.state, machine.lineNodeId));
+  await until(isRemoved, `the line removes the node that ${machine.name} has left`, timeoutMs, pollPauseMs);
+  await waitUntilIdle(lab);
+  if (machine.line?.isRevoked) return recordRemoval(model, machine);
+  await until(() => isHostListed(lab, machine), `${machine.name} is listed again`, timeoutMs, pollPauseMs);
+  machine.isRetired = true;
+};
+
 /** Call it when the engines are at rest. */
 export const awaitLines = async (lab: MachineLab): Promise<void> => {
   const { model } = lab;
   for (const machine of listKnownMachines(model)) {
-    if (machine.power === 'ON' || !isRemovable(model, model.state, machine)) continue;
+    if (!isRemovable(model, model.state, machine)) continue;
+    if (hasAbandonedNode(model.state, machine)) await awaitRetirement(lab, machine);
+    if (machine.power === 'ON') continue;
     await waitForRemoval(lab, machine);
     await waitUntilIdle(lab);
     await lab.settle();

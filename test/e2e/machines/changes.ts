@@ -1,6 +1,6 @@
 // The test's own list of who changed what. It comes from the engines and from what the test did, never from Skep.
 import { type EngineState, findEngine, findNode, listNodeEngines, type SwarmNode } from './engine-state.ts';
-import { isEphemeral, isHoldOver, isRemovable, toLineAuthor } from './line-rules.ts';
+import { hasAbandonedNode, isEphemeral, isHoldOver, isRemovable, toLineAuthor } from './line-rules.ts';
 import { findMachine, findNodeMachine, type Machine, type Model } from './model.ts';
 import type { Author, NodeChange } from './past.ts';
 
@@ -123,13 +123,12 @@ const creditToLine = (model: Model, state: EngineState, change: NodeChange): Nod
   if (!machine?.line || machine.lineNodeId !== change.nodeId) return change;
   if (change.kind === 'AVAILABILITY' && change.new === 'ACTIVE' && isHoldOver(model, state, machine))
     return { ...change, author: toLineAuthor(machine.line, 'join') };
-  if (
-    change.kind === 'REMOVED' &&
-    machine.power !== 'ON' &&
-    isRemovable(model, model.changeList.state, machine)
-  )
-    return { ...change, author: toLineAuthor(machine.line, 'removal') };
-  return change;
+  const { state: previous } = model.changeList;
+  if (change.kind !== 'REMOVED' || !isRemovable(model, previous, machine)) return change;
+  if (machine.power !== 'ON') return { ...change, author: toLineAuthor(machine.line, 'removal') };
+  return hasAbandonedNode(previous, machine)
+    ? { ...change, author: toLineAuthor(machine.line, 'abandonment') }
+    : change;
 };
 
 /** Credits to `author` all that has changed since the last call. Call it before the model renames or forgets a host. */

@@ -1,5 +1,12 @@
 // What an install line must do with its hosts, and what it must leave alone, according to the manual.
-import { type EngineState, findNode, meetsConstraints, type SwarmNode, takesTasks } from './engine-state.ts';
+import {
+  type EngineState,
+  findEngine,
+  findNode,
+  meetsConstraints,
+  type SwarmNode,
+  takesTasks,
+} from './engine-state.ts';
 import {
   findNodeMachine,
   type Line,
@@ -13,6 +20,7 @@ import type { Author } from './past.ts';
 const lineActions = {
   join: { mutation: 'joinHosts', reason: null },
   removal: { mutation: 'removeEphemeralHost', reason: 'it has been gone for 1 minute' },
+  abandonment: { mutation: 'removeEphemeralHost', reason: 'its engine has left the swarm' },
   leave: { mutation: 'removeEphemeralHost', reason: 'the host asked to leave' },
   return: { mutation: 'leaveSwarm', reason: 'the host has returned, and its old node was removed' },
 };
@@ -36,6 +44,12 @@ export const isRemovable = ({ changeList }: Model, state: EngineState, machine: 
     findNode(state, machine.lineNodeId)?.role !== 'MANAGER'
   );
 };
+
+/** Whether the machine runs, and its engine has left the node of its line, which the swarm still lists. */
+export const hasAbandonedNode = (state: EngineState, machine: Machine): boolean =>
+  machine.power === 'ON' &&
+  findEngine(state, machine.host)?.isInSwarm === false &&
+  findNode(state, machine.lineNodeId) !== undefined;
 
 const hasPermanentNamesake = (model: Model, state: EngineState, node: SwarmNode): boolean =>
   state.nodes.some(
