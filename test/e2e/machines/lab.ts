@@ -16,8 +16,9 @@ import { until } from '../../support/until.ts';
 import { type Agents, createAgents, waitForEnrolment } from './agents.ts';
 import { dockerAuthor, recordChanges } from './changes.ts';
 import { readEngineStateAtRest } from './engine-state.ts';
+import { isEphemeral } from './line-rules.ts';
 import {
-  listKnownMachines,
+  listRunning,
   listRunningHosts,
   listServiceMachines,
   type Machine,
@@ -96,8 +97,12 @@ const writeSimulatedData = (system: System, model: Model): void => {
 
 const waitForRunningAgents = ({ graphql }: System, model: Model): Promise<boolean> =>
   until(async () => {
-    const { hosts } = await graphql('{ hosts(filter: { status: [CONNECTED] }) { totalCount } }');
-    return hosts.totalCount >= listKnownMachines(model).filter(({ power }) => power === 'ON').length;
+    const { hosts } = await graphql('{ hosts(first: 100) { edges { node { id status } } } }');
+    return listRunning(model).every((machine) => {
+      const host = hosts.edges.find(({ node }: { node: { id: string } }) => node.id === machine.hostId)?.node;
+      // The restarted server may already have finished the leave of an ephemeral host.
+      return host ? host.status === 'CONNECTED' : isEphemeral(machine);
+    });
   }, 'the agents have reconnected');
 
 export const withMachineLab = async <T>(
