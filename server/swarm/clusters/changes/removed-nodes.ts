@@ -6,6 +6,8 @@ import type { Change } from '../../../platform/events/event.ts';
 import type { ObservedNode } from '../cluster.ts';
 import type { NodeSetting } from './history-entry.ts';
 
+const decommissionActions: readonly (string | null)[] = ['decommissionNodes', 'removeEphemeralHost'];
+
 /** Returns the value that a setting had before a decommission changed it, or else the current one. */
 const findValueBeforeDecommission = async <Value extends string>(
   sql: PreparedRead,
@@ -17,7 +19,8 @@ const findValueBeforeDecommission = async <Value extends string>(
     'SELECT "action", "changeJson" FROM "NodeChange" WHERE "nodeId" = ? AND "field" = ? ORDER BY "seq" DESC LIMIT 1',
     [nodeId, field],
   );
-  const change = last?.action === 'decommissionNodes' ? (JSON.parse(last.changeJson) as Change) : null;
+  const change =
+    last && decommissionActions.includes(last.action) ? (JSON.parse(last.changeJson) as Change) : null;
   return change?.new === current ? (change.old as Value) : current;
 };
 
