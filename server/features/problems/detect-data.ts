@@ -57,7 +57,11 @@ const suggestReplicaReturn = (
     const text = `${home.hostname} has no room for ${replica}, because of the limit of ${limit} per node. Remove it until the replicas are back`;
     return followsPin(service)
       ? suggestUnpin(text, service.name, cluster.id)
-      : nextStep(text, sh`skep service update --replicas-max-per-node 0 ${service.name}`);
+      : nextStep(
+          text,
+          sh`skep service update --replicas-max-per-node 0 ${service.name}`,
+          stepView('SERVICE_EDITOR'),
+        );
   }
   const rivals = [...cluster.nodes.values()].filter(
     (node) =>

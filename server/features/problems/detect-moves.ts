@@ -33,7 +33,9 @@ const describeRunning = (move: MoveRecord, { name }: MovedService): Description 
     REVERTING: `the move has ended early, and Skep starts it on ${move.source.hostname} again`,
     SWITCHED: `its data is on ${move.target.hostname} now, and Skep starts it there`,
   }[move.phase],
-  next: move.isAccepted ? nextStep('Wait until it runs', sh`skep service ps ${name}`) : suggestWaiting(move),
+  next: move.isAccepted
+    ? nextStep('Wait until it runs', sh`skep service ps ${name}`, stepView('SERVICE'))
+    : suggestWaiting(move),
 });
 
 const describeRestored = ({ source, target, services }: MoveRecord, name: string): Description => ({
@@ -47,10 +49,11 @@ const describeRestored = ({ source, target, services }: MoveRecord, name: string
   ),
 });
 
-const suggestAccepting = ({ target }: MoveRecord, name: string, condition: string): NextStep =>
+const suggestAccepting = ({ clusterId, target }: MoveRecord, name: string, condition: string): NextStep =>
   nextStep(
     `${condition}, accept the copy. Skep then starts ${name} on ${target.hostname}`,
     sh`skep service accept-move ${name} --to ${target.hostname}`,
+    { name: 'acceptDataMove', input: { cluster: clusterId, service: name, to: target.nodeId } },
   );
 
 const suggestRemovingCopy = ({ target, volumes }: MoveRecord, condition: string): NextStep =>
