@@ -131,7 +131,10 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
   const isStillDesired = (state: string): boolean => task.state === state && task.desiredState === 'running';
   task.isDelayed = delayMs > 0;
   setTaskState(world, cluster, task, waitingState, 'scheduler assigned task to node');
-  world.clock.after(START_MS, () => {
+  let isPulled = false;
+  const pullImage = (): void => {
+    if (isPulled) return;
+    isPulled = true;
     const image = getString(getObject(task.spec, 'ContainerSpec'), 'Image');
     const service = cluster.services.get(task.serviceId);
     if (!isStillDesired(waitingState)) return;
@@ -140,8 +143,11 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
       ? world.rejections.get(getString(service?.spec ?? {}, 'Name'))?.shift()
       : `No such image: ${image}`;
     if (error) setTaskState(world, cluster, task, 'rejected', 'preparing', error);
-  });
+  };
+  world.clock.after(START_MS, pullImage);
   world.clock.after(START_MS + delayMs, () => {
+    // On a busy machine, timers of different lengths can fire out of order.
+    pullImage();
     task.isDelayed = false;
     if (delayMs > 0 && node.spec.Availability === 'drain') reschedule(world, cluster);
     if (isStillDesired('rejected')) {
