@@ -24,14 +24,17 @@ const getCopyTimes = (steps: Steps): { startMs: number; endMs: number } => {
   return { startMs: Date.parse(step.startedAt), endMs: Date.parse(step.endedAt) };
 };
 
-/** One step of the move copies and checks. The check begins when the target imports the image of its second holder. */
+/** One step of the move copies and checks. The check begins when the target imports the image of its last holder. */
 const splitCopyStep = async (target: LabHost, steps: Steps): Promise<{ copy: number; check: number }> => {
   const { startMs, endMs } = getCopyTimes(steps);
   const filters = encodeURIComponent('{"event":["import"]}');
   const path = `/events?since=${startMs / 1_000}&until=${endMs / 1_000}&filters=${filters}`;
-  const [, second] = (await callEngine(target.socketPath, { path })).text.trim().split('\n');
-  if (second === undefined) throw new Error('the copy was not read back');
-  const checkMs = JSON.parse(second).timeNano / 1e6;
+  const imports = (await callEngine(target.socketPath, { path })).text.trim().split('\n');
+  // One holder protects the copy from a prune, one writes it, and one reads it back.
+  const last = imports[2];
+  if (last === undefined || imports.length > 3)
+    throw new Error(`the target created ${imports.length} holders instead of 3`);
+  const checkMs = JSON.parse(last).timeNano / 1e6;
   return { copy: (checkMs - startMs) / 1_000, check: (endMs - checkMs) / 1_000 };
 };
 
