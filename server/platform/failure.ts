@@ -84,6 +84,7 @@ export const failureCodes = {
   WEBHOOK_DISABLED: 'Enable the webhook first.',
   NOT_WAITING: 'The node does not wait for a go-ahead.',
   SYNC_PAUSED: 'The stack follows git, and its syncs are paused: `skep stack resume`.',
+  CANNOT_RUN: 'A sync waits, because no node fits a service or its port is taken. It continues by itself.',
   // Guards
   NO_FAULT_TOLERANCE: 'Afterwards the cluster could not lose a manager.',
   LAST_ACTIVE_NODE: 'No active node would be left to run tasks.',
@@ -205,13 +206,15 @@ export type FailedTask = { id: string; serviceId: string; serviceName: string; e
 
 /**
  * Facts of a failure that other code needs, so that it does not have to read them from the message. All but the last
- * two are stored.
+ * three are stored.
  */
 export type FailureDetails = FindingDetails & {
   task?: FailedTask;
   missingAccess?: MissingAccess;
   /** The name of the service that has the same port or name, if the caller may see it. */
   conflictingService?: string;
+  /** Another service publishes the port. */
+  isPortTaken?: true;
   /** The errors in stack files, one for each line of the message. */
   stackErrors?: readonly { file: string; line: number; path: string; message: string }[];
 };

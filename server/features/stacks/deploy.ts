@@ -33,6 +33,7 @@ import { rollBackFailedDeployment } from './rollback/rollback-on-failure.ts';
 import { resumeAfterRestart } from './rollout/after-restart.ts';
 import { executeDeployment } from './rollout/execute-deployment.ts';
 import { isFailedTarget, toTargets } from './rollout/execute-steps.ts';
+import { listPrunedLast } from './rollout/prune.ts';
 import {
   deployOptionFields,
   type LoadedSource,
@@ -93,7 +94,7 @@ type DeployInput = Pick<Input, 'credentials' | 'rerunJobs' | 'baseVersion'> & {
   reloadSource: (() => Promise<LoadedSource>) | null;
 };
 
-type DeployTransient = {
+export type DeployTransient = {
   input: DeployInput;
   validated?: { planned: DeploymentPlan; content: VersionContent };
 };
@@ -198,6 +199,7 @@ export const deployStackAction = (
       plan.rewritten = steps
         .filter((step) => isServiceStep(step) && isWriting(step) && !changesService(step))
         .map(({ name }) => name);
+      plan.prunedLast = plan.detach ? [] : listPrunedLast(steps);
       plan.fromVersion = planned.baseline.restore.number;
       operation.report = createReport(operation, steps);
       return {

@@ -42,6 +42,8 @@ export type DeployPlan = StackOperationPlan & {
   kept: Pick<StackStep, 'kind' | 'name'>[];
   /** The services that are written although their spec stays the same. Absent in plans of earlier releases. */
   rewritten?: string[];
+  /** The services that are removed once all others have succeeded. Absent in plans of earlier releases. */
+  prunedLast?: string[];
   done: AppliedChange[];
   /** Set once the deployment has begun to roll itself back. */
   restored?: boolean;
@@ -70,6 +72,10 @@ export type ExecutionOptions = {
   done: AppliedChange[];
   /** Null if the tasks are not awaited. */
   deadline: Date | null;
+  /** The services to remove after the verdict on the others. The rest is removed first. */
+  prunedLast?: readonly string[];
+  /** A failure is rolled back, so the wait ends as soon as one is clear. */
+  failsEarly?: boolean;
   /** Set for a rollback. It distinguishes the commands of a resumed rollback from those before the restart. */
   restoreAttempt?: number;
 };

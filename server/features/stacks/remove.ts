@@ -16,7 +16,6 @@ import { deadlineSchema } from '../../swarm/services/input.ts';
 import type { LocalDataDeps } from '../../swarm/services/plan/local-data-warnings.ts';
 import { predictForServices } from '../../swarm/services/plan/service-effect.ts';
 import { warnOfMixedEngines } from '../../swarm/services/plan/warnings.ts';
-import type { RemoveDeps } from '../../swarm/services/remove.ts';
 import { isStuck } from '../../swarm/services/rollout/stuck.ts';
 import {
   emptyContent,
@@ -137,7 +136,7 @@ const warnOfLostSecrets = (targets: readonly Target[]): Warning[] => {
 
 export const removeStackMutation = defineMutation('removeStack', 'service:write', inputSchema);
 
-export const removeStackAction = (deps: StacksDeps & RemoveDeps & LocalDataDeps): Action<Input, Plan> => ({
+export const removeStackAction = (deps: StacksDeps & LocalDataDeps): Action<Input, Plan> => ({
   ...removeStackMutation,
   namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack, detach, deadlineSeconds }, requester) => {

@@ -40,12 +40,14 @@ export type TaskExplainer = {
   /**
    * Computes where tasks with these requirements could run.
    * @param replacedServiceId the service whose tasks they replace.
+   * @param removedServiceIds the services that are removed with the same change.
    */
   placement(
     clusterId: string,
     requirements: TaskRequirements,
     replacedServiceId: string | null,
     stacks?: StackScope,
+    removedServiceIds?: readonly (string | null)[],
   ): Placement;
   /**
    * Counts the service's running tasks on nodes that these requirements exclude. The managers shut those
@@ -120,14 +122,17 @@ export const createTaskExplainer = ({
     return renamed ? { ...placement, renamed } : placement;
   };
 
-  /** @param excludedServiceId the service whose tasks are not counted. */
-  const getCurrentCapacities = (clusterId: string, excludedServiceId: string | null): NodeCapacity[] =>
+  /** @param excludedIds the services whose tasks are not counted. */
+  const getCurrentCapacities = (
+    clusterId: string,
+    excludedIds: ReadonlySet<string | null> = new Set(),
+  ): NodeCapacity[] =>
     computeCapacities(
       [...(clusters.find(clusterId)?.nodes.values() ?? [])],
       state.services(clusterId).map(({ id, name, ports }) => ({ id, name, hostPorts: getHostPorts(ports) })),
       state
         .tasks(clusterId)
-        .filter(({ serviceId }) => excludedServiceId === null || serviceId !== excludedServiceId)
+        .filter(({ serviceId }) => !excludedIds.has(serviceId))
         .map(toPlacedTask),
     );
 
@@ -148,7 +153,7 @@ export const createTaskExplainer = ({
     const nodes = clusters.find(clusterId)?.nodes ?? new Map();
     const cached = cacheByCluster.get(clusterId);
     if (cached?.nodes === nodes) return cached;
-    const entry = { nodes, capacities: getCurrentCapacities(clusterId, null), placements: new Map() };
+    const entry = { nodes, capacities: getCurrentCapacities(clusterId), placements: new Map() };
     cacheByCluster.set(clusterId, entry);
     return entry;
   };
@@ -238,13 +243,16 @@ export const createTaskExplainer = ({
   };
 
   return {
-    placement: (clusterId, requirements, replacedServiceId, stacks = null) => {
+    placement: (clusterId, requirements, replacedServiceId, stacks = null, removedServiceIds = []) => {
       // A plan calls this for each of its services. If there are no tasks to exclude, the cached capacities
       // apply.
-      const hasTasks = replacedServiceId !== null && state.tasks(clusterId, replacedServiceId).length > 0;
-      const capacities = hasTasks
-        ? getCurrentCapacities(clusterId, replacedServiceId)
-        : getClusterCache(clusterId).capacities;
+      const excludedIds = [replacedServiceId, ...removedServiceIds].filter(
+        (id) => id !== null && state.tasks(clusterId, id).length > 0,
+      );
+      const capacities =
+        excludedIds.length > 0
+          ? getCurrentCapacities(clusterId, new Set(excludedIds))
+          : getClusterCache(clusterId).capacities;
       return place(
         clusterId,
         requirements,

@@ -63,6 +63,31 @@ describe('a server that is killed while it deploys a stack', () => {
     ]);
   });
 
+  it.each([
+    ['prunes after the new service has succeeded', gracefulCommand, 'SUCCEEDED', 'new'],
+    ['keeps the old service if the new one keeps crashing', ['sh', '-c', 'exit 2'], 'FAILED', 'old'],
+  ])('%s', async (_, command, state, survivor) => {
+    const stack = `prune-${survivor}`;
+    const buildInput = (name: string, entrypoint: unknown) => {
+      const content = JSON.stringify({ services: { [name]: { image: 'bb:1', entrypoint } } });
+      const files = [{ name: 'stack.yml', content }];
+      return { cluster, stack, files, resolveImage: 'NEVER', prune: true, rollbackOnFailure: true };
+    };
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    expect(await perform('deployStack', buildInput('old', gracefulCommand))).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    const { ID } = await api.get(`/services/${stack}_old`);
+    const input = buildInput('new', command);
+    const operation = await runKilledAtFailpoint(system, env, 'command.afterResult', 'deployStack', input);
+    expect(operation.state).toBe(state);
+    expect(JSON.stringify(operation.targets)).not.toMatch(/INTERRUPTED|deadline/);
+    const services = (await api.get('/services')).filter(({ Spec }: any) => Spec.Name.startsWith(stack));
+    expect(services).toMatchObject([
+      { Spec: { Name: `${stack}_${survivor}` }, ...(survivor === 'old' && { ID }) },
+    ]);
+  });
+
   it('restores what it had done with --rollback-on-failure, and nothing of it is stored', async () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
     const buildInput = (value: string) => {

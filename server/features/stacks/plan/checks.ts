@@ -171,6 +171,7 @@ export const explainPendingTasks = (
   { spec }: DesiredObject,
   serviceId: string | null,
   stackScope: readonly string[] | null,
+  removedFirstIds: readonly (string | null)[],
 ): string | null => {
   const { ports, replicas } = readServiceOptions(spec, 'ports', 'replicas');
   const [mode] = Object.keys(Object(spec.Mode));
@@ -180,6 +181,7 @@ export const explainPendingTasks = (
     getTaskRequirements(spec.TaskTemplate as Json, ports),
     serviceId,
     stackScope,
+    removedFirstIds,
   );
   const { nodes, excluded, room } = placement;
   if (nodes === 0 || excluded.length === 0 || desiredTasks === 0) return null;

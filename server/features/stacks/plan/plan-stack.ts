@@ -47,6 +47,7 @@ import { findForeignNameProblems, listSharedNetworks, warnOfSharedNames } from '
 import { getOutsideAccess } from './outside-access.ts';
 import { planObjects } from './plan-objects.ts';
 import { findOrphanedServices, planServices, type ServicePlanOptions } from './plan-services.ts';
+import { markEarlyRemovals } from './prune-order.ts';
 import { createRemoveStep, type StackStep } from './step.ts';
 import { assertAgentsAllowStack, checkStepAccess } from './step-access.ts';
 import { findSwarmPortProblems } from './swarm-ports.ts';
@@ -151,6 +152,7 @@ export const planStack = async (
   const knownById = new Map(allServices.map((service) => [service.id, service]));
   const deployed = indexByName(current.services);
   const orphans = findOrphanedServices(stack, current);
+  const removedFirstIds = markEarlyRemovals(deps, clusterId, steps, current).map(({ id }) => id);
   let refusal: StackPlan['refusal'] = null;
   const warnings: Warning[] = [];
   await mapInSlices(stack.services, async (service) => {
@@ -181,7 +183,10 @@ export const planStack = async (
       const orphan = orphans.find(({ name }) => name === failure.details.conflictingService);
       const message = `${failure.message}${orphan ? ', which the files no longer have; remove it with --prune' : ''}`;
       planned.problems.push(message);
-      refusal ??= { step: planned, failure: new Failure(failure.code, message, failure.hint) };
+      refusal ??= {
+        step: planned,
+        failure: new Failure(failure.code, message, failure.hint, failure.details),
+      };
     }
     const foreign = findForeignVolume(service);
     if (foreign)
@@ -195,7 +200,14 @@ export const planStack = async (
       );
     if (planned.id)
       planned.restarts = Math.max(planned.restarts, countDisplacedTasks(deps, clusterId, pinned, planned.id));
-    const pendingReason = explainPendingTasks(deps, clusterId, pinned, planned.id, stackScope);
+    const pendingReason = explainPendingTasks(
+      deps,
+      clusterId,
+      pinned,
+      planned.id,
+      stackScope,
+      removedFirstIds,
+    );
     if (pendingReason) planned.waits = pendingReason;
   });
   // After the update, a service's current spec becomes its previous spec.

@@ -8,7 +8,10 @@ import type { ApprovedAccess } from '../../../swarm/approvals/approved-findings.
 
 export type StackStepKind = 'NETWORK' | 'SECRET' | 'CONFIG' | 'SERVICE';
 
-/** Why a step writes although nothing differs, and why a service that ends by itself runs or does not. */
+/**
+ * Why a step writes although nothing differs, why a service that ends by itself runs or does not, and why a pruned
+ * service is not removed last.
+ */
 export const stepReasons = {
   RENEW_CREDENTIALS: 'renews the registry credentials',
   KEEP_CREDENTIALS: 'keeps its registry credentials, because its update has not ended',
@@ -24,6 +27,10 @@ export const stepReasons = {
   JOB_LEFT_ALONE: 'the job stays as it is and does not run',
   SCHEDULED_NOT_STARTED: 'gets 0 replicas, and runs when its scheduler starts it',
   PERIODIC_RUNS: 'the periodic service runs now',
+  HOLDS_DATA: 'is removed first, because another service needs its data',
+  HOLDS_PORT: 'is removed first, because another service needs its port',
+  HOLDS_NAME: 'is removed first, because another service needs its name',
+  HOLDS_RESOURCES: 'is removed first, because another service needs what it reserves',
 } as const;
 export type StepReason = keyof typeof stepReasons;
 

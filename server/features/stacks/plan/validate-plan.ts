@@ -17,8 +17,13 @@ export const findPlanRefusal = (
   const accessRefusal = findAccessRefusal(deps, actor, { cluster: clusterId, stack: stack.name }, steps);
   if (accessRefusal) return accessRefusal;
   if (refusal) {
-    const { code, message, hint } = refusal.failure;
-    return new Failure(code, withLocation(refusal.step.place, message), hint);
+    const { code, message, hint, details } = refusal.failure;
+    return new Failure(
+      code,
+      withLocation(refusal.step.place, message),
+      hint,
+      details.isPortTaken && { isPortTaken: true },
+    );
   }
   const messages = steps.flatMap(({ place, problems }) => problems.map((text) => withLocation(place, text)));
   return messages.length > 0 ? new Failure('INVALID_ARGUMENT', messages.join('\n')) : null;

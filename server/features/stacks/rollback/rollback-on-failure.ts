@@ -58,7 +58,7 @@ const markRestoredTargets = (
         describePausedUpdate(target.name),
         `the update of ${target.name} failed and was rolled back`,
       );
-    if (target.state !== 'SUCCEEDED' || !restored.has(toKey(target))) continue;
+    if (!['SUCCEEDED', 'SKIPPED'].includes(target.state) || !restored.has(toKey(target))) continue;
     target.state = 'SKIPPED';
     const message = `was rolled back, because ${cause?.name} failed`;
     target.failure = { code: 'ROLLED_BACK', message, hint: null, retryable: false };

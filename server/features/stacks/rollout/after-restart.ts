@@ -14,14 +14,17 @@ import { indexByName } from '../by-name.ts';
 import type { AppliedChange, DeployPlan } from '../deployment.ts';
 import { readStackHistory } from '../history.ts';
 import type { StacksDeps } from '../plan/checks.ts';
+import { isServiceStep } from '../plan/step.ts';
 import { updateReport } from '../report.ts';
 import type { RollbackTarget } from '../rollback/plan-rollback.ts';
 import { readRolledBackIds, toPreviousSpecsTarget } from '../rollback/previous-specs.ts';
 import { rollBackFailedDeployment } from '../rollback/rollback-on-failure.ts';
 import { createNetworkNameResolver, readStackState, type StackState } from '../stack-state.ts';
 import { toResolvedContent } from '../version-content.ts';
+import { createEarlyVerdicts } from './early-verdict.ts';
 import { getDeployDeadline } from './execute-deployment.ts';
 import { awaitTasks, createTaskProgress, isFailedTarget, toVersionOutcome } from './execute-steps.ts';
+import { pruneLast } from './prune.ts';
 import { failIfReplaced } from './replaced-services.ts';
 
 /** Finds a target's last command by the step name that `sendDeployCommand` assigns. */
@@ -88,25 +91,39 @@ export const resumeAfterRestart = async (
   const onProgress = createTaskProgress(run);
   const deadline = getDeployDeadline(run, plan);
   const group: RolloutGroup = new Map();
+  const prunedLast = new Set(plan.prunedLast);
+  const isUnpruned = (target: Target): boolean =>
+    target.kind === 'SERVICE' && prunedLast.has(target.name) && !findLastCommand(sent, target);
   const isAwaited = (target: Target): boolean =>
-    target.kind === 'SERVICE' && findLastCommand(sent, target)?.kind !== 'RemoveService';
-  await run.forEachTarget(
-    async (target) => {
-      const lastCommand = findLastCommand(sent, target);
-      const unchanged =
-        !lastCommand && plan.kept.some(({ kind, name }) => kind === target.kind && name === target.name);
-      if (lastCommand ? lastCommand.failure?.code === 'EXPIRED' : !unchanged)
-        throw interrupted(`the server restarted before it sent ${target.name}`);
-      if (lastCommand && lastCommand.outcome !== 'DONE') throw toCommandFailure(lastCommand);
-      if (!isAwaited(target)) return;
-      await awaitTasks(
-        { deps, run, plan, deadline },
-        target,
-        { previousTaskIds: new Set(), unchanged, group },
-        onProgress,
-      );
-    },
-    { parallel: true },
+    target.kind === 'SERVICE' &&
+    !isUnpruned(target) &&
+    findLastCommand(sent, target)?.kind !== 'RemoveService';
+  const createEarlyVerdict = plan.rollbackOnFailure ? createEarlyVerdicts(run, targets) : undefined;
+  const changes = indexByName(plan.done.filter(isServiceStep));
+  const isTakingOver = plan.done.some(({ did }) => did === 'REMOVE');
+  const resumeTarget = async (target: Target): Promise<void> => {
+    const lastCommand = findLastCommand(sent, target);
+    const unchanged =
+      !lastCommand && plan.kept.some(({ kind, name }) => kind === target.kind && name === target.name);
+    if (lastCommand ? lastCommand.failure?.code === 'EXPIRED' : !unchanged)
+      throw interrupted(`the server restarted before it sent ${target.name}`);
+    if (lastCommand && lastCommand.outcome !== 'DONE') throw toCommandFailure(lastCommand);
+    if (!isAwaited(target)) return;
+    const did = changes.get(target.name)?.did;
+    const earlyVerdict = createEarlyVerdict?.(target.name, {
+      isWritten: did !== undefined,
+      isNew: did === 'CREATE',
+      replacedTasks: did === 'UPDATE' || isTakingOver ? 1 : 0,
+    });
+    await awaitTasks(
+      { deps, run, plan, deadline },
+      target,
+      { previousTaskIds: new Set(), unchanged, group, earlyVerdict },
+      onProgress,
+    );
+  };
+  await Promise.all(
+    targets.filter((target) => !isUnpruned(target)).map((target) => run.runTarget(target, resumeTarget)),
   );
   if (deadline && !plan.restored)
     await confirmServices(deps.services, run, {
@@ -120,10 +137,14 @@ export const resumeAfterRestart = async (
   const version = history.versions.find(
     (item) => item.operationId === operationId && item.cause === 'DEPLOY',
   );
+  const deployed = version?.outcome === 'IN_PROGRESS' ? await history.read(version) : null;
+  if (deployed && !plan.restored) await failReplacedTargets(deps, plan, targets.filter(isAwaited), deployed);
+  await pruneLast(
+    { deps, run, plan, targets, done: plan.done, current: { services: [] } },
+    targets.filter(isUnpruned),
+  );
   if (version?.outcome === 'IN_PROGRESS') {
-    const content = await history.read(version);
-    if (content && !plan.restored) await failReplacedTargets(deps, plan, targets.filter(isAwaited), content);
-    const resolved = content ? toResolvedContent(content, targets, new Map()) : undefined;
+    const resolved = deployed ? toResolvedContent(deployed, targets, new Map()) : undefined;
     await deps.versions.finish(version, toVersionOutcome(targets, plan.detach), resolved);
     updateReport(run, { version: version.number });
   }

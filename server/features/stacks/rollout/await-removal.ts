@@ -4,29 +4,29 @@ import { skipTarget } from '../../../operations/skip-targets.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
-import type { RemoveDeps } from '../../../swarm/services/remove.ts';
-import { hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
+import { type ManagerDeps, queryManager } from '../../../swarm/clusters/managers/query-manager.ts';
+import { hasNotEnded, parseTasks, type Task } from '../../../swarm/tasks/tasks.ts';
 
 const pollIntervalMs = 250;
 
-/** Marks the targets of the services whose tasks outlast the deadline as failed. */
-export const awaitRemovedTasks = async (
-  { clusters, tasksOf }: Pick<RemoveDeps, 'clusters' | 'tasksOf'>,
+/** @returns by node id, the tasks that have not ended by the deadline, or null if they could not be read. */
+export const waitForRemovedTasks = async (
+  deps: ManagerDeps,
   run: Run,
   clusterId: string,
+  serviceIds: ReadonlySet<string | null>,
   deadline: Date,
-): Promise<void> => {
-  const removed = run.operation.targets.filter(
-    ({ kind, state }) => kind === 'SERVICE' && state === 'SUCCEEDED',
-  );
-  if (removed.length === 0) return;
-  const serviceIds = new Set(removed.map(({ id }) => id));
+): Promise<Map<string, Task[] | null>> => {
+  const { clusters } = deps;
   // The tasks of a removed service can be found only through their nodes. Null means that the read failed.
   const pending = new Map<string, Task[] | null>(
     [...requireCluster(clusters, clusterId).nodes.keys()].map((id) => [id, null]),
   );
   const readNode = async (nodeId: string): Promise<void> => {
-    const tasks = await tasksOf(clusterId, nodeId).catch(ignoreFailure);
+    const read = await queryManager(deps, clusterId, { kind: 'ReadTasks', node: nodeId }).catch(
+      ignoreFailure,
+    );
+    const tasks = read && parseTasks(read.tasks);
     const remaining = tasks?.filter((task) => serviceIds.has(task.serviceId) && hasNotEnded(task)) ?? null;
     const node = requireCluster(clusters, clusterId).nodes.get(nodeId);
     if (remaining?.length && node?.status.state === 'DOWN') {
@@ -47,6 +47,22 @@ export const awaitRemovedTasks = async (
       { deadline, intervalMs: pollIntervalMs },
     ),
   );
+  return pending;
+};
+
+/** Marks the targets of the services whose tasks outlast the deadline as failed. */
+export const awaitRemovedTasks = async (
+  deps: ManagerDeps,
+  run: Run,
+  clusterId: string,
+  deadline: Date,
+): Promise<void> => {
+  const removed = run.operation.targets.filter(
+    ({ kind, state }) => kind === 'SERVICE' && state === 'SUCCEEDED',
+  );
+  if (removed.length === 0) return;
+  const serviceIds = new Set(removed.map(({ id }) => id));
+  const pending = await waitForRemovedTasks(deps, run, clusterId, serviceIds, deadline);
   for (const target of removed) {
     const isLeft = [...pending.values()].some(
       (tasks) => tasks?.some(({ serviceId }) => serviceId === target.id) ?? true,

@@ -63,7 +63,17 @@ export const executeDeployment = async (
     }));
   updateReport(run, { version: version?.number ?? null });
   let engineSpecs: ReadonlyMap<string, Json> = new Map();
-  const options = { deps, run, plan, targets, done: plan.done, deadline: getDeployDeadline(run, plan) };
+  const { done, prunedLast = [], rollbackOnFailure: failsEarly } = plan;
+  const options = {
+    deps,
+    run,
+    plan,
+    targets,
+    done,
+    prunedLast,
+    failsEarly,
+    deadline: getDeployDeadline(run, plan),
+  };
   await executeSteps(options, planned, async (context) => {
     engineSpecs = await detectConcurrentChanges(context);
   });

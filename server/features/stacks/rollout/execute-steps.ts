@@ -13,6 +13,7 @@ import { confirmServices } from '../../../swarm/services/rollout/confirm-service
 import {
   type ConvergeOptions,
   converge,
+  type EarlyVerdict,
   type RolloutGroup,
 } from '../../../swarm/services/rollout/converge.ts';
 import { createProgressAggregator } from '../../../swarm/services/rollout/progress-aggregator.ts';
@@ -27,6 +28,8 @@ import { isCleanupStep, isServiceStep, type StackStep, type StepWrite, withLocat
 import { type ReferenceKind, withReferenceIds } from '../references.ts';
 import { removedDuringDeployment } from './concurrent-changes.ts';
 import { createNetwork, recreateMissingNetwork } from './create-network.ts';
+import { createEarlyVerdicts } from './early-verdict.ts';
+import { pruneFirst, pruneLast } from './prune.ts';
 import { removeStackObject } from './remove-object.ts';
 import { sendDeployCommand } from './send.ts';
 
@@ -52,7 +55,10 @@ export const toVersionOutcome = (targets: readonly Target[], isDetached: boolean
 export const awaitTasks = async (
   { deps, run, plan, deadline, restoreAttempt }: Omit<ExecutionOptions, 'targets' | 'done'>,
   target: Target,
-  options: Pick<ConvergeOptions, 'previousTaskIds' | 'unchanged' | 'resend' | 'wasPaused' | 'group'>,
+  options: Pick<
+    ConvergeOptions,
+    'previousTaskIds' | 'unchanged' | 'resend' | 'wasPaused' | 'group' | 'earlyVerdict'
+  >,
   onProgress: TaskProgressListener,
 ): Promise<void> => {
   const serviceId = target.id ?? '';
@@ -163,15 +169,18 @@ const executeObjectStep = async (
   recordChange(context, step, target.id ?? '');
 };
 
+type SharedRollout = {
+  versions: ReadonlyMap<string, number>;
+  group: RolloutGroup;
+  onProgress: TaskProgressListener;
+  getEarlyVerdict: (step: StackStep) => EarlyVerdict | undefined;
+};
+
 const executeServiceStep = async (
   context: ExecutionContext,
   step: StackStep,
   target: Target,
-  {
-    versions,
-    group,
-    onProgress,
-  }: { versions: ReadonlyMap<string, number>; group: RolloutGroup; onProgress: TaskProgressListener },
+  { versions, group, onProgress, getEarlyVerdict }: SharedRollout,
 ): Promise<void> => {
   const { deps, run, plan, deadline } = context;
   const { id, write, does, reason } = step;
@@ -201,6 +210,7 @@ const executeServiceStep = async (
     resend,
     wasPaused,
     group,
+    earlyVerdict: getEarlyVerdict(step),
   };
   await awaitTasks(context, target, options, onProgress);
 };
@@ -216,8 +226,8 @@ const cleanUp = async ({ deps, run, plan, steps, restoreAttempt }: ExecutionCont
 };
 
 /**
- * Creates networks, secrets and configs, removes services, deploys all other services at once, and cleans up.
- * @param inspect runs after the services and can still fail their targets, which prevents the cleanup.
+ * Creates networks, secrets and configs, deploys all services at once, prunes, and cleans up.
+ * @param inspect runs after the services and can still fail their targets, which prevents the pruning and cleanup.
  */
 export const executeSteps = async (
   options: ExecutionOptions,
@@ -242,21 +252,26 @@ export const executeSteps = async (
   if (targets.some((target) => !isServiceStep(target) && isFailedTarget(target)))
     return skipPendingTargets({ operation: { ...run.operation, targets: [...targets] } });
   const services = steps.filter(isServiceStep);
-  // Remove services first, as Docker does, because another service may take over their ports.
-  await startInSlices(
-    services.filter(({ does }) => does === 'REMOVE'),
-    (step) =>
-      runStep(step, async (target) => {
-        await sendDeployCommand(context, target, { kind: 'RemoveService', service: step.id ?? '' });
-        recordChange(context, step, step.id ?? '');
-      }),
-  );
+  const listTargets = (selected: readonly StackStep[]): Target[] =>
+    selected.flatMap(({ name }) => targetsByKey.get(`SERVICE ${name}`) ?? []);
+  const removals = services.filter(({ does }) => does === 'REMOVE');
+  const prunedLast = new Set(options.prunedLast);
+  const removedFirst = removals.filter(({ name }) => !prunedLast.has(name));
+  await pruneFirst(context, listTargets(removedFirst));
   // The progress of a failed deployment must not be replaced by that of its rollback.
   const isAutomaticRollback = options.restoreAttempt !== undefined && run.operation.action === 'deployStack';
-  const shared = {
+  const createEarlyVerdict = options.failsEarly ? createEarlyVerdicts(run, targets) : undefined;
+  const isTakingOver = removedFirst.some(({ stops }) => stops > 0);
+  const shared: SharedRollout = {
     versions: new Map(current.services.map(({ id, version }) => [id, version])),
     group: new Map(),
     onProgress: isAutomaticRollback ? () => undefined : createTaskProgress(run),
+    getEarlyVerdict: ({ name, does, restarts, stops }) =>
+      createEarlyVerdict?.(name, {
+        isWritten: does !== 'KEEP',
+        isNew: does === 'CREATE',
+        replacedTasks: Math.max(restarts - stops, isTakingOver ? 1 : 0),
+      }),
   };
   const deployed = services.filter(({ desired }) => desired !== null);
   await startInSlices(deployed, (step) =>
@@ -266,9 +281,10 @@ export const executeSteps = async (
     await confirmServices(deps.services, run, {
       clusterId: plan.clusterId,
       deadline,
-      targets: deployed.flatMap(({ name }) => targetsByKey.get(`SERVICE ${name}`) ?? []),
+      targets: listTargets(deployed),
       group: shared.group,
     });
   await inspect?.(context);
+  await pruneLast(context, listTargets(removals.filter(({ name }) => prunedLast.has(name))));
   if (targets.every(({ state }) => state === 'SUCCEEDED')) await cleanUp(context);
 };

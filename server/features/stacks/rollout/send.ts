@@ -10,6 +10,10 @@ import { changeThroughManager } from '../../../swarm/clusters/managers/change-th
 import type { ExecutionContext } from '../deployment.ts';
 import type { StackState } from '../stack-state.ts';
 
+export type SendContext = Pick<ExecutionContext, 'deps' | 'run' | 'plan' | 'restoreAttempt'> & {
+  current: Pick<StackState, 'services'>;
+};
+
 /**
  * `needs` lists what the agent must allow. `stepSuffix` distinguishes the command from an earlier one for the
  * same target.
@@ -25,7 +29,7 @@ type SendArgs<Name extends CommandName> = [
  * A port that moves between services of the stack is released shortly after the first service is updated or
  * removed.
  */
-const isPortConflictWithinStack = ({ message }: Failure, { services }: StackState): boolean => {
+const isPortConflictWithinStack = ({ message }: Failure, { services }: SendContext['current']): boolean => {
   const [, portOwner] = /already in use by service '([^']+)'/.exec(message) ?? [];
   return services.some(({ name }) => name === portOwner);
 };
@@ -33,7 +37,7 @@ const portTimeoutMs = 20_000;
 const portRetryIntervalMs = 300;
 
 export const sendDeployCommand = async <Name extends CommandName>(
-  { deps, run, plan, current, restoreAttempt }: ExecutionContext,
+  { deps, run, plan, current, restoreAttempt }: SendContext,
   ...[target, body, needs = [], stepSuffix = '']: SendArgs<Name>
 ): Promise<ResultOf<Name>> => {
   // Stored commands are found by these names, also those of earlier releases.

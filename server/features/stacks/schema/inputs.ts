@@ -63,7 +63,8 @@ export const sourceFields = (t: InputFields) => ({
   cluster: t.id({ required: true }),
   ...contentFields(t),
   prune: t.boolean({
-    description: 'Remove services of the stack that the files no longer have. Default false.',
+    description:
+      'Remove services of the stack that the files no longer have, once the others have succeeded. One is removed first if another needs its port, data, name or reservations, or with `detach`. Default false.',
   }),
   rerunJobs: t.boolean({
     description: 'Also run the jobs that are unchanged and have completed. Default false.',

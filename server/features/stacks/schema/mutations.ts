@@ -21,7 +21,7 @@ operationMutation(deployStackMutation, {
     }),
     rollbackOnFailure: t.boolean({
       description:
-        'If a service does not start, restore the state before this deployment, or the last good version if that state had failed too. Jobs are left alone. Restored targets are SKIPPED with ROLLED_BACK. Warning NOT_RESTORED: what stays, and why. Not with `detach`. Default false.',
+        'If a service does not start, restore the state before this deployment, or the last good version if that state had failed too. That begins as soon as new tasks keep failing, or stay pending in place of running ones. Jobs are left alone. Restored targets are SKIPPED with ROLLED_BACK. Warning NOT_RESTORED: what stays, and why. Not with `detach`. Default false.',
     }),
     deadlineSeconds: t.int({
       description: 'Limit for the whole operation, counted from `startedAt`: 1 to 86,400. Default 600.',

@@ -25,7 +25,7 @@ const StackStepActionEnum = builder.enumType('StackStepAction', {
 
 const StackStepReasonEnum = builder.enumType('StackStepReason', {
   description:
-    'Why a service is written although nothing differs, and why a job runs or does not. More values may be added.',
+    'Why a service is written although nothing differs, why a job runs or does not, and why a pruned service is removed first. More values may be added.',
   values: Object.keys(stepReasons) as StepReason[],
 });
 

@@ -33,6 +33,12 @@ import {
 
 const pollIntervalMs = 250;
 
+/** Ends the wait before the deadline: with a failure, or with the reason why the service is no longer awaited. */
+export type EarlyVerdict = {
+  findFailure(verdict: Verdict): Failure | null;
+  findSkipReason(verdict: Verdict): string | null;
+};
+
 /** The service to wait for, and its state before the change. */
 export type ConvergeOptions = VerdictOptions &
   ReplacementOptions & {
@@ -45,6 +51,7 @@ export type ConvergeOptions = VerdictOptions &
     /** The change was meant to resume a paused update. */
     wasPaused?: boolean;
     group?: RolloutGroup | undefined;
+    earlyVerdict?: EarlyVerdict | undefined;
     onRead?: (read: ServiceRead) => void;
   };
 
@@ -122,8 +129,8 @@ const createUpdateResumer = (run: Run, { resend, wasPaused = false }: ConvergeOp
  * Waits until the service has converged, with live progress. Tasks that have already been up for the monitor
  * time need no further wait.
  * @param progress called after each read.
- * @returns the final read, or null if the operation was cancelled, in which case the target is marked as
- * skipped.
+ * @returns the final read, or null if the operation was cancelled or no longer awaits the service. The target is
+ * then marked as skipped.
  * @throws Failure ROLLED_BACK, UPDATE_PAUSED, JOB_FAILED, NOT_CONVERGED, CHANGED_BY_OTHERS, SERVICE_NOT_FOUND
  */
 export const converge = async (
@@ -134,17 +141,18 @@ export const converge = async (
   updateStep: UpdateStep,
   progress: (done: number, total: number) => void,
 ): Promise<ServiceRead | null> => {
-  const { clusterId, serviceId, deadline, unchanged, group } = options;
+  const { clusterId, serviceId, deadline, unchanged, group, earlyVerdict } = options;
   const evaluate = createRolloutEvaluator(run, options, () =>
     services.describeFullSubnet(clusterId, serviceId),
   );
   const reportProgress = createProgressReporter(run, updateStep, progress);
   const { canResume, resumeIfStopped } = createUpdateResumer(run, options);
   let last = null as Verdict | null;
+  let skipReason = null as string | null;
   let { firstRead } = options;
   let detectReplacement: ReturnType<typeof createReplacementDetector> | undefined;
 
-  const poll = async (): Promise<ServiceRead | 'cancelled' | 'gone' | null> => {
+  const poll = async (): Promise<ServiceRead | 'cancelled' | 'skipped' | 'gone' | null> => {
     if (run.cancel.aborted) return 'cancelled';
     const read = await services.one(clusterId, serviceId).catch(catchFailure);
     if (read instanceof Failure) return null;
@@ -160,6 +168,10 @@ export const converge = async (
     reportProgress(last, unchanged ? null : getUpdateState(read.service));
     if (last.failure) throw last.failure;
     if (last.state === 'CONVERGED') return read;
+    const earlyFailure = earlyVerdict?.findFailure(last);
+    if (earlyFailure) throw earlyFailure;
+    skipReason = earlyVerdict?.findSkipReason(last) ?? null;
+    if (skipReason !== null) return 'skipped';
     await resumeIfStopped(last);
     return null;
   };
@@ -169,6 +181,10 @@ export const converge = async (
     (last?.state === 'RUN_UNFINISHED' ? last.read : null);
   if (found === 'cancelled') {
     skipTarget(target, `${run.cancel.reason}; Docker continues with ${target.name}`);
+    return null;
+  }
+  if (found === 'skipped') {
+    skipTarget(target, skipReason ?? '');
     return null;
   }
   if (found === 'gone')

@@ -14,9 +14,13 @@ const taskWaitingActions: ReadonlySet<string> = new Set([
 export const stallTimeoutMs = 10_000;
 
 /** Returns since when everything that the operation waits for has stalled, or null if it may still progress. */
-export const getStalledSinceMs = ({ action, targets, steps }: Operation): number | null => {
+export const getStalledSinceMs = ({ action, plan, targets, steps }: Operation): number | null => {
+  // A deployment removes these services only after the wait.
+  const prunedLast = new Set((plan as { prunedLast?: string[] } | null)?.prunedLast);
   const stalls = steps.filter(({ state }) => state === 'RUNNING').map(({ stalledSince }) => stalledSince);
-  const isWaiting = taskWaitingActions.has(action) && targets.every(({ state }) => state !== 'PENDING');
+  const isWaiting =
+    taskWaitingActions.has(action) &&
+    targets.every(({ state, name }) => state !== 'PENDING' || prunedLast.has(name));
   return isWaiting && stalls.length > 0 && stalls.every((since) => since !== undefined)
     ? Math.max(...stalls.map(Date.parse))
     : null;
