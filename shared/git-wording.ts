@@ -20,6 +20,7 @@ const issueVerbs: Readonly<Record<string, string>> = {
   NEEDS_APPROVAL: 'waits for an approval',
   NEEDS_INPUT: 'waits for a variable or file',
   NEEDS_OBJECT: 'waits for a network, secret or config',
+  CANNOT_RUN: 'waits, because it cannot run',
 };
 
 /** Returns a phrase such as `commit 1a2b3c4 waits for an approval`. */

@@ -32,6 +32,8 @@ export type ServiceImpact = {
   tasksMoving: number;
   /** The moving tasks whose replacements cannot run, at worst. */
   tasksUnplaced: number;
+  /** How many tasks it should have afterwards. Only a change of the service that leaves tasks unplaced sets it. */
+  tasksDesired?: number;
   /** The hostnames of the first few nodes that are likely to get the tasks. */
   likelyNodes: string[];
   /** The data of the stopping tasks, also if they do not move. */

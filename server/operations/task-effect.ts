@@ -158,7 +158,7 @@ const warnAboutStop = (service: ServiceImpact): Warning => {
   return { code: 'SERVICE_STOPS', message, target: service.serviceId, ...details };
 };
 
-const warnAboutStops = ({ services }: TaskAnalysis): Warning[] =>
+export const warnAboutStops = ({ services }: TaskAnalysis): Warning[] =>
   warnAboutEach(
     services.filter(({ staysDown }) => staysDown),
     warnAboutStop,

@@ -36,6 +36,8 @@ const suggestFix = (
       command,
       stepView('STACK'),
     );
+  if (kind === 'CANNOT_RUN' && failure.nextSteps?.[0])
+    return failure.subjects?.find((subject) => subject.nextStep)?.nextStep ?? failure.nextSteps[0];
   if (failure.hint && (status.inputIssue || kind === 'NEEDS_OBJECT' || kind === 'NEEDS_APPROVAL'))
     return nextStep(capitalize(failure.hint));
   return nextStep(

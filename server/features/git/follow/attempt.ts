@@ -37,7 +37,7 @@ const maxReasonLength = 1_000;
 const [planningPollMs, rolloutPollMs] = [20, 1_000];
 
 /** @param attempt null for a dry run. */
-const requestDeployment = async (
+export const requestDeployment = async (
   deps: AttemptDeps,
   source: GitSource,
   { input, commit }: HeadInputs,

@@ -23,13 +23,18 @@ const retryDelays = { firstMs: 2_000, maxMs: 300_000 };
 
 export type AttemptIssue = Omit<SyncIssue, 'commit' | 'since'> & Pick<SyncAttempt, 'hasBegun'>;
 
-const isTransient = ({ code, message, retryable }: FailureInfo, retries: number): boolean =>
-  code === 'IMAGE_NOT_RESOLVED' || (code === 'INVALID_ARGUMENT' && isMissingImageProblem(message))
-    ? retries < maxImageRetries
-    : retryable || transientCodes.has(code);
+const lacksImage = ({ code, message }: FailureInfo): boolean =>
+  code === 'IMAGE_NOT_RESOLVED' || (code === 'INVALID_ARGUMENT' && isMissingImageProblem(message));
+
+const isTransient = (failure: FailureInfo, retries: number): boolean =>
+  lacksImage(failure) ? retries < maxImageRetries : failure.retryable || transientCodes.has(failure.code);
+
+/** Whether the refusal can end without a new commit. obstacle-checks.ts finds out when. */
+export const isObstacle = (failure: FailureInfo): boolean =>
+  failure.code === 'CANNOT_RUN' || lacksImage(failure);
 
 export const toAttemptIssue = (failure: FailureInfo, { retries }: SyncAttempt): AttemptIssue => ({
-  kind: isTransient(failure, retries) ? 'RETRYING' : 'FAILED',
+  kind: isTransient(failure, retries) ? 'RETRYING' : isObstacle(failure) ? 'CANNOT_RUN' : 'FAILED',
   failure,
 });
 

@@ -7,7 +7,13 @@ import type { CollectedInputs } from '../inputs/inputs.ts';
 import type { SourceOptions } from '../inputs/source-options.ts';
 import type { Commit } from '../repository/commit.ts';
 
-export type SyncIssueKind = 'FAILED' | 'RETRYING' | 'NEEDS_APPROVAL' | 'NEEDS_INPUT' | 'NEEDS_OBJECT';
+export type SyncIssueKind =
+  | 'FAILED'
+  | 'RETRYING'
+  | 'NEEDS_APPROVAL'
+  | 'NEEDS_INPUT'
+  | 'NEEDS_OBJECT'
+  | 'CANNOT_RUN';
 
 /** Why the files of a commit do not run. Times in the status are in ISO 8601, because it is stored as JSON. */
 export type SyncIssue = {

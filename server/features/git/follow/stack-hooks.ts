@@ -6,6 +6,9 @@ import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { changesSettings, type UpdateRequest } from '../../../swarm/services/update.ts';
+import type { DeployTransient } from '../../stacks/deploy.ts';
+import type { DeployPlan } from '../../stacks/deployment.ts';
+import { type CannotRunDeps, findPlacementObstacle, toPortObstacle } from './cannot-run.ts';
 import { createPausedFailure, pauseSource } from './pause.ts';
 import type { GitSource } from './source.ts';
 import type { GitSources } from './store.ts';
@@ -77,22 +80,20 @@ export const withDriftWarning = (deps: Deps, action: AnyAction): AnyAction =>
 /** The warnings for which `skep` and the console would ask a user. Nobody reads those of an automatic sync. */
 const dataWarningCodes: ReadonlySet<string> = new Set(['LOCAL_DATA', 'ANONYMOUS_DATA', 'TWO_WRITERS']);
 
-/** @throws Failure LOCAL_DATA unless a user requested this sync. */
-const assertDataIsSafe = (
-  { status: { attempt } }: GitSource,
-  operation: Operation,
-  { effect }: ValidationWithEffect,
-): void => {
-  if (attempt?.isRequested && attempt.idempotencyKey === operation.idempotencyKey) return;
+const isRequested = ({ status: { attempt } }: GitSource, operation: Operation): boolean =>
+  attempt?.isRequested === true && attempt.idempotencyKey === operation.idempotencyKey;
+
+/** @throws Failure LOCAL_DATA */
+const assertDataIsSafe = ({ effect }: ValidationWithEffect): void => {
   const risks = effect.warnings.filter(({ code }) => dataWarningCodes.has(code));
   if (risks.length > 0) throw new Failure('LOCAL_DATA', risks.map(({ message }) => message).join('; '));
 };
 
 /**
- * Refuses a sync that puts data at risk, or whose stack was paused while it waited for its turn, for example by the
- * rollback before it. A user's deployment of a followed stack gets a warning.
+ * Refuses an automatic sync that cannot run or puts data at risk, and any sync whose stack was paused while it waited
+ * for its turn, for example by the rollback before it. A user's deployment of a followed stack gets a warning.
  */
-export const withSyncChecks = (deps: Deps, deployAction: AnyAction): AnyAction => {
+export const withSyncChecks = (deps: Deps & CannotRunDeps, deployAction: AnyAction): AnyAction => {
   const listOverridden = (operation: Operation): GitSource[] =>
     listSources(deps, operation).filter(({ id }) => id !== operation.actor.id);
   const checkedAction = {
@@ -100,8 +101,16 @@ export const withSyncChecks = (deps: Deps, deployAction: AnyAction): AnyAction =
     validate: async (plan, operation, transient) => {
       const source = deps.gitSources.get(operation.actor.id);
       if (source?.pause) throw createPausedFailure(source.stack);
-      const validation = (await deployAction.validate?.(plan, operation, transient)) as ValidationWithEffect;
-      if (source) assertDataIsSafe(source, operation, validation);
+      const validate = async () =>
+        (await deployAction.validate?.(plan, operation, transient)) as ValidationWithEffect;
+      if (!source || isRequested(source, operation)) return validate();
+      const validation = await validate().catch((error: unknown) => {
+        throw toPortObstacle(error);
+      });
+      const steps = (transient as Partial<DeployTransient>).validated?.planned.steps ?? [];
+      const obstacle = findPlacementObstacle(deps, source, steps, validation.effect, plan as DeployPlan);
+      if (obstacle) throw obstacle;
+      assertDataIsSafe(validation);
       return validation;
     },
     execute: async (run, plan, transient) => {

@@ -12,6 +12,7 @@ import type { Repositories } from '../repository/repository.ts';
 import { type AttemptDeps, resumeAttempt, runAttempt } from './attempt.ts';
 import { hashApprovals, hasObject } from './blockers.ts';
 import { createHeadInputs, type HeadInputs } from './head-inputs.ts';
+import { createObstacleChecks, waitsForObstacle } from './obstacle-checks.ts';
 import { createHeadMovedFailure } from './requests.ts';
 import { dropRequest, type GitSource } from './source.ts';
 import { hasNewInputs, isSyncDue } from './sync-state.ts';
@@ -42,7 +43,9 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
   const tasks = new Map<string, Promise<void>>();
   /** The sources whose missing objects were looked for since the last new object. */
   const searched = new Set<string>();
-  const foundObjects = new Set<string>();
+  /** The sources whose missing objects have appeared, or whose obstacle is gone. */
+  const unblocked = new Set<string>();
+  const obstacleChecks = createObstacleChecks(deps);
 
   const startTask = ({ id, stack }: GitSource, work: () => Promise<void>): void => {
     const task = work().catch(async (err: unknown) => {
@@ -77,7 +80,7 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
     if (!attempt?.issue || source.pause || hasNewInputs(source.status)) return false;
     if (attempt.retryAt !== null) return Date.parse(attempt.retryAt) <= clock.now().getTime();
     if (attempt.issue.kind === 'FAILED' || isBeingFollowed(source)) return false;
-    return foundObjects.has(source.id) || attempt.approvalsHash !== hashApprovals(deps, source);
+    return unblocked.has(source.id) || attempt.approvalsHash !== hashApprovals(deps, source);
   };
 
   /** A request does not wait for an unreachable cluster, so that its user gets the failure. */
@@ -96,7 +99,7 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
     await runAttempt(deps, id, (current) => {
       const inputs = selectInputs(current);
       if (!inputs || (isManual && inputs.commit.id !== commit.id)) return null;
-      foundObjects.delete(id);
+      unblocked.delete(id);
       searched.add(id);
       return inputs;
     });
@@ -110,7 +113,16 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
       return clock.delay(errorDelayMs, loop.signal);
     });
     if (objects && status.attempt?.issue?.missingObjects?.every((object) => hasObject(objects, object)))
-      foundObjects.add(id);
+      unblocked.add(id);
+  };
+
+  const checkObstacle = (source: GitSource): void => {
+    const isDue = obstacleChecks.isDue(source) && !unblocked.has(source.id) && isReachable(source.clusterId);
+    const inputs = isDue && headInputs.get(source.id);
+    if (inputs)
+      startTask(source, async () => {
+        if (await limitPlanning(() => obstacleChecks.check(source, inputs))) unblocked.add(source.id);
+      });
   };
 
   /** A stalled stack has created its objects already. */
@@ -146,6 +158,7 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
       const { attempt } = source.status;
       if (tasks.has(source.id) || !attempt) continue;
       if (attempt.isOpen) startTask(source, () => resumeAttempt(deps, source, attempt));
+      else if (waitsForObstacle(source)) checkObstacle(source);
       else if (
         attempt.issue?.kind === 'NEEDS_OBJECT' &&
         !searched.has(source.id) &&
@@ -163,6 +176,7 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
           !source.pause &&
           (isSyncDue(source) ||
             source.status.attempt?.retryAt ||
+            waitsForObstacle(source) ||
             (source.status.attempt?.issue && isBeingFollowed(source))),
       );
     return hasWork || isWaiting.includes(true) ? 1_000 : maxIdleMs;
@@ -178,6 +192,7 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
         if (!loop.signal.aborted) headInputs.refresh(id);
       });
       loopDeps.events.reader.onCommitted((rows) => {
+        if (rows.some(({ topic }) => topic === 'NODE')) obstacleChecks.expire();
         if (!rows.some(({ topic, kind }) => kind === 'ADDED' && objectTopics.has(topic))) return;
         searched.clear();
         wake();

@@ -6,13 +6,16 @@ import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
+import { warnAboutStops } from '../../../operations/task-effect.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
 import { maskFindingDetails } from '../../../platform/finding.ts';
+import { requireCluster } from '../../../swarm/clusters/find.ts';
 import type { LocalDataDeps } from '../../../swarm/services/plan/local-data-warnings.ts';
 import type { ObjectName } from '../../stacks/order.ts';
 import { getCallerRights, normalizeStack, type StacksDeps } from '../../stacks/plan/checks.ts';
 import { type DeploymentPlan, planDeployment } from '../../stacks/plan/plan-deployment.ts';
 import type { ClusterState } from '../../stacks/plan/plan-stack.ts';
+import { predictStackEffect } from '../../stacks/plan/stack-effect.ts';
 import { isCleanupStep, type StackStep, type StepSummary, withLocation } from '../../stacks/plan/step.ts';
 import { listStepDenials } from '../../stacks/plan/step-access.ts';
 import { deployOptionFields, loadStack, type ParseStack, stackSourceFields } from '../../stacks/source.ts';
@@ -123,7 +126,11 @@ const planInputs = async (deps: PreviewDeps, query: PreviewQuery): Promise<Deplo
   const plan = await planDeployment(deps, clusterId, { ...loaded, stack }, { ...options, ...rights }, state);
   for (const { step, message } of listStepDenials(deps, deployer, place, plan.steps))
     step.problems.unshift(message);
-  return { ...plan, steps: plan.steps.flatMap((step) => explainStep(step, query.explainUnusable)) };
+  const steps = plan.steps.flatMap((step) => explainStep(step, query.explainUnusable));
+  // The prediction looks for host paths, so it must not run for one that is not approved.
+  if (steps.some(({ problems }) => problems.length > 0)) return { ...plan, steps };
+  const { analysis } = await predictStackEffect(deps, requireCluster(deps.clusters, clusterId), plan, []);
+  return { ...plan, steps, warnings: [...plan.warnings, ...(analysis ? warnAboutStops(analysis) : [])] };
 };
 
 /** The platforms of a new image are not known without its registry, and the label repeats the image. */

@@ -45,6 +45,7 @@ const SyncIssueKindEnum = builder.enumType('SyncIssueKind', {
     NEEDS_APPROVAL: 'It needs an approval, a permission, or a variable that nobody has confirmed.',
     NEEDS_INPUT: 'A variable or a local file is missing.',
     NEEDS_OBJECT: 'An external network, secret or config is missing.',
+    CANNOT_RUN: 'No node fits a service, its port is taken, or its image is missing. Skep keeps checking.',
   }),
 });
 

@@ -67,7 +67,9 @@ export const planRollout = (
       : placed.toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a))).slice(0, replicas);
   const replaced = replacesAll ? remaining : remaining.filter(isOn((node) => !isEligible(node)));
   const reserved = new Map(before ? getDemands(before) : []);
-  const needsMore = getDemands(after).some(([resource, amount]) => amount > (reserved.get(resource) ?? 0));
+  const needsMore =
+    getDemands(after).some(([resource, amount]) => amount > (reserved.get(resource) ?? 0)) ||
+    (after.maxReplicas || Infinity) < (before?.maxReplicas || Infinity);
   const takesTask = (node: NodeObservation): boolean => isSchedulable(node) && isEligible(node);
   // The task of a global service on a paused node is not updated.
   const evicted = isGlobal(after) ? [] : replaced.filter(isOn((node) => !takesTask(node)));
@@ -164,6 +166,7 @@ export const assessRollout = (rollout: Rollout, placement = noPlacement): Servic
     mode: after.mode,
     ...numbers,
     ...placement,
+    ...(placement.tasksUnplaced > 0 && { tasksDesired: count + settled.length }),
     ...decideFate(rollout, placement),
     staysDown: getsNoTask && numbers.runningBefore > 0 && numbers.minRunning === 0,
     localData: [],

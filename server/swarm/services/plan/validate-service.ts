@@ -70,8 +70,9 @@ const findPortError = (
     return isInStacks(stacks, service)
       ? new Failure('INVALID_ARGUMENT', `${takenBy} service ${service.name}`, null, {
           conflictingService: service.name,
+          isPortTaken: true,
         })
-      : `${takenBy} ${hiddenServiceName}`;
+      : new Failure('INVALID_ARGUMENT', `${takenBy} ${hiddenServiceName}`, null, { isPortTaken: true });
   }
   return null;
 };

@@ -8,7 +8,8 @@ import { until } from '../../../support/until.ts';
 import { type Receiver, startReceiver } from '../webhooks/receiver.ts';
 
 const webFile = (release: string, fields = {}): string => toStackFile({ web: service(release, fields) });
-const unschedulable = { deploy: { placement: { constraints: ['node.labels.disk==ssd'] } } };
+/** The second replica stays pending, which stops nothing, so the commit does not wait. */
+const onePerNode = (replicas: number) => ({ deploy: { replicas, placement: { max_replicas_per_node: 1 } } });
 
 describe('a sync that fails', { timeout: 180_000 }, () => {
   let fixture: FollowFixture;
@@ -33,12 +34,12 @@ describe('a sync that fails', { timeout: 180_000 }, () => {
 
   it.each([
     ['crashes', toStackFile({ web: crashingService('bad') })],
-    ['never-starts', webFile('bad', unschedulable)],
+    ['never-starts', webFile('1', onePerNode(2))],
   ])(
     'is rolled back, tried once and reported once, and its fix deploys by itself (%s)',
     async (stack, badFile) => {
       const path = `${stack}.yml`;
-      const repo = await fixture.addRepository(stack, { [path]: webFile('1') });
+      const repo = await fixture.addRepository(stack, { [path]: webFile('1', onePerNode(1)) });
       await repo.follow({ [stack]: { deadlineSeconds: 150 } });
       const bad = await repo.push({ [path]: badFile }, { subject: 'Break it' });
       await fixture.waitForSource(stack, {
@@ -88,9 +89,11 @@ describe('a sync that fails', { timeout: 180_000 }, () => {
   });
 
   it('gives way to its fix while it is stuck, but not to a commit that would be refused', async () => {
-    const repo = await fixture.addRepository('stuck', { 'stuck.yml': webFile('1') });
-    await repo.follow({ stuck: { deadlineSeconds: 86_400 } });
-    await repo.push({ 'stuck.yml': webFile('bad', unschedulable) });
+    const repo = await fixture.addRepository('stuck', {
+      'stuck.yml': toStackFile({ web: service('1', onePerNode(1)), old: service('1') }),
+    });
+    await repo.follow({ stuck: { deadlineSeconds: 86_400, prune: true } });
+    await repo.push({ 'stuck.yml': webFile('1', onePerNode(2)) });
     await fixture.waitForSource('stuck', { state: 'SYNCING' });
     await repo.push({ 'stuck.yml': webFile('refused', { volumes: ['/srv/stuck:/data'] }) });
     await passTime(30);
