@@ -51,10 +51,14 @@ const createRunner =
     return { out, err };
   };
 
-/** The server gets none of the settings of the test run. */
-export const startServer = async ({ workstation }: ReferenceSwarm): Promise<RunningServer> => {
+/** The server gets only `settings`, and none of those of the test run. */
+export const startServer = async (
+  { workstation }: ReferenceSwarm,
+  settings: NodeJS.ProcessEnv = {},
+): Promise<RunningServer> => {
   const line = at(findCommands(at(readShellBlocks('README.md', '## Install it'), 0), 'SKEP_'), 0);
-  const server = spawn(workstation.program, ['sh', '-c', `exec env ${line}`], {
+  const variables = Object.entries(settings).map(([name, value]) => `${name}=${value} `);
+  const server = spawn(workstation.program, ['sh', '-c', `exec env ${variables.join('')}${line}`], {
     env: { PATH: process.env.PATH },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -72,7 +76,10 @@ export const startServer = async ({ workstation }: ReferenceSwarm): Promise<Runn
 };
 
 /** Starts the reference swarm, and a new server that knows no host yet. */
-export const startInstallation = async (options: ReferenceSwarmOptions = {}): Promise<Installation> => {
+export const startInstallation = async (
+  options: ReferenceSwarmOptions = {},
+  settings: NodeJS.ProcessEnv = {},
+): Promise<Installation> => {
   const swarm = await startReferenceSwarm({
     ...(engines.kind === 'real' && { version: engines.version }),
     ...options,
@@ -80,7 +87,7 @@ export const startInstallation = async (options: ReferenceSwarmOptions = {}): Pr
   try {
     return {
       swarm,
-      server: await startServer(swarm),
+      server: await startServer(swarm, settings),
       run: createRunner(swarm),
       pasteOnHosts: (line) => Promise.all(swarm.hosts.map((host) => host.exec(['sh', '-c', line]))),
     };
