@@ -21,8 +21,19 @@ export type ChannelMessage = z.infer<typeof channelMessageSchema>;
 /** A binary frame is this byte, which starts no JSON text, the length of the channel's id, the id, and the data. */
 const binaryMarker = 0;
 
-const encodeBinaryFrame = (id: string, data: Buffer): Buffer =>
-  Buffer.concat([Buffer.from([binaryMarker, Buffer.byteLength(id)]), Buffer.from(id), data]);
+/** Reuses one buffer for frames that are sent one after another, because a volume has thousands of them. */
+const createBinarySender = (id: string, send: SendFrame) => {
+  const header = Buffer.concat([Buffer.from([binaryMarker, Buffer.byteLength(id)]), Buffer.from(id)]);
+  let spare: Buffer | null = null;
+  return async (data: Buffer): Promise<void> => {
+    const frame =
+      spare?.length === header.length + data.length ? spare : Buffer.allocUnsafe(header.length + data.length);
+    spare = null;
+    data.copy(frame, header.copy(frame));
+    await send(frame);
+    spare = frame;
+  };
+};
 
 /** Returns null if the frame is not binary data of a channel. */
 export const parseBinaryFrame = (frame: unknown): { channel: string; data: Buffer } | null => {
@@ -73,7 +84,7 @@ export type Channel<Outgoing = never> = {
 
 /**
  * @param send must resolve only when the frame has left this machine, so that nothing queues up in front of
- * the socket.
+ * the socket. It must not keep a binary frame after that, because the buffer is reused.
  * @param windowSize the number of unacknowledged characters that this side may send. Binary data gets less on a slow
  * connection.
  */
@@ -92,6 +103,7 @@ export const createChannel = <Outgoing>(
   let waiters: (() => void)[] = [];
 
   const sendMessage = (message: ChannelMessage): Promise<void> | void => send(JSON.stringify(message));
+  const sendBinary = createBinarySender(id, send);
   const wake = (): void => {
     const pending = waiters;
     waiters = [];
@@ -117,10 +129,10 @@ export const createChannel = <Outgoing>(
       while (unackedSize >= (isBinary ? binaryWindow.size() : windowSize) && !ended.signal.aborted)
         await waitForChange();
       if (ended.signal.aborted) return false;
-      const frame = isBinary ? encodeBinaryFrame(id, data) : JSON.stringify({ channel: id, data });
+      const frame = isBinary ? data : JSON.stringify({ channel: id, data });
       unacked.push({ size: frame.length, onAck: isBinary ? binaryWindow.track(frame.length) : null });
       unackedSize += frame.length;
-      await send(frame);
+      await (typeof frame === 'string' ? send(frame) : sendBinary(frame));
       return !ended.signal.aborted;
     },
     async *read() {

@@ -8,6 +8,8 @@ import { CommandFailure } from '../commands/failure.ts';
 /** A network file system whose server is down blocks `sync` for good. */
 const timeoutMs = 30 * 60_000;
 
+const flushIntervalBytes = 32 * 2 ** 20;
+
 const isExecutable = (path: string): boolean => {
   try {
     accessSync(path, constants.X_OK);
@@ -49,4 +51,27 @@ export async function flushDisks(program: string, signal: AbortSignal): Promise<
   }).catch((error: unknown) => {
     throw new CommandFailure('FAILED', 'FLUSH_FAILED', `sync failed: ${getErrorMessage(error)}`);
   });
+}
+
+/**
+ * Flushes while data arrives. Otherwise the kernel writes gigabytes at once, and every program on the host that
+ * commits to the same disk has to wait for that, such as a database or a manager.
+ * @returns a function to call with the size of each chunk. It never waits, and only the final flush reports errors.
+ */
+export function createBackgroundFlusher(program: string, signal: AbortSignal): (bytes: number) => void {
+  let unflushedBytes = 0;
+  let isFlushing = false;
+  return (bytes) => {
+    unflushedBytes += bytes;
+    if (isFlushing || unflushedBytes < flushIntervalBytes) return;
+    unflushedBytes = 0;
+    isFlushing = true;
+    flushDisks(program, signal).then(
+      () => {
+        isFlushing = false;
+      },
+      // After a timeout, the process is still there, so no further one is started.
+      () => {},
+    );
+  };
 }

@@ -11,7 +11,7 @@ import type { EngineInfo } from '../engine/engine-schemas.ts';
 import { readVolumeDisk } from '../observe/usage-disks.ts';
 import { createArchiveScanner } from './archive-scanner.ts';
 import type { VolumeDeps } from './deps.ts';
-import { flushDisks, requireSyncProgram } from './flush.ts';
+import { createBackgroundFlusher, flushDisks, requireSyncProgram } from './flush.ts';
 import { removeOwnCopy } from './remove-volume.ts';
 import { createProgressReporter } from './report-progress.ts';
 import { createStallGuard } from './stall-guard.ts';
@@ -43,12 +43,18 @@ const toUploadFailure = (error: unknown): unknown =>
 
 async function receiveArchive(
   deps: VolumeDeps,
-  { holder, info, bytes }: { holder: string; info: EngineInfo; bytes: number },
+  {
+    holder,
+    info,
+    bytes,
+    syncProgram,
+  }: { holder: string; info: EngineInfo; bytes: number; syncProgram: string },
   channel: AgentChannel<'ImportVolume'>,
 ): Promise<void> {
   const guard = createStallGuard(deps.clock, channel.ended);
   const scanner = createArchiveScanner({ withDigest: false });
   const report = createProgressReporter(deps.clock, channel);
+  const flushInBackground = createBackgroundFlusher(syncProgram, channel.ended);
   const archive = new PassThrough();
   // The archive is unpacked above the volume, because the engine would not restore the owner and mode of `.`.
   const upload = deps.engine.writeArchive(holder, '/', archive, guard.signal).catch((error: unknown) => {
@@ -76,6 +82,7 @@ async function receiveArchive(
         await assertRoom(deps, info, bytes - scanner.bytes());
       }
       if (!archive.write(data)) await guard.watch(once(archive, 'drain', { signal: guard.signal }));
+      flushInBackground(data.length);
       await report(scanner.bytes());
     }
     throw new CommandFailure('FAILED', 'INTERRUPTED', 'the transfer ended without its last message');
@@ -105,7 +112,7 @@ export async function importVolume(
       if (created.Labels[copyLabel] !== operation) throw nameTaken;
       await holders.hold(volume, operation);
       await holders.withHolder(volume, { isReadOnly: false }, (holder) =>
-        receiveArchive(deps, { holder, info, bytes }, channel),
+        receiveArchive(deps, { holder, info, bytes, syncProgram }, channel),
       );
       await flushDisks(syncProgram, channel.ended);
     } catch (error) {

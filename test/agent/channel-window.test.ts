@@ -1,6 +1,6 @@
 // Sends binary data through a channel over simulated links, on a fake clock.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { createChannel } from '../../protocol/channel.ts';
+import { createChannel, parseBinaryFrame } from '../../protocol/channel.ts';
 
 const chunk = Buffer.alloc(256 * 1024);
 const windowBytes = 4 * 2 ** 20;
@@ -43,4 +43,16 @@ test('on a link of 1 Mbit/s, a heartbeat waits for one chunk at most', async () 
   const { bytesPerMs, maxQueueMs } = await sendFor(120_000, { bytesPerMs: 125, roundTripMs: 50 });
   expect(bytesPerMs).toBeGreaterThan(110);
   expect(maxQueueMs).toBeLessThan((1.1 * chunk.length) / 125);
+});
+
+test('a binary frame keeps its data until it has been sent', async () => {
+  const received: string[] = [];
+  const channel = createChannel<Buffer>('c', async (frame) => {
+    await Promise.resolve();
+    received.push(String(parseBinaryFrame(frame)?.data));
+  });
+  await channel.write(Buffer.from('one'));
+  await Promise.all(['two', 'six'].map((text) => channel.write(Buffer.from(text))));
+  await channel.write(Buffer.from('x'));
+  expect(received).toEqual(['one', 'two', 'six', 'x']);
 });

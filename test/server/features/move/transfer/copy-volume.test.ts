@@ -123,6 +123,12 @@ it('copies files and labels, flushes, reports both phases, and measures once', a
   expect(source.calls().filter(({ path }) => path.includes('/system/df'))).toHaveLength(1);
 });
 
+it('also flushes while a large volume arrives', async () => {
+  writeVolume(source, 'data', { large: 33 * 2 ** 20 });
+  await copy();
+  await until(() => readFileSync(join(folder, 'flushes'), 'utf8') === 'flushed\nflushed\n', 'two flushes');
+});
+
 it('keeps Docker from removing source and copy until their own operation releases them', async () => {
   const hold = (volume: string) =>
     sourceAgent.execute({ kind: 'HoldVolumes', volumes: [volume], operation: 'op-1' });

@@ -29,7 +29,9 @@ export type LinkedAgent = {
   idle(): Promise<void>;
 };
 
-const parseFrame = (frame: string | Buffer) => parseBinaryFrame(frame) ?? JSON.parse(String(frame));
+/** Copies a binary frame, as a socket would. */
+const parseFrame = (frame: string | Buffer) =>
+  typeof frame === 'string' ? JSON.parse(frame) : parseBinaryFrame(Buffer.from(frame));
 
 /** @param hostRoot the folder in which the agents look for the disk of /var/lib/docker. */
 export const linkAgents = (hostRoot: string) => {
