@@ -51,7 +51,6 @@ export const wireOperations = ({
   log: Log;
 }): Operations => {
   const { principals } = access;
-  const { authorize } = principals;
   const { commands } = agents;
   const { clusters, managers, services } = swarm;
   // Circular dependency: some actions look up or start other operations.
@@ -66,56 +65,20 @@ export const wireOperations = ({
     commands,
   });
   const actions = createActions({
+    ...access,
+    ...agents,
+    ...swarm,
+    ...features,
     db,
     clock,
     operations: getOperations,
     sealHistory: archive.sealHistory,
-
-    authorize,
-    principals,
-    scopeOf: access.scopeOf,
-    apiKeys: access.apiKeys,
-    accounts: access.accounts,
-    passwords: access.passwords,
-    checkPassword: access.checkPassword,
-    users: access.users,
-    sessions: access.sessions,
-    tickets: access.tickets,
-
+    authorize: principals.authorize,
     hosts,
-    commands,
-    channels: agents.channels,
-    agentConnections: agents.agentConnections,
-    enrolments: agents.enrolments,
-    joinLines: features.joinLines,
-    getLineTrust: features.getLineTrust,
-    removedHosts: agents.removedHosts,
-    probePorts: agents.probePorts,
     dataPathFaults,
     agentProgram: getAgentProgram,
-
-    clusters,
-    managers,
-    services,
-    read: swarm.read,
-    discover: swarm.discover,
     find: swarm.findNodes,
-    change: swarm.change,
-    settle: swarm.settle,
-    waitForAgents: swarm.waitForAgents,
-    joinAddresses: swarm.joinAddresses,
-    guards: swarm.guards,
-    nodeChanges: swarm.nodeChanges,
-    workload: swarm.workload,
-    dataTracker: swarm.dataTracker,
     tasksOf: swarm.workload.ofNode,
-    registries: swarm.registries,
-    approvals: swarm.approvals,
-    pins: swarm.pins,
-    versions: swarm.versions,
-    state: swarm.state,
-    lastKnown: swarm.lastKnown,
-    explainTask: swarm.explainTask,
     dataPathPortOf: (clusterId) => clusters.find(clusterId)?.swarm?.dataPathPort || null,
     isNodeDown: (host) =>
       clusters.find(getHostClusterId(host) ?? '')?.nodes.get(host.membership?.nodeId ?? '')?.status.state ===
@@ -125,28 +88,6 @@ export const wireOperations = ({
     networksOf: async (clusterId) =>
       (await readNetworks({ clusters, managers, commands }, clusterId, true).catch(emptyNetworksOnFailure))
         .networks,
-
-    parseStack: features.parseStack,
-    planFleet: features.planFleet,
-    declarations: features.declarations,
-    hooks: features.hooks,
-    repositories: features.repositories,
-    gitSources: features.gitSources,
-    unsentFiles: features.unsentFiles,
-    syncLoop: features.syncLoop,
-    collectSource: features.collectSource,
-    engineOutages: features.engineOutages,
-    problems: features.problems,
-    silences: features.silences,
-    rebuilds: features.rebuilds,
-    moves: features.moves,
-    consoleUrl: features.consoleUrl,
-    webhooks: features.webhooks,
-    deliveries: features.deliveries,
-    deliver: features.deliver,
-    changeFollower: features.changeFollower,
-    seal: features.seal,
-    linkLocalAllowed: features.linkLocalAllowed,
   });
   const operations: Operations = createOperations({
     actions,
