@@ -2,6 +2,7 @@
 // client resolves services by DNS round robin, so the routing mesh is not measured.
 import { findRealEngineBlocker } from '../../lab/machines.ts';
 import { startPollingClient } from '../../test/support/patching/client.ts';
+import { describeFailures } from '../../test/support/patching/failures.ts';
 import { rollWithDocker, rollWithSkep, startPatchingLab } from '../../test/support/patching/roll.ts';
 import {
   databaseService,
@@ -54,6 +55,7 @@ export const patching: Measure = {
       await client.waitForAnswers().catch((error: Error) => context.log(`${name}: ${error.cause ?? error}`));
       const { [databaseService]: database, ...stateless } = await client.read();
       await client.stop();
+      for (const line of await describeFailures(lab.manager, stateless)) context.log(`${name}: ${line}`);
       await workload.remove();
       const sum = (key: keyof Totals | 'requests'): number =>
         Object.values(stateless).reduce((total, availability) => total + availability[key], 0);

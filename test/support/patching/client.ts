@@ -1,14 +1,17 @@
 // An HTTP client that polls services from inside their overlay network, and the downtime that it observed.
+import { uptime } from 'node:os';
 import type { LabHost } from '../../../lab/host.ts';
 import { docker } from '../docker.ts';
 import { until } from '../until.ts';
 
-type Availability = {
+export type Availability = {
   /** The time in which no task of the service answered. */
   downtimeSeconds: number;
   requests: number;
   /** Requests to the first address from DNS that got no response, even if another task then answered. */
   failedRequests: number;
+  /** The same requests. `address` is empty if DNS returned none. */
+  failures: { at: Date; address: string; error: string }[];
   /** The distinct response bodies, in order. */
   bodies: string[];
 };
@@ -21,22 +24,30 @@ export type PollingClient = {
   stop(): Promise<void>;
 };
 
-type Poll = { service: string; seconds: number; result: string; body: string };
+type Poll = {
+  service: string;
+  seconds: number;
+  result: string;
+  body: string;
+  address: string;
+  error: string;
+};
 
 /**
  * Each service has its own loop, so that one timeout does not hide another service's outage. A line has the service,
- * the start time, `ok`, `retried` or `down`, and the body.
+ * the start time, `ok`, `retried` or `down`, the body, and the first address that failed with its error.
  */
 const pollScript = `
 poll() {
   while :; do
     read started _ < /proc/uptime
-    result=down attempt=ok body=
+    result=down attempt=ok body= failure=
     for address in $(nslookup -type=a "$1." 127.0.0.11 2> /dev/null | busybox awk '/^Address: / { print $2 }'); do
-      if body=$(busybox timeout 2 wget -q -O - "http://$address:8080/" 2> /dev/null); then result=$attempt; break; fi
+      if output=$(busybox timeout 2 wget -q -O - "http://$address:8080/" 2>&1); then result=$attempt body=$output; break; fi
+      [ -n "$failure" ] || failure="$address $(echo $output)"
       attempt=retried
     done
-    echo "$1 $started $result $body"
+    echo "$1 $started $result $body $failure"
     sleep 0.5
   done
 }
@@ -51,6 +62,14 @@ const summarize = (polls: readonly Poll[]): Availability => ({
   ),
   requests: polls.length,
   failedRequests: polls.filter(({ result }) => result !== 'ok').length,
+  failures: polls
+    .filter(({ result }) => result !== 'ok')
+    // The lab's containers share this machine's uptime.
+    .map(({ seconds, address, error }) => ({
+      at: new Date(Date.now() - (uptime() - seconds) * 1_000),
+      address,
+      error,
+    })),
   bodies: [...new Set(polls.filter(({ result }) => result !== 'down').map(({ body }) => body))],
 });
 
@@ -69,8 +88,8 @@ export const startPollingClient = async (
       .split('\n')
       .filter((line) => line !== '')
       .map((line) => {
-        const [service = '', seconds = '', result = '', body = ''] = line.split(' ');
-        return { service, seconds: Number(seconds), result, body };
+        const [service = '', seconds = '', result = '', body = '', address = '', ...words] = line.split(' ');
+        return { service, seconds: Number(seconds), result, body, address, error: words.join(' ') };
       });
   /** @returns the number of polls so far. */
   const waitForAnswers = async (): Promise<number> => {
