@@ -90,7 +90,6 @@ export const volumeCopy: Measure = {
     const lab = await startVolumeLab(context, { kind: 'real', version: '20.10' });
     const copyWithSsh = await startSshCopy(context, lab.source, lab.target);
     const measureWait = await startOtherCaller(context, lab.server);
-    const readGrowth = lab.watchMemory();
 
     const compare = async (name: string, script: string) => {
       await createVolumeTree(lab.source, name, `${script}; sync`);
@@ -104,10 +103,12 @@ export const volumeCopy: Measure = {
       const reference = (performance.now() - startedAt) / 1_000;
       await expectEqual('by-hand');
       const service = await lab.startService(name);
+      const readGrowth = lab.watchMemory();
       let steps: Steps = [];
       const wait = await measureWait(async () => {
         ({ steps } = await service.move());
       });
+      const growthMb = readGrowth();
       const { copy, check } = await splitCopyStep(lab.target, steps);
       await expectEqual(name);
       await service.remove();
@@ -116,7 +117,7 @@ export const volumeCopy: Measure = {
       context.log(
         `${name}: ${times.map(([label, seconds]) => `${label} ${seconds.toFixed(1)} s`).join(', ')}; longest wait ${wait.ours.toFixed(0)} ms`,
       );
-      return { copy, check, reference, wait };
+      return { copy, check, reference, wait, growthMb };
     };
 
     const [bytes, files] = context.short ? [100e6, 500] : [2e9, 20_000];
@@ -132,7 +133,7 @@ export const volumeCopy: Measure = {
       volumeCopy: large.map(({ copy, reference }) => ({ ours: copy, reference })),
       volumeCheck: large.map(({ check, reference }) => ({ ours: check, reference })),
       volumeSmallFiles: small.map(({ copy, check, reference }) => ({ ours: copy + check, reference })),
-      volumeMemory: [alone(readGrowth())],
+      volumeMemory: [alone(Math.max(...[...large, ...small].map(({ growthMb }) => growthMb)))],
       volumeWait: large.map(({ wait }) => wait),
       volumeSilentAgents: [alone(lab.countDisconnects())],
     };
