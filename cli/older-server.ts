@@ -52,6 +52,7 @@ export const fieldsAfter030 = [
   'servicesStaleSince',
   'currentHostname',
   'isMovable',
+  'syncWarnings',
   'join',
 ];
 

@@ -4,7 +4,7 @@ export const shortenCommitId = (id: string): string => id.slice(0, 7);
 
 export const isShortCommitId = (text: string): boolean => /^[\da-f]{7,39}$/i.test(text);
 
-/** Returns a text such as `1a2b3c4: Add the stacks (ci)`. */
+/** Returns a text such as `1a2b3c4: Add the stacks (ci)`, or only the hash if the subject was left out. */
 export const formatCommit = ({
   id,
   subject,
@@ -13,7 +13,7 @@ export const formatCommit = ({
   id: string;
   subject: string;
   author: string;
-}): string => `${shortenCommitId(id)}: ${subject} (${author})`;
+}): string => (subject === '' ? shortenCommitId(id) : `${shortenCommitId(id)}: ${subject} (${author})`);
 
 const issueVerbs: Readonly<Record<string, string>> = {
   RETRYING: 'will be tried again',

@@ -16,6 +16,9 @@ type SourcePlan = RepositoryPlan['stacks'][number];
 
 const differs = ({ hasChanges, problems }: SourcePlan): boolean => hasChanges || problems.length > 0;
 
+const hasExtraServices = ({ clusterWarnings }: SourcePlan): boolean =>
+  clusterWarnings.some(({ code }) => code === 'SERVICES_EXTRA');
+
 const formatSourcePlan = (plan: SourcePlan): string => {
   const steps = plan.steps.filter(({ action, restarts }) => action !== 'KEEP' || restarts > 0);
   return [
@@ -36,10 +39,12 @@ const formatSummary = (stacks: readonly SourcePlan[]): string => {
   const blocked = stacks.filter(({ problems }) => problems.length > 0);
   const changed = stacks.filter((plan) => plan.hasChanges && !blocked.includes(plan));
   const restarts = changed.reduce((sum, plan) => sum + plan.restarts, 0);
+  const withExtra = stacks.filter((plan) => !differs(plan) && hasExtraServices(plan));
   const parts = [
     `${changed.length} to change`,
     ...(blocked.length > 0 ? [`${blocked.length} blocked`] : []),
-    `${stacks.length - changed.length - blocked.length} unchanged`,
+    ...(withExtra.length > 0 ? [`${withExtra.length} with leftover services`] : []),
+    `${stacks.length - changed.length - blocked.length - withExtra.length} unchanged`,
   ];
   return `${pluralize(stacks.length, 'stack')}: ${parts.join(', ')}. ${pluralize(restarts, 'task')} to restart or end.`;
 };
@@ -47,7 +52,9 @@ const formatSummary = (stacks: readonly SourcePlan[]): string => {
 const formatRepositoryPlan = ({ commit, stacks }: RepositoryPlan): string =>
   [
     toSingleLine(`Commit ${formatCommit(commit)}`),
-    ...stacks.filter((plan) => differs(plan) || plan.warnings.length > 0).map(formatSourcePlan),
+    ...stacks
+      .filter((plan) => differs(plan) || hasExtraServices(plan) || plan.warnings.length > 0)
+      .map(formatSourcePlan),
     formatSummary(stacks),
   ].join('\n\n');
 

@@ -10,6 +10,7 @@ import { isUnknownQueryError } from '../older-server.ts';
 import { formatSteps, formatSubjects, getCause } from '../output/format-finding.ts';
 import { type Column, capitalize } from '../output/print.ts';
 import { toPrintable, toSingleLine } from '../output/printable.ts';
+import { printWarnings } from '../output/warnings.ts';
 import { type ActionResult, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
 
@@ -36,7 +37,7 @@ export const gitSourceColumns: Column<{ gitSource?: GitSource | undefined }>[] =
   ['SYNC', ({ gitSource }) => (gitSource ? formatSyncState(gitSource) : '')],
 ];
 
-/** Says for each stack which commit does not run, and why. */
+/** Says for each stack which commit does not run and why, and how it differs from git. */
 export const printSyncIssues = (session: Session, sources: readonly GitSource[]): void => {
   if (session.quiet || session.format === 'json' || session.template !== undefined) return;
   for (const { stack, issue } of sources) {
@@ -48,6 +49,11 @@ export const printSyncIssues = (session: Session, sources: readonly GitSource[])
     ];
     session.err(toPrintable(lines.join('\n')));
   }
+  // Servers up to 0.3.0 have none.
+  printWarnings(
+    session,
+    sources.flatMap(({ syncWarnings = [] }) => syncWarnings),
+  );
 };
 
 /** Prints the commit of each stack that a follow or sync deployed, also if other stacks failed. */
@@ -61,8 +67,8 @@ export const reportSyncs = async (
   if (!dryRun && synced.length > 0 && session.format !== 'json')
     for (const { stack, runningCommit: commit } of await fetchGitSources(session, cluster)) {
       if (!synced.includes(stack)) continue;
-      const line =
-        commit && !session.quiet ? `${stack} runs ${shortenCommitId(commit.id)}: ${commit.subject}` : stack;
+      const subject = commit?.subject ? `: ${commit.subject}` : '';
+      const line = commit && !session.quiet ? `${stack} runs ${shortenCommitId(commit.id)}${subject}` : stack;
       session.out(toSingleLine(line));
     }
   return reportResult(session, result);

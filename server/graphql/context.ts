@@ -45,6 +45,7 @@ export type Deps = Access &
     | 'writeStackFile'
     | 'repositories'
     | 'gitSources'
+    | 'syncMonitor'
     | 'unsentFiles'
   > &
   Pick<

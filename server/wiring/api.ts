@@ -138,6 +138,7 @@ export const wireApi = ({
     hooks: features.hooks,
     repositories: features.repositories,
     gitSources: features.gitSources,
+    syncMonitor: features.syncMonitor,
     unsentFiles: features.unsentFiles,
     silences: features.silences,
     rebuilds: features.rebuilds,

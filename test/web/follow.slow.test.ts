@@ -61,6 +61,13 @@ describe.skipIf(browserSkipReason)(`stacks that follow git in the console${brows
     await dialog.getByRole('checkbox', { name: /\/proc.*gets root on the hosts/ }).check();
     await confirmAction(dialog, 'Follow', 'reviewed');
     await git.getByText('Mount <b>data</b>').waitFor();
+    await fixture.changeWithDocker('shop_web', ({ TaskTemplate }) => {
+      TaskTemplate.ContainerSpec.Env = ['V=hotfix'];
+    });
+    await page.getByText('shop has services that were changed outside git').waitFor();
+    await page.getByText('shop_web (outside Skep)').waitFor();
+    await git.getByText('Out of sync').waitFor();
+    expect(await findViolations(page)).toEqual([]);
     await page.getByRole('tab', { name: 'History' }).click();
     await page.getByRole('table', { name: 'Versions of shop' }).getByText(commit.slice(0, 7)).waitFor();
 

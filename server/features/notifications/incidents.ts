@@ -67,7 +67,8 @@ export const listStartMessages = (
     if (!isAtLeast(problem.severity, minSeverity) || !coversCluster(channel, problem)) return [];
     const isInStacks = ({ stack }: Symptom): boolean => stacks === null || stacks.includes(stack ?? '');
     const symptoms = allSymptoms.filter(isInStacks);
-    if (!isInStacks(problem) && symptoms.length === 0 && !affectsAllStacks(problem)) return [];
+    const isFollowed = problem.followers?.some((stack) => stacks?.includes(stack));
+    if (!isInStacks(problem) && !isFollowed && symptoms.length === 0 && !affectsAllStacks(problem)) return [];
     return [{ channel, type: before ? 'problem.escalated' : 'problem.started', problem, symptoms }];
   });
 

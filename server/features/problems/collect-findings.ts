@@ -56,6 +56,7 @@ import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
 import { addCopyFindings } from './detect-stale-data.ts';
 import type { StandbyDetector } from './detect-standby.ts';
+import { detectSyncDrift } from './detect-sync-drift.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import type { Finding, Problem } from './problem.ts';
 import { refineForEphemeralHosts } from './refine-ephemeral.ts';
@@ -156,7 +157,11 @@ export const createFindingCollector = (
       findings.push(
         ...detectClusterProblems(cluster, hosts, declarations.find(cluster.id), now, connectionGraceMs),
       );
-      findings.push(...detectOverdueFetches(sources.repositories.listStored(cluster.id), connectionGraceMs));
+      const gitSources = sources.gitSources.list(cluster.id);
+      findings.push(
+        ...detectOverdueFetches(sources.repositories.listStored(cluster.id), gitSources, connectionGraceMs),
+        ...gitSources.flatMap((source) => detectSyncDrift(sources, source)),
+      );
       // There is no newer data for a cluster that cannot be read.
       if (cluster.readError) continue;
       await mapInSlices([...cluster.nodes.values()], (node) =>
@@ -249,7 +254,8 @@ export const createFindingCollector = (
     if (subject.kind === 'HOST' && kind === 'HOST_REPLACED')
       return isSettling && isReplacementUnknown(sources, problem, startedAt);
     if (subject.kind !== 'HOST' && isReplacedCluster(sources, clusterId)) return false;
-    if (kind === 'SYNC_FAILED') return isSyncUndecided(sources.gitSources.get(subject.id));
+    if (kind === 'SYNC_FAILED' || kind === 'SYNC_DRIFT')
+      return isSyncUndecided(sources.gitSources.get(subject.id));
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
     if (kind === 'NODE_COPIED' && isSettling) return true;

@@ -1,6 +1,7 @@
 // Detects git repositories that cannot be fetched.
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
-import type { FetchErrorKind } from '../git/repository/fetch-error.ts';
+import type { GitSource } from '../git/follow/source.ts';
+import { describeFetchErrorKind, type FetchErrorKind } from '../git/repository/fetch-error.ts';
 import type { StoredRepository } from '../git/repository/store.ts';
 import type { Finding } from './problem.ts';
 
@@ -43,6 +44,7 @@ const getNextStep = ({ name, secrets }: StoredRepository, kind: FetchErrorKind):
 /** @param connectionGraceMs a git server gets four times as long, so that one failed poll is no problem. */
 export const detectOverdueFetches = (
   repositories: readonly StoredRepository[],
+  sources: readonly GitSource[],
   connectionGraceMs: number,
 ): Finding[] =>
   repositories.flatMap((repository): Finding[] => {
@@ -59,6 +61,11 @@ export const detectOverdueFetches = (
         since,
         cause: message,
         next: getNextStep(repository, kind),
+        followers: sources.flatMap(({ repositoryId, stack }) => (repositoryId === id ? stack : [])),
+        stackExplanation: {
+          cause: describeFetchErrorKind(kind),
+          next: nextStep('Check the repository', `skep repo show ${name}`),
+        },
         graceMs: permanentKinds.includes(kind) ? 0 : 4 * connectionGraceMs,
       },
     ];

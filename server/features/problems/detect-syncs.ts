@@ -7,7 +7,7 @@ import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
 import { formatSyncCommand } from '../git/follow/blockers.ts';
 import type { GitSource, SyncAttempt, SyncIssue } from '../git/follow/source.ts';
-import { getIssue, getSyncState } from '../git/follow/sync-state.ts';
+import { getDeploymentState, getIssue } from '../git/follow/sync-state.ts';
 import type { Repositories } from '../git/repository/repository.ts';
 import type { DeployPlan } from '../stacks/deployment.ts';
 import { isFailedTarget } from '../stacks/rollout/execute-steps.ts';
@@ -53,11 +53,12 @@ const suggestFix = (
 const describeIssue = (deps: Deps, source: GitSource, issue: SyncIssue): Details => {
   const { kind, failure, isRolledBack, commit } = issue;
   const outcome = isRolledBack ? 'failed and was rolled back' : 'failed';
+  const origin = commit.subject === '' ? '' : `${JSON.stringify(commit.subject)} by ${commit.author}: `;
   return {
     severity: kind === 'FAILED' ? 'ERROR' : 'WARNING',
     what: `the sync of ${source.stack} to ${describeCommit(issue)} ${kind === 'FAILED' ? outcome : 'is waiting'}`,
     since: new Date(issue.since),
-    cause: `${JSON.stringify(commit.subject)} by ${commit.author}: ${failure.message.replaceAll('\n', '; ')}`,
+    cause: `${origin}${failure.message.replaceAll('\n', '; ')}`,
     next: suggestFix(deps, source, issue),
     graceMs: kind === 'RETRYING' || kind === 'NEEDS_OBJECT' ? 4 * deps.connectionGraceMs : 0,
   };
@@ -105,7 +106,7 @@ const listSuspects = (
 
 /** A failing sync can seem to progress for a moment, so its problem lasts until a sync has a result. */
 export const isSyncUndecided = (source: GitSource | null): boolean =>
-  source !== null && ['SYNCING', 'PENDING'].includes(getSyncState(source));
+  source !== null && ['SYNCING', 'PENDING'].includes(getDeploymentState(source));
 
 /** Adds the findings of the sources to the others, and links their symptoms. */
 export const addSyncFindings = (

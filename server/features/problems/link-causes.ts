@@ -137,6 +137,7 @@ export const linkCauses = (
           (name) => findHostAccessPermission(deps, cluster.id, name),
         ),
       }),
+      ...(finding.followers && stackExplanation && { stackExplanation }),
       ...(causedBy && { causedBy }),
       ...(isPlanned && { isPlanned }),
       ...(isPlanned && service && finding.severity === 'ERROR' && { severity: 'WARNING' as const }),

@@ -88,6 +88,7 @@ export const problemKinds = {
   FLEET_DRIFT: 'A cluster differs from its fleet document.',
   FETCH_OVERDUE: 'A git repository cannot be fetched, so its new commits are not deployed.',
   SYNC_FAILED: 'A commit of a stack that follows git failed to deploy, or waits for something.',
+  SYNC_DRIFT: 'A stack that follows git is gone, or has other services or settings than git says.',
   REBUILD_UNFINISHED: 'A rebuild is running, has stopped halfway, or has left something to do.',
   OLD_SWARM_RUNNING: 'A machine is back in the swarm that a rebuild has replaced, so services may run twice.',
   ...reminderCodes,
@@ -126,6 +127,8 @@ export type Problem = {
   namesOutsideHost?: boolean;
   /** The stack of its service. */
   stack?: string;
+  /** The stacks that follow its repository. Each of their teams sees the problem, but not this list. */
+  followers?: readonly string[];
   /** The explanation for a caller who sees only that stack. It names nothing of other stacks. */
   stackExplanation?: Explanation;
   /** The id of the problem under which this one is listed. Only that one is sent as a notification. */

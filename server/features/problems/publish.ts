@@ -48,7 +48,7 @@ export const createProblemPublisher = (
       if (!old || !problem) return [{ id, old, problem, changes: [] }];
       const differences = diffProblems(old, problem);
       const changes = differences.filter(
-        ({ path }) => !path.startsWith('stackExplanation') && path !== 'namesOutsideHost',
+        ({ path }) => !/^(?:stackExplanation|followers)/.test(path) && path !== 'namesOutsideHost',
       );
       return differences.length > 0 ? [{ id, old, problem, changes }] : [];
     });

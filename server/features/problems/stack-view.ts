@@ -47,6 +47,7 @@ export const unknownExplanation: Explanation = { cause: 'the cause is not known 
 export const toStackView = (problem: Problem): Problem => {
   const { id, kind, severity, clusterId, subject, what, since, stack, isPlanned, silencedUntil } = problem;
   const common = { id, kind, severity, clusterId, subject, what, since, ...(isPlanned && { isPlanned }) };
+  if (problem.followers) return { ...common, ...(problem.stackExplanation ?? unknownExplanation) };
   if (stack === undefined)
     return {
       ...common,

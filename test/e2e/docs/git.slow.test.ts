@@ -74,6 +74,17 @@ it('docs/git.md', async () => {
   );
 });
 
+it('docs/git-state.md', async () => {
+  const { shell, repository } = await start();
+  const shop = toFile('nginx:1.27');
+  await repository.commit({ 'shop.yml': `${shop}  cache:\n    image: redis:7-alpine\n` });
+  await prepare(shell, `skep repo add infra ${repository.url}`);
+  await prepare(shell, 'skep stack follow shop --repo infra -c shop.yml --yes');
+  await repository.commit({ 'shop.yml': shop });
+  await prepare(shell, 'skep repo sync infra');
+  await checkConsoleExamples('docs/git-state.md', shell, { varying: [commitId] });
+});
+
 it('docs/portainer.md', async () => {
   const { system, shell, cluster, repository } = await start();
   const { host } = at(system.members, 0);

@@ -73,7 +73,12 @@ export const getDeploymentTime = ({ deployment, changedAt }: StackRow): number =
   Date.parse(deployment?.createdAt ?? changedAt) || 0;
 
 export const getUrgencyRank = ({ state: [is], source }: StackRow): number =>
-  Math.min(urgencyRanks[is], source?.issue ? urgencyRanks[getSyncState(source)[0]] : Infinity);
+  Math.min(
+    urgencyRanks[is],
+    source && (source.issue || source.syncWarnings.length > 0)
+      ? urgencyRanks[getSyncState(source)[0]]
+      : Infinity,
+  );
 
 /** Sorts the stacks by urgency, then by name. */
 export const groupIntoStacks = (

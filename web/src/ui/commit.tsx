@@ -4,6 +4,7 @@ import type { CommitFieldsFragment } from '../../generated/documents.ts';
 
 export const CommitSummary = ({ commit: { id, subject, author } }: { commit: CommitFieldsFragment }) => (
   <span className="long">
-    <code title={id}>{shortenCommitId(id)}</code> {subject} <span className="quiet">({author})</span>
+    <code title={id}>{shortenCommitId(id)}</code> {subject}{' '}
+    {author && <span className="quiet">({author})</span>}
   </span>
 );

@@ -23,11 +23,13 @@ import { type AttemptIssue, closeAttempt, findOperationIssue, toAttemptIssue } f
 import { toSourceActor } from './rights.ts';
 import type { GitSource, SyncAttempt } from './source.ts';
 import type { GitSources } from './store.ts';
+import type { SyncMonitor } from './sync-monitor.ts';
 import { hasNewInputs, isSyncDue } from './sync-state.ts';
 
 export type AttemptDeps = BlockerDeps & {
   gitSources: GitSources;
   headInputs: HeadInputsCache;
+  monitor: Pick<SyncMonitor, 'compare' | 'observe'>;
   operations: () => Operations;
   limitPlanning: ConcurrencyLimit;
   stopping: AbortSignal;
@@ -36,11 +38,14 @@ export type AttemptDeps = BlockerDeps & {
 const maxReasonLength = 1_000;
 const [planningPollMs, rolloutPollMs] = [20, 1_000];
 
+const formatReason = ({ id, author, subject }: SyncAttempt['commit']): string =>
+  subject === '' ? `commit ${shortenCommitId(id)}` : `${shortenCommitId(id)} by ${author}: ${subject}`;
+
 /** @param attempt null for a dry run. */
 export const requestDeployment = async (
   deps: AttemptDeps,
   source: GitSource,
-  { input, commit }: HeadInputs,
+  { input, lastChange: commit }: HeadInputs,
   attempt: SyncAttempt | null,
 ): Promise<Operation> => {
   const requestId = attempt?.idempotencyKey ?? uuidv7();
@@ -53,7 +58,7 @@ export const requestDeployment = async (
     cluster: source.clusterId,
     stack: source.stack,
     commit,
-    reason: `${shortenCommitId(commit.id)} by ${commit.author}: ${commit.subject}`.slice(0, maxReasonLength),
+    reason: formatReason(commit).slice(0, maxReasonLength),
     queue: true,
     waitSeconds: 0,
   });
@@ -119,7 +124,12 @@ const waitForEnd = async (
 
 const close = async (deps: AttemptDeps, { id }: GitSource, issue: AttemptIssue | null): Promise<void> => {
   await failpoint('sync.beforeResult');
-  await deps.gitSources.updateStatus(id, (status) => closeAttempt(status, issue, deps.clock.now()));
+  const source = deps.gitSources.get(id);
+  if (source && !issue) await deps.monitor.compare(source);
+  await deps.gitSources.update(id, (current) => {
+    const status = { ...current.status, ...closeAttempt(current.status, issue, deps.clock.now()) };
+    return deps.monitor.observe({ ...current, status });
+  });
 };
 
 /** @param inputs is missing after a restart. */
@@ -181,7 +191,8 @@ const openAttempt = async (
     idempotencyKey: uuidv7(),
     operationId: null,
     inputHash: inputs.hash,
-    commit: inputs.commit,
+    commit: inputs.lastChange,
+    services: inputs.services,
     pull: request?.isPending ? request.pull : isRetry && previous.pull,
     isRequested: request?.isPending === true || (isRetry && previous.isRequested),
     isRepeated: isRetry && (previous.isRepeated || previous.hasBegun === true),
@@ -196,6 +207,7 @@ const openAttempt = async (
   await deps.gitSources.updateStatus(source.id, (status) => ({
     attempt: { ...attempt, hasUnsentFiles: status.unsentFiles === source.status.unsentFiles },
     isOverridden: false,
+    differences: [],
     ...(request?.isPending && { isRestored: false }),
     request:
       status.request && status.request.operationId === request?.operationId

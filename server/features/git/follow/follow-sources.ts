@@ -121,6 +121,7 @@ const toSource = (
       ...previous,
       inputHash: null,
       inputIssue: null,
+      mountedFiles: null,
       attempt: previous.attempt && { ...previous.attempt, hasUnsentFiles: false },
       unsentFiles: [...new Set([...stillUnsent, ...unsent.map(({ path }) => path)])],
     },

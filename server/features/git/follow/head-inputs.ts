@@ -7,11 +7,12 @@ import type { Platform } from '../../../platform/platform.ts';
 import type { Seal } from '../../../platform/seal.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { DeployedCommit } from '../../../swarm/versions/version.ts';
-import { collectInputs, isUnchanged } from '../inputs/collect-inputs.ts';
+import { collectInputs, hasSameFiles, isUnchanged } from '../inputs/collect-inputs.ts';
+import { createParentOpener, isChangedByCommit, withoutMessage } from '../inputs/commit-changes.ts';
 import type { ReadyInputs } from '../inputs/inputs.ts';
 import type { CollectSource } from '../inputs/request.ts';
 import type { SourceOptions } from '../inputs/source-options.ts';
-import type { CommitReader } from '../repository/commit.ts';
+import type { CommitReader, ParentCommit } from '../repository/commit.ts';
 import type { Repositories } from '../repository/repository.ts';
 import { toInputStatus } from './input-status.ts';
 import { dropRequest, type GitSource, type SourceInputs, toDeployedCommit } from './source.ts';
@@ -20,12 +21,20 @@ import { isDeployed } from './sync-state.ts';
 import type { UnsentFiles } from './unsent-files.ts';
 
 /** The hash is keyed, because it is stored without encryption. */
-export type HeadInputs = ReadyInputs & { commit: DeployedCommit };
+export type HeadInputs = ReadyInputs & Pick<CacheEntry, 'commit' | 'lastChange'>;
 
 export type HeadInputsCache = ReturnType<typeof createHeadInputs>;
 
 /** The inputs of a source, with the options and the commit from which they were collected. */
-type CacheEntry = { options: SourceOptions | null; commit: DeployedCommit; inputs: SourceInputs | null };
+type CacheEntry = {
+  repositoryId: string;
+  options: SourceOptions | null;
+  /** The head of the branch. Its subject may be about another stack, so syncs record `lastChange`. */
+  commit: DeployedCommit;
+  /** The last commit that changed the stack's files. If that is not known, a later one without subject and author. */
+  lastChange: DeployedCommit;
+  inputs: SourceInputs | null;
+};
 
 export const createHeadInputs = (
   deps: Pick<Platform, 'clock' | 'log'> & {
@@ -39,6 +48,8 @@ export const createHeadInputs = (
 ) => {
   const { gitSources, repositories, unsentFiles, seal, clock, log } = deps;
   const entriesBySource = new Map<string, CacheEntry>();
+  /** By source, the last head whose result is stored in its status. */
+  const storedHeadIds = new Map<string, string>();
   const refreshesByRepository = new Map<string, Promise<void>>();
   const outdatedRepositoryIds = new Set<string>();
 
@@ -59,13 +70,37 @@ export const createHeadInputs = (
     return { ...inputs, hash: seal.digest(inputs.hash) };
   };
 
+  /** The cache has only the commits that were a head, so a push of several commits leaves the last change unknown. */
+  const findLastChange = async (
+    { id, repositoryId, status: { attempt } }: GitSource,
+    inputs: SourceInputs | null,
+    reader: CommitReader,
+    openParent: () => Promise<ParentCommit>,
+  ): Promise<DeployedCommit> => {
+    const [head, previous] = [toDeployedCommit(reader.commit), entriesBySource.get(id)];
+    if (!inputs) return withoutMessage(head);
+    if (previous?.inputs && previous.repositoryId === repositoryId) {
+      const { fingerprint } = previous.inputs;
+      const paths = new Set(fingerprint.objectIds.map(([path]) => path));
+      const hasSamePaths = inputs.fingerprint.objectIds.every(([path]) => paths.has(path));
+      if (hasSamePaths && (await hasSameFiles(fingerprint, reader))) return previous.lastChange;
+    }
+    if (!previous && attempt?.inputHash === inputs.hash) return attempt.commit;
+    return (await isChangedByCommit(inputs.fingerprint, await openParent())) ? head : withoutMessage(head);
+  };
+
   /** Returns the source with its new status, or null if it was removed or got other options during the collection. */
   const cacheEntry = (sourceId: string, entry: CacheEntry): GitSource | null => {
     const source = gitSources.get(sourceId);
     if (!source || source.options !== entry.options) return null;
     const updated = unsentFiles.withStorableFiles(source, entry.inputs);
     entriesBySource.set(sourceId, { ...entry, options: updated.options });
-    const status = toInputStatus(deps, source, entry, clock.now());
+    const status = toInputStatus(
+      deps,
+      source,
+      { commit: entry.lastChange, inputs: entry.inputs },
+      clock.now(),
+    );
     return { ...updated, status: { ...updated.status, ...status } };
   };
 
@@ -74,14 +109,17 @@ export const createHeadInputs = (
     if (followers.length === 0) return;
     const reader = await repositories.openHead(repositoryId);
     const commit = toDeployedCommit(reader.commit);
+    const openParent = createParentOpener((id) => repositories.openParent(repositoryId, id), reader);
     const collected: [string, CacheEntry][] = [];
     await mapInSlices(followers, async (source) => {
-      const entry = { options: source.options, commit, inputs: await collectOrReuse(source, reader) };
-      collected.push([source.id, entry]);
+      const inputs = await collectOrReuse(source, reader);
+      const lastChange = await findLastChange(source, inputs, reader, openParent);
+      collected.push([source.id, { repositoryId, options: source.options, commit, lastChange, inputs }]);
     });
     await failpoint('sync.collected');
     // All sources are saved in one transaction, so that the sync loop sees every stack of the commit and can order them.
     await gitSources.save(() => collected.flatMap(([id, entry]) => cacheEntry(id, entry) ?? []));
+    for (const [id] of collected) storedHeadIds.set(id, commit.id);
   };
 
   /** Fails only the syncs that users have requested. Automatic syncs need no failure, because the next fetch tries again. */
@@ -89,6 +127,7 @@ export const createHeadInputs = (
     if (!(error instanceof Failure)) log.error({ err: error, repositoryId }, 'followed stacks were not read');
     for (const { id } of listFollowers(repositoryId)) {
       entriesBySource.delete(id);
+      storedHeadIds.delete(id);
       await gitSources.updateStatus(id, (status) => dropRequest(status, toFailureInfo(error)));
     }
   };
@@ -112,8 +151,13 @@ export const createHeadInputs = (
         !refreshesByRepository.has(source.repositoryId) &&
         entry.options === source.options &&
         entry.commit.id === repositories.get(source.repositoryId)?.head?.id;
-      return isCurrent ? { ...entry.inputs, commit: entry.commit } : null;
+      return isCurrent ? { ...entry.inputs, commit: entry.commit, lastChange: entry.lastChange } : null;
     },
+    /** False until the branch has been fetched and read in this process, and while its new head is being read. */
+    hasReadHead: ({ id, repositoryId }: GitSource): boolean =>
+      storedHeadIds.has(id) && storedHeadIds.get(id) === repositories.get(repositoryId)?.head?.id,
+    isRefreshing: (repositoryId: string): boolean => refreshesByRepository.has(repositoryId),
+    getLastChange: (id: string): DeployedCommit | null => entriesBySource.get(id)?.lastChange ?? null,
     /** Starts a refresh in the background. If one is in progress, another follows it. */
     refresh: (repositoryId: string): void => {
       outdatedRepositoryIds.add(repositoryId);
@@ -126,12 +170,14 @@ export const createHeadInputs = (
         const source = gitSources.get(id);
         if (!source) {
           entriesBySource.delete(id);
+          storedHeadIds.delete(id);
           continue;
         }
         const { inputs } = entry;
         const isCurrent = inputs?.status === 'READY' && inputs.hash === source.status.inputHash;
-        if (isCurrent && isDeployed(source))
-          entry.inputs = { status: 'DEPLOYED', hash: inputs.hash, fingerprint: inputs.fingerprint };
+        if (!isCurrent || !isDeployed(source)) continue;
+        const { hash, fingerprint, services, mountedFiles } = inputs;
+        entry.inputs = { status: 'DEPLOYED', hash, fingerprint, services, mountedFiles };
       }
     },
     failRequests,

@@ -3,7 +3,7 @@ import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { DeployedCommit } from '../../../swarm/versions/version.ts';
-import type { BlockedInputs } from '../inputs/inputs.ts';
+import type { BlockedInputs, ReadyInputs } from '../inputs/inputs.ts';
 import { formatFollowCommand, toFailureWithCommand } from './blockers.ts';
 import type { RightsDeps } from './rights.ts';
 import { dropRequest, type GitSource, type SourceInputs, type SyncIssue, type SyncStatus } from './source.ts';
@@ -93,6 +93,23 @@ const findInputIssue = (deps: Deps, source: GitSource, inputs: SourceInputs | nu
   };
 };
 
+/** Following a stack confirms that its nodes have the committed files that it mounts, as they are at that time. */
+const toFilesStatus = (
+  { attempt, mountedFiles }: SyncStatus,
+  inputs: Pick<ReadyInputs, 'hash' | 'services' | 'mountedFiles'>,
+): Partial<SyncStatus> => {
+  const confirmed = mountedFiles?.confirmed ?? inputs.mountedFiles;
+  const changed = inputs.mountedFiles
+    .filter(
+      ({ path, objectId }) => !confirmed.some((file) => file.path === path && file.objectId === objectId),
+    )
+    .map(({ path }) => path);
+  return {
+    mountedFiles: { confirmed, changed },
+    ...(attempt?.inputHash === inputs.hash && { attempt: { ...attempt, services: inputs.services } }),
+  };
+};
+
 /** @param head has no inputs if the options cannot be decrypted. */
 export const toInputStatus = (
   deps: Deps,
@@ -104,7 +121,8 @@ export const toInputStatus = (
   if (!issue) {
     const inputHash = head.inputs?.hash ?? null;
     const isUnchanged = inputHash === source.status.inputHash && isDeployed(source);
-    return { inputHash, inputIssue: null, ...(isUnchanged && { isRestored: false }) };
+    const filesStatus = head.inputs && 'services' in head.inputs && toFilesStatus(source.status, head.inputs);
+    return { inputHash, inputIssue: null, ...filesStatus, ...(isUnchanged && { isRestored: false }) };
   }
   const previous = source.status.inputIssue;
   // The issue names the commit that caused it, and not each later one.

@@ -1,7 +1,6 @@
 // Creates what makes stacks follow git. The sync loop starts once the operations exist.
 import type { Operations } from '../../../operations/operations.ts';
 import { markSourcesAsRestored } from './after-restore.ts';
-import type { FollowDeps } from './deps.ts';
 import { checkRepositoryChange, toSourcePrincipal } from './rights.ts';
 import { createGitSources } from './store.ts';
 import { createSyncLoop, type SyncLoopDeps } from './sync-loop.ts';
@@ -30,7 +29,7 @@ export const openGitSources = async (deps: Deps) => {
   });
   deps.repositories.addChangeCheck((change) => checkRepositoryChange({ ...deps, gitSources }, change));
   return {
-    services: { gitSources, unsentFiles, syncLoop } satisfies Partial<FollowDeps>,
+    services: { gitSources, unsentFiles, syncLoop, syncMonitor: syncLoop.monitor },
     start: (started: Operations): void => {
       operations = started;
       syncLoop.start();

@@ -6,10 +6,12 @@ import { waitFor } from '../../../operations/wait.ts';
 import { Failure, type FailureInfo, ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
 import { pickFindingDetails } from '../../../platform/finding.ts';
 import { createPausedFailure } from './pause.ts';
+import type { RightsDeps } from './rights.ts';
 import { dropRequest, type GitSource, type SyncIssue, type SyncRequest } from './source.ts';
+import { listDifferenceWarnings } from './state-warnings.ts';
 import type { GitSources } from './store.ts';
 
-type Deps = { gitSources: GitSources; operations: () => Operations };
+type Deps = Pick<RightsDeps, 'repositories'> & { gitSources: GitSources; operations: () => Operations };
 
 /** How long an interrupted sync may take to begin again. Agents have reconnected by then. */
 const maxRetryWaitMs = 120_000;
@@ -81,6 +83,7 @@ const waitForSync = async (deps: Deps, run: Run, stack: string, updateStep: Upda
       ...pickFindingDetails(failure),
       ...(failure.task && { task: failure.task }),
     });
+  for (const warning of source ? listDifferenceWarnings(deps, source) : []) run.warn(warning);
 };
 
 /** A target succeeds once the files of its stack run. */

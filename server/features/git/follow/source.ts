@@ -3,9 +3,10 @@ import type { Permission } from '../../../../shared/permissions.ts';
 import type { FailureInfo } from '../../../platform/failure.ts';
 import type { DeployedCommit } from '../../../swarm/versions/version.ts';
 import type { ObjectName } from '../../stacks/order.ts';
-import type { CollectedInputs } from '../inputs/inputs.ts';
+import type { CollectedInputs, MountedPath, ReadyInputs } from '../inputs/inputs.ts';
 import type { SourceOptions } from '../inputs/source-options.ts';
 import type { Commit } from '../repository/commit.ts';
+import type { FetchErrorKind } from '../repository/fetch-error.ts';
 
 export type SyncIssueKind =
   | 'FAILED'
@@ -35,7 +36,10 @@ export type SyncAttempt = {
   /** Null until the operation is recorded. */
   operationId: string | null;
   inputHash: string;
+  /** The last commit that changed the stack's files. */
   commit: DeployedCommit;
+  /** The names of the services in its files. An attempt of 0.3.0 gets them when those files are read again. */
+  services?: string[];
   /** Whether the tags of unchanged images are resolved again. */
   pull: boolean;
   /** A user asked for it, and so accepts its warnings about data. */
@@ -70,6 +74,16 @@ export type SyncRequest = {
   failure?: FailureInfo;
 };
 
+/** How a service differs from the last sync. EXTRA: the files do not have it. */
+export type ServiceDifference = { service: string; kind: 'MISSING' | 'CHANGED' | 'SCALED' | 'EXTRA' };
+
+/** Whether this server process knows the current state of both sides. */
+export type ReadStatus = {
+  fetchError: FetchErrorKind | null;
+  hasReadBranch: boolean;
+  hasReadCluster: boolean;
+};
+
 export type SyncStatus = {
   /** The hash of the inputs at the head of the branch. Null until they could be collected. */
   inputHash: string | null;
@@ -85,12 +99,18 @@ export type SyncStatus = {
   request: SyncRequest | null;
   /** The local files that are held only in memory until a sync succeeds. */
   unsentFiles: string[];
+  /** These two are written by the monitor. */
+  differences?: ServiceDifference[];
+  reads?: ReadStatus;
+  /** The committed paths that the stack mounts from its host folder: as they were when it was followed, and those that differ now. */
+  mountedFiles?: { confirmed: MountedPath[]; changed: string[] } | null;
 };
 
 /** Of inputs that run already, only what shows a change stays in memory. */
 export type SourceInputs =
   | CollectedInputs
-  | ({ status: 'DEPLOYED' } & Pick<CollectedInputs, 'hash' | 'fingerprint'>);
+  | ({ status: 'DEPLOYED' } & Pick<CollectedInputs, 'hash' | 'fingerprint'> &
+      Pick<ReadyInputs, 'services' | 'mountedFiles'>);
 
 export type SourcePause = { by: string; reason: string | null; at: string; operationId: string };
 

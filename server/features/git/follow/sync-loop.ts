@@ -15,9 +15,11 @@ import { createHeadInputs, type HeadInputs } from './head-inputs.ts';
 import { createObstacleChecks, waitsForObstacle } from './obstacle-checks.ts';
 import { createHeadMovedFailure } from './requests.ts';
 import { dropRequest, type GitSource } from './source.ts';
+import { createSyncMonitor, type SyncMonitor, type SyncMonitorDeps } from './sync-monitor.ts';
 import { hasNewInputs, isSyncDue } from './sync-state.ts';
 
-export type SyncLoopDeps = Omit<AttemptDeps, 'headInputs' | 'limitPlanning' | 'stopping'> &
+export type SyncLoopDeps = Omit<AttemptDeps, 'headInputs' | 'monitor' | 'limitPlanning' | 'stopping'> &
+  SyncMonitorDeps &
   Parameters<typeof createHeadInputs>[0] &
   Pick<Platform, 'events'> & { repositories: Repositories };
 
@@ -36,9 +38,13 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
     clock,
   });
   const { wake } = loop;
-  const headInputs = createHeadInputs(loopDeps, wake);
+  const headInputs = createHeadInputs(loopDeps, () => {
+    wake();
+    monitor.wake();
+  });
+  const monitor: SyncMonitor = createSyncMonitor(loopDeps, headInputs);
   const limitPlanning = createConcurrencyLimit(maxPlanning);
-  const deps: AttemptDeps = { ...loopDeps, headInputs, limitPlanning, stopping: loop.signal };
+  const deps: AttemptDeps = { ...loopDeps, headInputs, monitor, limitPlanning, stopping: loop.signal };
   /** Each source has one task at a time. */
   const tasks = new Map<string, Promise<void>>();
   /** The sources whose missing objects were looked for since the last new object. */
@@ -184,6 +190,7 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
 
   return {
     refresh: headInputs.refresh,
+    monitor,
     /** Call it once the open operations have been resumed. */
     start: (): void => {
       gitSources.onChange(wake);
@@ -205,9 +212,10 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
           .catch((error: unknown) => (loop.signal.aborted ? undefined : headInputs.failRequests(id, error)))
           .catch((err: unknown) => log.error({ err }, 'the state of syncs was not stored'));
       loop.start(runPass);
+      monitor.start();
     },
     stop: async (): Promise<void> => {
-      await Promise.all([loop.stop(), ...tasks.values(), headInputs.waitUntilIdle()]);
+      await Promise.all([loop.stop(), monitor.stop(), ...tasks.values(), headInputs.waitUntilIdle()]);
     },
   };
 };

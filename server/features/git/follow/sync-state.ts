@@ -1,7 +1,7 @@
 // Derives from the stored status of a source what it shows, and whether it has inputs to deploy.
-import type { GitSource, SyncIssue, SyncStatus } from './source.ts';
+import type { GitSource, ServiceDifference, SyncIssue, SyncStatus } from './source.ts';
 
-export type SyncState = 'SYNCED' | 'PENDING' | 'SYNCING' | 'OUT_OF_SYNC' | 'WAITING' | 'FAILED';
+export type SyncState = 'SYNCED' | 'PENDING' | 'SYNCING' | 'OUT_OF_SYNC' | 'WAITING' | 'FAILED' | 'UNKNOWN';
 
 export const getIssue = ({ inputIssue, attempt }: SyncStatus): SyncIssue | null =>
   inputIssue ?? attempt?.issue ?? null;
@@ -18,7 +18,19 @@ export const isDeployed = ({ status: { attempt, inputHash, request } }: GitSourc
 export const isSyncDue = ({ pause, isManual, status }: GitSource): boolean =>
   pause === null && (status.request?.isPending === true || (!isManual && hasNewInputs(status)));
 
-export const getSyncState = (source: GitSource): SyncState => {
+/** Whether the stack should still be as its last sync left it. */
+export const isComparable = ({ attempt, isOverridden }: SyncStatus): boolean =>
+  attempt?.services !== undefined &&
+  !attempt.isOpen &&
+  attempt.issue === null &&
+  attempt.inputHash !== '' &&
+  !isOverridden;
+
+export const listDifferences = (status: SyncStatus): readonly ServiceDifference[] =>
+  isComparable(status) ? (status.differences ?? []) : [];
+
+/** The state as far as the syncs tell it, without a look at the cluster. */
+export const getDeploymentState = (source: GitSource): SyncState => {
   const { attempt, inputHash, isOverridden } = source.status;
   if (attempt?.isOpen) return 'SYNCING';
   if (isSyncDue(source)) return 'PENDING';
@@ -27,4 +39,15 @@ export const getSyncState = (source: GitSource): SyncState => {
   if (issue) return issue.kind === 'FAILED' ? 'FAILED' : 'WAITING';
   if (inputHash === null) return 'PENDING';
   return isOverridden ? 'OUT_OF_SYNC' : 'SYNCED';
+};
+
+/** SYNCED only if git and the cluster could both be read, and agree. */
+export const getSyncState = (source: GitSource): SyncState => {
+  const state = getDeploymentState(source);
+  if (state !== 'SYNCED') return state;
+  const { reads, mountedFiles } = source.status;
+  if (!reads?.hasReadCluster || reads.fetchError !== null) return 'UNKNOWN';
+  if (!reads.hasReadBranch) return 'PENDING';
+  if (listDifferences(source.status).length > 0) return 'OUT_OF_SYNC';
+  return mountedFiles?.changed.length || !isComparable(source.status) ? 'UNKNOWN' : 'SYNCED';
 };

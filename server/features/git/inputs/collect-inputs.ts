@@ -2,6 +2,7 @@
 import { stackLimits } from '../../../../stack-file/limits.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
 import type { CommitReader } from '../repository/commit.ts';
+import { withCommittedMounts } from './committed-mounts.ts';
 import { hashJson } from './hash.ts';
 import type { BlockedInputs, CollectedInputs, Fingerprint } from './inputs.ts';
 import type { CollectSource, CommitEntry } from './request.ts';
@@ -88,18 +89,20 @@ export const collectInputs = async (
       if (response.code !== 'BAD_USER_INPUT') throw response;
       return refuse(response.message);
     }
+    if (response.status === 'READY') return withCommittedMounts(reader, response, fingerprint);
     if (response.status !== 'INCOMPLETE') return { ...response, fingerprint };
     ({ paths } = response);
   }
+};
+
+export const hasSameFiles = async ({ objectIds }: Fingerprint, reader: CommitReader): Promise<boolean> => {
+  for (const [path, id] of objectIds) if ((await readObjectId(reader, path)) !== id) return false;
+  return true;
 };
 
 /**
  * True if `collectInputs` would return what it returned with this fingerprint. It reads no file and starts no process.
  * After false, the hash may still be the same.
  */
-export const isUnchanged = async (fingerprint: Fingerprint, query: InputsQuery): Promise<boolean> => {
-  if (fingerprint.optionsHash !== hashOptions(query)) return false;
-  for (const [path, id] of fingerprint.objectIds)
-    if ((await readObjectId(query.reader, path)) !== id) return false;
-  return true;
-};
+export const isUnchanged = async (fingerprint: Fingerprint, query: InputsQuery): Promise<boolean> =>
+  fingerprint.optionsHash === hashOptions(query) && hasSameFiles(fingerprint, query.reader);

@@ -12,7 +12,7 @@ import type { SourceFile } from '../../../../stack-file/yaml.ts';
 import { listDependencies } from '../../stacks/order.ts';
 import { type CommitFiles, createCommitFiles } from './commit-files.ts';
 import { hashJson } from './hash.ts';
-import type { DeployInput, Obstacle } from './inputs.ts';
+import type { DeployInput, HostMount, Obstacle } from './inputs.ts';
 import { classifyLocalFiles } from './local-files.ts';
 import { planMounts } from './mounts.ts';
 import { findFilesObstacle, findVariablesObstacle, toInvalidFile, toRelativeMount } from './obstacles.ts';
@@ -32,7 +32,7 @@ const readStackFiles = (paths: readonly string[], files: CommitFiles): SourceFil
     return text === null ? [] : [{ name, text }];
   });
 
-type Parsed = { collected: CollectedStack; refusedMounts: Diagnostic[] };
+type Parsed = { collected: CollectedStack; refusedMounts: Diagnostic[]; hostMounts: HostMount[] };
 
 /**
  * Returns null if a stack file cannot be read.
@@ -61,11 +61,12 @@ const parseFiles = (
   const collected = collect(stackFiles);
   // With `prune`, an empty file would remove the whole stack.
   if (collected.stack.services.length === 0) throw createFileError(firstPath, 'has no services');
-  const { mounted, refused } = planMounts(collected.stack, options, files);
+  const { mounted, refused, hostMounts } = planMounts(collected.stack, options, files);
   const isComplete = mounted.length === 0 || files.unread.size > 0;
   return {
     collected: isComplete ? collected : collect([...stackFiles, formatMountList(mounted)]),
     refusedMounts: refused,
+    hostMounts,
   };
 };
 
@@ -124,6 +125,11 @@ export const collectSource = (request: CollectRequest): CollectResponse => {
     ...summary,
     ...listDependencies(collected.stack),
     input,
+    services: collected.stack.services.map(({ name }) => name),
+    hostMounts: parsed.hostMounts.map(({ path, warning }) => ({
+      path,
+      warning: maskDiagnostic(warning, storedValues),
+    })),
     hash: hashJson({
       ...stable,
       attachments: source.attachments.filter(({ path }) => !secretPaths.has(path)),

@@ -22,10 +22,19 @@ type CommonInputs = {
   missingVariables: string[];
 };
 
+/** A relative bind mount that starts in the host folder, with the warning to give if git has its path. */
+export type HostMount = { path: string; warning: Diagnostic };
+
+export type MountedPath = { path: string; objectId: string };
+
 export type ReadyInputs = CommonInputs &
   StackDependencies & {
     status: 'READY';
     input: DeployInput;
+    /** The names of the services, with the prefix of the stack. */
+    services: string[];
+    /** The committed files and folders whose copy on the nodes is mounted. `hash` leaves them out. */
+    mountedFiles: MountedPath[];
     /** Without stored values. */
     warnings: Diagnostic[];
     /** Store these in place of the options' `localFiles`: they have no secrets and no unused files. */

@@ -5,12 +5,13 @@ import type { RelativeBind, Stack } from '../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import type { CommitFiles } from './commit-files.ts';
 import { hashJson } from './hash.ts';
+import type { HostMount } from './inputs.ts';
 import type { SourceOptions } from './source-options.ts';
 
 /** Each file becomes a config, which every deployment compares. */
 const maxFilesPerMount = 200;
 /** These files only keep an empty folder in git. */
-const placeholderPattern = /(^|\/)\.(gitkeep|keep|gitignore)$/;
+export const placeholderPattern = /(^|\/)\.(gitkeep|keep|gitignore)$/;
 /** Docker's 64 characters, less the separators, the hash and a suffix such as -v1000. */
 const maxReadableLength = 48;
 
@@ -29,10 +30,10 @@ const isExecutable = (bytes: Uint8Array): boolean =>
     (magic) => Buffer.from(bytes.subarray(0, magic.length)).toString('latin1') === magic,
   );
 
-export type MountPlan = { mounted: MountedFile[]; refused: Diagnostic[] };
+export type MountPlan = { mounted: MountedFile[]; refused: Diagnostic[]; hostMounts: HostMount[] };
 
 export const planMounts = (stack: Stack, options: SourceOptions, files: CommitFiles): MountPlan => {
-  const plan: MountPlan = { mounted: [], refused: [] };
+  const plan: MountPlan = { mounted: [], refused: [], hostMounts: [] };
   for (const { key, volumesPlace, relativeBinds = [] } of stack.services) {
     const refuse = (message: string): void =>
       void plan.refused.push({ ...volumesPlace, path: `services.${key}.volumes`, message });
@@ -72,7 +73,12 @@ export const planMounts = (stack: Stack, options: SourceOptions, files: CommitFi
       // The home folder comes from a variable, which makes it a path on the nodes.
       if (written.startsWith('~') && !bind.source.startsWith(`${files.folder}/`)) continue;
       if (options.mountsAsConfigs && mountAsConfigs(bind, written)) continue;
-      if (options.hostFolder !== null) continue;
+      if (options.hostFolder !== null) {
+        const message = `${bind.written} is committed, but tasks mount the copy on their node, which no commit changes; to deliver it from git, follow the stack with --mounts-as-configs`;
+        const warning = { ...volumesPlace, path: `services.${key}.volumes`, message };
+        plan.hostMounts.push({ path: files.locateFile(written), warning });
+        continue;
+      }
       refuse(
         options.mountsAsConfigs
           ? `the commit has no files in ${bind.written}, so the mount cannot become configs`

@@ -1,6 +1,6 @@
 // The messages between `collectInputs` and the parser thread. The thread cannot read from git, so it names the paths
 // that it lacks, and is called again with them.
-import type { BlockedInputs, ReadyInputs } from './inputs.ts';
+import type { BlockedInputs, HostMount, ReadyInputs } from './inputs.ts';
 import type { SourceOptions } from './source-options.ts';
 
 export type CommitEntry =
@@ -17,7 +17,10 @@ export type CollectRequest = {
   entries: ReadonlyMap<string, CommitEntry>;
 };
 
-export type CollectResponse = ReadyInputs | BlockedInputs | { status: 'INCOMPLETE'; paths: string[] };
+export type CollectResponse =
+  | (Omit<ReadyInputs, 'mountedFiles'> & { hostMounts: HostMount[] })
+  | BlockedInputs
+  | { status: 'INCOMPLETE'; paths: string[] };
 
 /**
  * Runs in a parser thread.

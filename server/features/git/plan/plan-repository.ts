@@ -1,5 +1,7 @@
 // Shows what a branch would change in the stacks that follow a repository. The branch is untrusted.
+import { isDeepStrictEqual } from 'node:util';
 import { isShortCommitId } from '../../../../shared/git-wording.ts';
+import { wholeCluster } from '../../../../shared/grants.ts';
 import { findWhomToAsk } from '../../../access/step-access.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
@@ -11,6 +13,7 @@ import { listObstacleSteps } from '../follow/input-status.ts';
 import { type RightsDeps, toSourceActor } from '../follow/rights.ts';
 import type { GitSource } from '../follow/source.ts';
 import { collectInputs, isUnchanged } from '../inputs/collect-inputs.ts';
+import { isChangedByCommit, withoutMessage } from '../inputs/commit-changes.ts';
 import type { CollectedInputs, ReadyInputs } from '../inputs/inputs.ts';
 import type { CollectSource } from '../inputs/request.ts';
 import type { Commit, CommitReader } from '../repository/commit.ts';
@@ -51,7 +54,9 @@ const collectCandidate = async (
   const inputs = (await isUnchanged(atHead.fingerprint, branchQuery))
     ? atHead
     : await collectInputs(deps, branchQuery);
-  return { source, inputs: inputs.hash === atHead.hash ? null : inputs, headInputs };
+  const mountedFiles = inputs.status === 'READY' ? inputs.mountedFiles : undefined;
+  const isSame = inputs.hash === atHead.hash && isDeepStrictEqual(mountedFiles, headInputs?.mountedFiles);
+  return { source, inputs: isSame ? null : inputs, headInputs };
 };
 
 /** A plan has no next steps, so its hint says whom to ask if the caller may not run one of them. */
@@ -117,6 +122,21 @@ const planCandidate = async (
   };
 };
 
+/** A caller who is limited to stacks gets the subject and author only of a commit that changes one of them. */
+const toVisibleCommit = async (
+  { principals, repositories }: Deps,
+  caller: Actor,
+  { id, clusterId }: Repository,
+  commit: Commit,
+  candidates: readonly Candidate[],
+): Promise<Commit> => {
+  if (principals.authorize(caller, 'cluster:read', wholeCluster(clusterId))) return commit;
+  const parent = await repositories.openParent(id, commit.id);
+  for (const { inputs } of candidates)
+    if (inputs && (await isChangedByCommit(inputs.fingerprint, parent))) return commit;
+  return withoutMessage(commit);
+};
+
 /** The history of a stack shows commits that the caches may have discarded. */
 const listDeployedCommitIds = async (
   { versions }: Deps,
@@ -168,5 +188,6 @@ export const planRepository = async (
       }));
     }),
   );
-  return { commit: branch.commit, stacks: withPortConflicts(stacks) };
+  const commit = await toVisibleCommit(deps, caller, repository, branch.commit, candidates);
+  return { commit, stacks: withPortConflicts(stacks) };
 };

@@ -1,6 +1,7 @@
 // Shows what deploying the inputs of a followed stack would do. It changes nothing and asks no registry.
 
 import * as z from 'zod';
+import { maxSubjects } from '../../../../shared/max-subjects.ts';
 import { imageLabel } from '../../../../stack-file/conversion.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../stack-file/value.ts';
@@ -8,7 +9,9 @@ import type { Actor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { warnAboutStops } from '../../../operations/task-effect.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
-import { maskFindingDetails } from '../../../platform/finding.ts';
+import { maskFindingDetails, serviceSubject, withMessage } from '../../../platform/finding.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import { nextStep } from '../../../platform/next-step.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import type { LocalDataDeps } from '../../../swarm/services/plan/local-data-warnings.ts';
 import type { ObjectName } from '../../stacks/order.ts';
@@ -16,7 +19,13 @@ import { getCallerRights, normalizeStack, type StacksDeps } from '../../stacks/p
 import { type DeploymentPlan, planDeployment } from '../../stacks/plan/plan-deployment.ts';
 import type { ClusterState } from '../../stacks/plan/plan-stack.ts';
 import { predictStackEffect } from '../../stacks/plan/stack-effect.ts';
-import { isCleanupStep, type StackStep, type StepSummary, withLocation } from '../../stacks/plan/step.ts';
+import {
+  isCleanupStep,
+  isServiceStep,
+  type StackStep,
+  type StepSummary,
+  withLocation,
+} from '../../stacks/plan/step.ts';
 import { listStepDenials } from '../../stacks/plan/step-access.ts';
 import { deployOptionFields, loadStack, type ParseStack, stackSourceFields } from '../../stacks/source.ts';
 import type { ReadyInputs } from '../inputs/inputs.ts';
@@ -103,7 +112,7 @@ const explainStep = (step: StackStep, explainUnusable: PreviewQuery['explainUnus
 };
 
 /** The plan's warnings leave out those of the parser, which `inputs` has with the paths of the repository. */
-const planInputs = async (deps: PreviewDeps, query: PreviewQuery): Promise<DeploymentPlan> => {
+export const planInputs = async (deps: PreviewDeps, query: PreviewQuery): Promise<DeploymentPlan> => {
   const { clusterId, state, inputs, headInputs, caller, deployer, overrideRights } = query;
   const place = { cluster: clusterId, stack: inputs.input.stack };
   const options = parseDeployInput(inputs);
@@ -140,6 +149,21 @@ const withoutImageDetails = (step: StackStep): StackStep => {
   return { ...step, changes: step.changes.filter(({ path }) => !details.includes(path)) };
 };
 
+const warnOfExtraServices = ({ stack, steps }: DeploymentPlan): Warning[] => {
+  const extra = steps.filter((step) => isServiceStep(step) && step.does === 'KEEP' && step.desired === null);
+  if (extra.length === 0) return [];
+  const title = `${stack.name} keeps running services that the files do not have`;
+  const subjects = extra.slice(0, maxSubjects).map(({ id, name }) => serviceSubject({ serviceId: id, name }));
+  const nextSteps = [nextStep('To remove them, follow the stack with --prune')];
+  const names = formatNames(
+    extra.map(({ name }) => name),
+    5,
+  );
+  return [
+    withMessage({ code: 'SERVICES_EXTRA', target: null, title, subjects, nextSteps }, `${title}: ${names}`),
+  ];
+};
+
 const toPreview = (plan: DeploymentPlan, inputs: ReadyInputs, mask: PlanMask): StackPreview => {
   const steps = plan.steps.map((step) => mask.maskStep(withoutImageDetails(step), plan.stack.name));
   return {
@@ -155,11 +179,13 @@ const toPreview = (plan: DeploymentPlan, inputs: ReadyInputs, mask: PlanMask): S
         (isExternalStep(step) || step.findings?.some(({ isApproved, isExempt }) => !isApproved && !isExempt)),
     ),
     warnings: [...inputs.warnings, ...plan.stack.warnings.map(mask.maskWarning)],
-    clusterWarnings: plan.warnings.map(({ code, target, message, ...details }) => {
-      const step = plan.steps.find(({ id }) => id === target);
-      const maskText = (text: string): string => mask.maskStepText(text, step, plan.stack.name);
-      return { code, target, message: maskText(message), ...maskFindingDetails(details, maskText) };
-    }),
+    clusterWarnings: [...plan.warnings, ...warnOfExtraServices(plan)].map(
+      ({ code, target, message, ...details }) => {
+        const step = plan.steps.find(({ id }) => id === target);
+        const maskText = (text: string): string => mask.maskStepText(text, step, plan.stack.name);
+        return { code, target, message: maskText(message), ...maskFindingDetails(details, maskText) };
+      },
+    ),
   };
 };
 

@@ -7,10 +7,10 @@ import type { Clock } from '../../../../shared/clock.ts';
 import { shortenCommitId } from '../../../../shared/git-wording.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { createBlobReader } from './blob-reader.ts';
-import type { CommitReader } from './commit.ts';
+import type { CommitReader, ParentCommit } from './commit.ts';
 import { createCommitReader } from './commit-reader.ts';
 import { FetchError } from './fetch-error.ts';
-import { readCommit, readTree, runLocalGit } from './read-commit.ts';
+import { readCommit, readParentId, readTree, runLocalGit } from './read-commit.ts';
 import type { Connection, Remote } from './remote.ts';
 
 export type Cache = ReturnType<typeof createCache>;
@@ -54,16 +54,20 @@ export const createCache = ({
     await rm(gitDir, { recursive: true, force: true, maxRetries: 3 });
   };
 
-  const openCommit = async (revision: string, signal: AbortSignal): Promise<CommitReader> => {
+  const createReader = async (revision: string, signal: AbortSignal): Promise<CommitReader> => {
     const { commit, treeId } = await readCommit(gitDir, revision, signal);
     if (latest?.commit.id === commit.id) return latest;
     const openedGeneration = generation;
-    latest = createCommitReader(commit, await readTree(gitDir, treeId, signal), async (id) => {
+    return createCommitReader(commit, await readTree(gitDir, treeId, signal), async (id) => {
       const content = await blobs.read(id);
       if (content) return content;
       if (generation === openedGeneration) isDamaged = true;
       throw new FetchError('OTHER', `the cache no longer has commit ${shortenCommitId(commit.id)}`);
     });
+  };
+
+  const openCommit = async (revision: string, signal: AbortSignal): Promise<CommitReader> => {
+    latest = await createReader(revision, signal);
     return latest;
   };
 
@@ -120,6 +124,13 @@ export const createCache = ({
     open: async (commitId: string, signal: AbortSignal): Promise<CommitReader | null> => {
       if (isDamaged || !exists()) return null;
       return latest?.commit.id === commitId ? latest : openCommit(commitId, signal).catch(() => null);
+    },
+    /** The parent is cached only if it was fetched itself. */
+    openParent: async (commitId: string, signal: AbortSignal): Promise<ParentCommit> => {
+      if (isDamaged || !exists()) return 'UNKNOWN';
+      return readParentId(gitDir, commitId, signal)
+        .then<ParentCommit>((parentId) => (parentId === null ? 'NONE' : createReader(parentId, signal)))
+        .catch(() => 'UNKNOWN' as const);
     },
     /** Returns the full hash of a cached commit, or null if the prefix is unknown or ambiguous. */
     expandCommitId: async (prefix: string, signal: AbortSignal): Promise<string | null> =>

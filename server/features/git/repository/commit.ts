@@ -31,4 +31,7 @@ export type CommitReader = {
   getObjectId(path: string): Promise<string | null>;
 };
 
+/** The first parent of a commit. It is UNKNOWN if no cache has it. */
+export type ParentCommit = CommitReader | 'NONE' | 'UNKNOWN';
+
 export const maxFileBytes = 4 * 1_024 * 1_024;

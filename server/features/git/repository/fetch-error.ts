@@ -17,6 +17,12 @@ export const fetchErrorKinds = {
 } as const;
 export type FetchErrorKind = keyof typeof fetchErrorKinds;
 
+/** For those who may not see the repository. The message of a failure can have its URL, or any text of the git server. */
+export const describeFetchErrorKind = (kind: FetchErrorKind): string =>
+  kind === 'OTHER'
+    ? 'git reports an error'
+    : fetchErrorKinds[kind].replace(/^The /, 'the ').replace(/\.$/, '');
+
 export class FetchError extends Failure {
   readonly kind: FetchErrorKind;
 

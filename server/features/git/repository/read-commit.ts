@@ -41,6 +41,16 @@ export const readCommit = async (
   };
 };
 
+/** Returns the first parent, or null for a root commit. `git log` hides the parents of a shallow commit. */
+export const readParentId = async (
+  gitDir: string,
+  commitId: string,
+  signal: AbortSignal,
+): Promise<string | null> =>
+  /^tree \w+\nparent (\w+)\n/.exec(
+    await runLocalGit(gitDir, ['cat-file', 'commit', commitId], signal),
+  )?.[1] ?? null;
+
 export const readTree = async (gitDir: string, treeId: string, signal: AbortSignal): Promise<Tree> => {
   const output = await runLocalGit(gitDir, ['ls-tree', '-r', '-t', '-l', '-z', treeId], signal);
   const lines = output.split('\0').slice(0, -1);

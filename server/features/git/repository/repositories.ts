@@ -128,6 +128,11 @@ export const openRepositories = async ({
         'push it first; a commit that Skep has not fetched needs its full hash',
       );
     },
+    openParent: async (id, commitId) => {
+      const { headCache, refCache } = requireMirror(id);
+      const parent = await headCache.openParent(commitId, stopping.signal);
+      return parent === 'UNKNOWN' ? refCache.openParent(commitId, stopping.signal) : parent;
+    },
     getVariables: (id) => {
       const { secrets } = requireMirror(id).stored;
       if (!secrets) throw unreadableSecrets();
@@ -137,6 +142,7 @@ export const openRepositories = async ({
       fetchListeners.add(listener);
       return () => void fetchListeners.delete(listener);
     },
+    onChange: store.onChange,
     addChangeCheck: (check) => void changeChecks.push(check),
   };
 
@@ -145,8 +151,6 @@ export const openRepositories = async ({
     /** These two include the secrets. */
     getStored: store.get,
     listStored: store.list,
-    /** The listener is called after a change of the settings, the head or the failure of any repository. */
-    onChange: store.onChange,
     seal,
     /** Adds or replaces a repository. The caller must then fetch it, which also schedules the next poll. */
     save: async (repository: StoredRepository): Promise<void> => {

@@ -1,6 +1,7 @@
 // The types of a git repository, and of the service through which other slices use it.
 import type { Requester } from '../../../audit/actor.ts';
-import type { Commit, CommitReader } from './commit.ts';
+import type { Commit, CommitReader, ParentCommit } from './commit.ts';
+import type { FetchErrorKind } from './fetch-error.ts';
 
 /** A repository without its secrets. */
 export type Repository = {
@@ -18,6 +19,8 @@ export type Repository = {
   /** The commit of the last successful fetch. It is null after a change of URL or branch. */
   head: Commit | null;
   fetchedAt: Date | null;
+  /** Null unless the last fetch failed. */
+  fetchError: FetchErrorKind | null;
 };
 
 /** A change that lets its requester decide what the followers of a repository deploy, or that ends them. */
@@ -47,6 +50,8 @@ export type Repositories = {
    * @throws Failure BAD_USER_INPUT, NOT_FOUND for a missing ref, or FETCH_FAILED
    */
   openRef(id: string, ref: string, knownCommitIds?: readonly string[]): Promise<CommitReader>;
+  /** Opens the first parent of a fetched commit. It fetches nothing. */
+  openParent(id: string, commitId: string): Promise<ParentCommit>;
   /** Returns the decrypted variables. */
   getVariables(id: string): Readonly<Record<string, string>>;
   /**
@@ -55,6 +60,8 @@ export type Repositories = {
    * @returns a function that removes the listener.
    */
   onFetched(listener: (repository: Repository, commit: Commit) => void): () => void;
+  /** The listener is called after a change of the settings, the head or the failure of any repository. */
+  onChange(listener: () => void): void;
   /** The check throws a Failure to refuse a change. It runs again while the change holds the repository's lock. */
   addChangeCheck(check: (change: RepositoryChange) => void | Promise<void>): void;
 };

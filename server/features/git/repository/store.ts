@@ -32,7 +32,8 @@ export const toRepository = (stored: StoredRepository): Repository => {
   const { id, clusterId, name, url, branch, intervalSeconds, secrets, status } = stored;
   const variableNames = Object.keys(secrets?.variables ?? {}).sort();
   const { head, fetchedAt } = status;
-  return { id, clusterId, name, url, branch, intervalSeconds, variableNames, head, fetchedAt };
+  const fetchError = status.failure?.kind ?? null;
+  return { id, clusterId, name, url, branch, intervalSeconds, variableNames, head, fetchedAt, fetchError };
 };
 
 export const toConnection = ({

@@ -6,8 +6,13 @@ export const CommitRef = builder.objectRef<Commit>('Commit').implement({
   description: 'A git commit.',
   fields: (t) => ({
     id: t.exposeID('id', { description: 'The full hash.' }),
-    subject: t.exposeString('subject', { description: 'The first line of the message.' }),
-    author: t.exposeString('author', { description: 'As the commit claims it. Not verified.' }),
+    subject: t.exposeString('subject', {
+      description:
+        'The first line of the message. Empty where the commit stands for a stack that it may not have changed.',
+    }),
+    author: t.exposeString('author', {
+      description: 'As the commit claims it. Not verified. Empty when `subject` is left out.',
+    }),
     committedAt: t.expose('committedAt', { type: 'DateTime' }),
   }),
 });

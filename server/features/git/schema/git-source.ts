@@ -1,12 +1,14 @@
 // The GraphQL type of a git source, its query and its subscription.
-import { isInStackScope } from '../../../../shared/grants.ts';
+import { isInStackScope, wholeCluster } from '../../../../shared/grants.ts';
 import { ActorRef, FailureRef } from '../../../audit/schema/record.ts';
 import { builder, toEnumValues, withPermission } from '../../../graphql/builder.ts';
+import { withPlace } from '../../../graphql/next-step.ts';
 import {
   addChangeSubscription,
   type ChangeEvent,
   ChangeEventRef,
 } from '../../../operations/schema/events.ts';
+import { WarningRef } from '../../../operations/schema/operation.ts';
 import { listQueriedClusters } from '../../../swarm/clusters/query-scope.ts';
 import { ResolveImageEnum } from '../../stacks/schema/inputs.ts';
 import { StackRef } from '../../stacks/schema/stack.ts';
@@ -19,21 +21,26 @@ import {
   type SyncIssue,
   type SyncIssueKind,
 } from '../follow/source.ts';
+import { listDifferenceWarnings, listReadWarnings } from '../follow/state-warnings.ts';
 import type { SourceEventPayload } from '../follow/store.ts';
 import { getIssue, getSyncState, type SyncState } from '../follow/sync-state.ts';
+import { withoutMessage } from '../inputs/commit-changes.ts';
 import type { SourceOptions } from '../inputs/source-options.ts';
 import { CommitRef } from './commit.ts';
 
 const SyncStateEnum = builder.enumType('SyncState', {
   description:
-    'Whether a stack runs the files of its branch. It says nothing about its health or drift. More values may be added.',
+    'Whether a stack runs the files of its branch. It says nothing about its health. More values may be added.',
   values: toEnumValues<SyncState>({
-    SYNCED: 'The files at the head of the branch were deployed.',
+    SYNCED: 'The files at the head of the branch were deployed, and its services still match them.',
     PENDING: 'A sync is about to begin, or the branch has not been read yet.',
     SYNCING: 'A deployment is running.',
-    OUT_OF_SYNC: 'It runs other files, because it is manual or paused, or was rolled back by a user.',
+    OUT_OF_SYNC:
+      'It runs other files, because it is manual or paused, or was rolled back by a user. Or its services differ from git: see `syncWarnings`.',
     WAITING: 'The sync continues by itself once its `issue` is gone.',
     FAILED: 'The files are not tried again until they change, or a user syncs.',
+    UNKNOWN:
+      'Its last sync succeeded, but Skep cannot confirm that it runs what git says: see `syncWarnings`.',
   }),
 });
 
@@ -132,7 +139,21 @@ const GitSourceRef = builder.objectRef<GitSource>('GitSource').implement({
       nullable: true,
       description: 'Null unless it is paused.',
     }),
-    state: t.field({ type: SyncStateEnum, resolve: getSyncState }),
+    state: t.field({
+      type: SyncStateEnum,
+      resolve: (source, _, { syncMonitor }) => getSyncState(syncMonitor.observe(source)),
+    }),
+    syncWarnings: t.field({
+      type: [WarningRef],
+      description:
+        'How it differs from its last sync, and why Skep cannot tell. Codes: FETCH_FAILED, SERVICES_NOT_READ, SERVICES_MISSING, SERVICES_CHANGED, SERVICES_SCALED, SERVICES_EXTRA, MOUNTED_FILES_CHANGED.',
+      resolve: (stored, _, context) => {
+        const source = context.syncMonitor.observe(stored);
+        return [...listReadWarnings(context, source), ...listDifferenceWarnings(context, source)].map(
+          (warning) => withPlace(warning, { cluster: source.clusterId, stack: source.stack }),
+        );
+      },
+    }),
     issue: t.field({
       type: SyncIssueRef,
       nullable: true,
@@ -142,8 +163,25 @@ const GitSourceRef = builder.objectRef<GitSource>('GitSource').implement({
     headCommit: t.field({
       type: CommitRef,
       nullable: true,
-      description: 'The newest commit of the branch. It need not change this stack.',
-      resolve: ({ repositoryId }, _, { repositories }) => repositories.get(repositoryId)?.head,
+      description:
+        'The newest commit of the branch. It need not change this stack, and then has no subject and author if you see only some stacks.',
+      resolve: ({ id, clusterId, repositoryId }, _, { repositories, syncMonitor, principals, requester }) => {
+        const head = repositories.get(repositoryId)?.head;
+        if (!head || principals.authorize(requester.actor, 'cluster:read', wholeCluster(clusterId)))
+          return head;
+        const lastChange = syncMonitor.getLastChange(id);
+        return lastChange?.id === head.id ? fromDeployedCommit(lastChange) : withoutMessage(head);
+      },
+    }),
+    lastChangeCommit: t.field({
+      type: CommitRef,
+      nullable: true,
+      description:
+        'The last commit that changed its files, which a sync records. If that is not known, a later one without subject and author. Null until the branch has been read.',
+      resolve: ({ id }, _, { syncMonitor }) => {
+        const commit = syncMonitor.getLastChange(id);
+        return commit && fromDeployedCommit(commit);
+      },
     }),
     runningCommit: t.field({
       type: CommitRef,

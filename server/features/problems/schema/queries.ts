@@ -9,7 +9,7 @@ builder.queryField('problems', (t) =>
     type: [ProblemRef],
     ...withPermission(
       'cluster:read',
-      'What is wrong in one cluster, or in all that you can see, worst first. Each problem has a cause and the next step. A grant for stacks shows the problems of their services, and outages of the whole cluster.',
+      'What is wrong in one cluster, or in all that you can see, worst first. Each problem has a cause and the next step. A grant for stacks shows the problems of their services and repositories, and outages of the whole cluster.',
     ),
     args: { cluster: t.arg.id() },
     resolve: async (_, { cluster }, context) => {

@@ -35,7 +35,9 @@ export const toVisibleProblem = (context: Context, problem: Problem): Problem | 
   if (clusterId === null || !scope?.includesStackGrants) return null;
   const isVisible = affectsAllStacks(problem)
     ? context.principals.getStackScope(actor, 'cluster:read', clusterId)?.length !== 0
-    : context.principals.authorize(actor, 'cluster:read', { cluster: clusterId, stack });
+    : (problem.followers ?? [stack]).some((name) =>
+        context.principals.authorize(actor, 'cluster:read', { cluster: clusterId, stack: name }),
+      );
   return isVisible ? toStackView(problem) : null;
 };
 

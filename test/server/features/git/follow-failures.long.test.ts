@@ -149,7 +149,8 @@ describe('a sync that fails', { timeout: 180_000 }, () => {
     expect(await fixture.listServices('pruned')).toEqual(['pruned_db', 'pruned_web']);
 
     const id = await repo.push({ 'pruned.yml': webFile('1'), 'unpruned.yml': webFile('1') });
-    for (const stack of ['pruned', 'unpruned']) await fixture.waitForCommit(stack, id);
+    await fixture.waitForCommit('pruned', id);
+    await fixture.waitForSource('unpruned', { state: 'OUT_OF_SYNC', issue: null, runningCommit: { id } });
     expect(await fixture.listServices('pruned')).toEqual(['pruned_web']);
     expect(await fixture.listServices('unpruned')).toEqual(['unpruned_db', 'unpruned_web']);
   });

@@ -10,6 +10,7 @@ import { CommitSummary } from '../../ui/commit.tsx';
 import { capitalize, formatDateTime } from '../../ui/format.ts';
 import { Hint } from '../../ui/hint.tsx';
 import { labelMessage } from '../../ui/label-message.ts';
+import { NextStepRow } from '../../ui/next-steps.tsx';
 import { Banner } from '../../ui/notice.tsx';
 import { type GitSource, getFollowPath, useGitSources } from './sources.ts';
 import { useSourceActions } from './use-source-actions.tsx';
@@ -70,30 +71,48 @@ const IssueBanner = ({ source }: { source: GitSource }) => {
   );
 };
 
-const DriftBanner = ({ source: { clusterId: cluster, stack } }: { source: GitSource }) => {
+/** The services of a warning, each with who changed it last. */
+const ChangedServices = ({ source, names }: { source: GitSource; names: readonly string[] }) => {
   const { data } = useLiveQuery(
     GitSourceDriftDocument,
-    { cluster, stack },
+    { cluster: source.clusterId, stack: source.stack },
     { topics: ['gitSource', 'operation', 'service'] },
   );
-  const drift = data?.gitSources[0]?.drift ?? [];
-  const services = drift.map(({ service, changedBy }) =>
-    changedBy ? `${service} (${formatActor(changedBy)})` : service,
-  );
-  return (
-    drift.length > 0 && (
-      <Banner is="warn" title="Changed outside git">
-        {services.join(', ')}. The next sync of this stack reverts this. To keep it, commit it or pause the
-        syncs.
-      </Banner>
-    )
-  );
+  const authors = new Map(data?.gitSources[0]?.drift?.map(({ service, changedBy }) => [service, changedBy]));
+  const describe = (name: string): string => {
+    const author = authors.get(name);
+    return author ? `${name} (${formatActor(author)})` : name;
+  };
+  return <span className="long">{names.map(describe).join(', ')}</span>;
 };
 
-export const SourceBanner = ({ source }: { source: GitSource }) => {
-  if (source.pause) return <PauseBanner source={source} />;
-  return source.issue ? <IssueBanner source={source} /> : <DriftBanner source={source} />;
-};
+const WarningBanners = ({ source }: { source: GitSource }) =>
+  source.syncWarnings.map(({ code, title, subjects, nextSteps }) => (
+    <Banner
+      key={code}
+      is="warn"
+      title={labelMessage('Warning', title)}
+      below={
+        <div className="strip-details">
+          {nextSteps.map((step) => (
+            <NextStepRow key={step.text} step={step} clusterId={source.clusterId} />
+          ))}
+        </div>
+      }
+    >
+      {subjects.length > 0 && <ChangedServices source={source} names={subjects.map(({ name }) => name)} />}
+    </Banner>
+  ));
+
+export const SourceBanner = ({ source }: { source: GitSource }) =>
+  source.pause ? (
+    <PauseBanner source={source} />
+  ) : (
+    <>
+      <IssueBanner source={source} />
+      <WarningBanners source={source} />
+    </>
+  );
 
 const PauseOffer = ({ source }: { source: GitSource }) => {
   const { pause, permissionError } = useSourceActions(source);

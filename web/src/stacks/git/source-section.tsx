@@ -43,7 +43,7 @@ const SourceActions = ({ source }: { source: GitSource }) => {
 };
 
 export const GitSourceSection = ({ source }: { source: GitSource }) => {
-  const { repositoryName, paths, state, isManual, runningCommit, headCommit } = source;
+  const { repositoryName, paths, state, isManual, runningCommit, lastChangeCommit } = source;
   const [is, text] = getSyncState(source);
   return (
     <>
@@ -56,7 +56,9 @@ export const GitSourceSection = ({ source }: { source: GitSource }) => {
             ) : (
               <span className="quiet">None</span>
             ),
-            'Not deployed': state === 'OUT_OF_SYNC' && headCommit && <CommitSummary commit={headCommit} />,
+            'Not deployed': state === 'OUT_OF_SYNC' &&
+              lastChangeCommit &&
+              lastChangeCommit.id !== runningCommit?.id && <CommitSummary commit={lastChangeCommit} />,
             Sync: (
               <>
                 <State is={is}>{text}</State>

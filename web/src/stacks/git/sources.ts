@@ -25,10 +25,14 @@ const syncStates: Readonly<Record<string, readonly [StateName, string]>> = {
   OUT_OF_SYNC: ['off', 'Out of sync'],
   WAITING: ['warn', 'Waiting'],
   FAILED: ['bad', 'Failed'],
+  UNKNOWN: ['warn', 'Unknown'],
 };
 
-export const getSyncState = ({ state, pause }: GitSource): readonly [StateName, string] =>
-  pause && state !== 'SYNCING' ? ['off', 'Paused'] : (syncStates[state] ?? ['off', formatEnum(state)]);
+export const getSyncState = ({ state, pause, syncWarnings }: GitSource): readonly [StateName, string] => {
+  if (pause && state !== 'SYNCING') return ['off', 'Paused'];
+  const [is, text] = syncStates[state] ?? ['off', formatEnum(state)];
+  return [state === 'OUT_OF_SYNC' && syncWarnings.length > 0 ? 'warn' : is, text];
+};
 
 /** @param stack the stack to follow, or to follow with other options. */
 export const getFollowPath = (cluster: string, stack?: string): string =>

@@ -1,0 +1,108 @@
+// Says how a followed stack differs from git, or why Skep cannot tell. The texts name only the stack's own objects.
+import { maxSubjects } from '../../../../shared/max-subjects.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { serviceSubject, withMessage } from '../../../platform/finding.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import { type NextStep, nextStep } from '../../../platform/next-step.ts';
+import { describeFetchErrorKind } from '../repository/fetch-error.ts';
+import type { Repositories } from '../repository/repository.ts';
+import { formatFollowCommand, formatSyncCommand } from './blockers.ts';
+import type { GitSource, ServiceDifference } from './source.ts';
+import { listDifferences } from './sync-state.ts';
+
+type Deps = { repositories: Pick<Repositories, 'get'> };
+export type StateWarning = Warning & { title: string; nextSteps: readonly NextStep[] };
+
+const toWarning = (
+  code: string,
+  stack: string,
+  title: string,
+  nextSteps: readonly NextStep[],
+  services: readonly string[] = [],
+): StateWarning => {
+  const subjects = services.slice(0, maxSubjects).map((name) => serviceSubject({ serviceId: null, name }));
+  const summary = services.length > 0 ? `${title}: ${formatNames(services, 5)}` : title;
+  return withMessage({ code, target: stack, title, subjects, nextSteps }, summary);
+};
+
+const suggestSync = (deps: Deps, source: GitSource, text: string): NextStep => {
+  const { stack, clusterId, repositoryId, pause } = source;
+  const command = formatSyncCommand(deps, source);
+  if (pause) return nextStep(text, `${sh`skep stack resume ${stack}`} && ${command}`);
+  const input = { repository: repositoryId, cluster: clusterId, stacks: [stack] };
+  return nextStep(text, command, { name: 'syncRepository', input });
+};
+
+const warnOfServices = (deps: Deps, source: GitSource): StateWarning[] => {
+  const { stack, status, options } = source;
+  const differences = listDifferences(status);
+  const warn = (
+    kind: ServiceDifference['kind'],
+    title: string,
+    listSteps: (names: string[]) => NextStep[],
+  ): StateWarning[] => {
+    const names = differences.flatMap((difference) => (difference.kind === kind ? difference.service : []));
+    return names.length > 0 ? [toWarning(`SERVICES_${kind}`, stack, title, listSteps(names), names)] : [];
+  };
+  const keepOrRevert = (): NextStep[] => [
+    nextStep('To keep the change, commit it'),
+    suggestSync(deps, source, 'To revert it, sync'),
+  ];
+  return [
+    ...warn('MISSING', `${stack} lacks services that git has`, (names) => [
+      suggestSync(deps, source, 'Deploy them again'),
+      names.length === status.attempt?.services?.length
+        ? nextStep('If the stack was removed on purpose, unfollow it', sh`skep stack unfollow ${stack}`)
+        : nextStep('If they were removed on purpose, remove them from git too'),
+    ]),
+    ...warn('CHANGED', `${stack} has services that were changed outside git`, keepOrRevert),
+    ...warn('SCALED', `${stack} has services that were scaled outside git`, keepOrRevert),
+    ...warn('EXTRA', `${stack} runs services that git does not have`, () => [
+      nextStep('To keep them, commit them'),
+      options?.deploy.prune
+        ? suggestSync(deps, source, 'To remove them, sync')
+        : nextStep('To remove them, now and in later syncs', formatFollowCommand(deps, source, '--prune')),
+    ]),
+  ];
+};
+
+const warnOfMountedFiles = (deps: Deps, source: GitSource): StateWarning[] => {
+  const { stack, status } = source;
+  const paths = status.mountedFiles?.changed ?? [];
+  if (paths.length === 0) return [];
+  const title = `a commit changed ${formatNames(paths, 3)}, but ${stack} mounts the copy on its nodes`;
+  return [
+    toWarning('MOUNTED_FILES_CHANGED', stack, title, [
+      nextStep('Update that copy, then confirm it', formatFollowCommand(deps, source)),
+      nextStep(
+        'Or deliver committed files as read-only configs',
+        formatFollowCommand(deps, source, '--mounts-as-configs'),
+      ),
+    ]),
+  ];
+};
+
+/** The most serious difference comes first. */
+export const listDifferenceWarnings = (deps: Deps, source: GitSource): StateWarning[] => [
+  ...warnOfServices(deps, source),
+  ...warnOfMountedFiles(deps, source),
+];
+
+/** Stacks with the same cause get the same title, so that clients can show it once. */
+export const listReadWarnings = ({ repositories }: Deps, source: GitSource): StateWarning[] => {
+  const { stack, repositoryId, status } = source;
+  const { fetchError = null, hasReadCluster = true } = status.reads ?? {};
+  const name = repositories.get(repositoryId)?.name ?? repositoryId;
+  const warnings: StateWarning[] = [];
+  if (fetchError) {
+    const title = `${name} cannot be fetched, so new commits are not deployed: ${describeFetchErrorKind(fetchError)}`;
+    const step = nextStep('Check the repository', sh`skep repo show ${name}`);
+    warnings.push(toWarning('FETCH_FAILED', stack, title, [step]));
+  }
+  if (!hasReadCluster) {
+    const title = 'Skep could not read the services yet, so they may differ from git';
+    warnings.push(toWarning('SERVICES_NOT_READ', stack, title, [nextStep('See why', 'skep problems')]));
+  }
+  return warnings;
+};
