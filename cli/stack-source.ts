@@ -7,7 +7,8 @@ import { type LoadedStack, loadStack } from '../stack-file/load.ts';
 import { toAbsolutePath } from '../stack-file/path.ts';
 import { ignoredFile } from '../stack-file/stack.ts';
 import { formatDiagnostic, StackFileError } from '../stack-file/value.ts';
-import { parseVariablesFile } from '../stack-file/variables-file.ts';
+import { parseStoredVariables, parseVariablesFile } from '../stack-file/variables-file.ts';
+import type { SourceFile } from '../stack-file/yaml.ts';
 import { CliError, usageError } from './cli-error.ts';
 import type { DeployStackInput } from './generated/documents.ts';
 import { getWorkingFolder, isAnyMounted, isSameFile, type ServiceBind } from './linked-folder.ts';
@@ -18,13 +19,18 @@ type StackSource = Required<Pick<DeployStackInput, 'files' | 'attachments' | 'va
 /** The source to send to the server, and the images and relative bind mounts of its services. */
 export type LocalStack = { source: StackSource; images: string[]; binds: ServiceBind[] };
 
-const readStackFiles = (paths: readonly string[]): { name: string; text: string }[] => {
+const readSourceFile = (path: string): SourceFile => ({
+  name: path === '-' ? 'standard input' : path,
+  text: readDocument(path),
+});
+
+const readStackFiles = (paths: readonly string[]): SourceFile[] => {
   if (paths.length === 0)
     throw usageError(
       'Name a stack file: --compose-file FILE.',
       'Example: skep stack deploy -c stack.yml web',
     );
-  return paths.map((path) => ({ name: path === '-' ? 'standard input' : path, text: readDocument(path) }));
+  return paths.map(readSourceFile);
 };
 
 export const assertHostFolder = (hostFolder: string): void => {
@@ -65,7 +71,7 @@ const withStackFileErrors = <T>(run: () => T): T => {
 /**
  * Adds the variables of `--variables-file` to the environment. As in Compose, a later file overrides an earlier
  * one, and the environment overrides all files.
- * @throws CliError BAD_STACK_FILE with the line number
+ * @throws CliError BAD_STACK_FILE with the line number, also if a value would lose a part
  */
 export const readVariables = (
   { composeFile = [], variablesFile = [] }: { composeFile?: string[][]; variablesFile?: string[] },
@@ -78,8 +84,11 @@ export const readVariables = (
     Object.hasOwn(env, name) ? (env[name] ?? null) : null;
   let variables = new Map<string, string>();
   for (const path of variablesFile) {
-    const file = { name: path === '-' ? 'standard input' : path, text: readDocument(path) };
-    const parsed = withStackFileErrors(() => parseVariablesFile(file, getVariable, variables));
+    const parsed = withStackFileErrors(() => {
+      const result = parseVariablesFile(readSourceFile(path), getVariable, variables);
+      if (result.losses.length > 0) throw new StackFileError(result.losses);
+      return result;
+    });
     for (const warning of parsed.warnings) warn(`Warning: ${formatDiagnostic(warning)}`);
     variables = parsed.variables;
   }
@@ -89,6 +98,15 @@ export const readVariables = (
   // Without a prototype, a variable named like one of Object's methods is not set.
   return Object.assign(Object.create(null), Object.fromEntries(variables), env);
 };
+
+/**
+ * Reads the `--variables-file` of a command that stores the values. Returns undefined without the option.
+ * @throws CliError BAD_STACK_FILE with the line numbers
+ */
+export const readStoredVariables = (
+  paths: readonly string[] | undefined,
+): { name: string; value: string }[] | undefined =>
+  paths && withStackFileErrors(() => parseStoredVariables(paths.map(readSourceFile)));
 
 const messageByErrno: Record<string, string> = {
   ENOENT: 'no such file',

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { sh } from '../shared/shell-quote.ts';
 import { decodeText } from '../stack-file/decode-text.ts';
 import { usageError } from './cli-error.ts';
 
@@ -112,6 +113,12 @@ const readFileOrStdin = (path: string): Buffer => {
   }
 };
 
+/** UTF-16 without a byte order mark has a zero byte in each ASCII character. */
+const guessEncoding = ([first, second]: Uint8Array): string => {
+  if (first === 0) return 'UTF-16BE';
+  return second === 0 ? 'UTF-16LE' : 'WINDOWS-1252';
+};
+
 /**
  * Reads text that is not secret and may therefore be typed. Accepts UTF-8, or UTF-16 with a byte order mark,
  * which Windows saves as "Unicode".
@@ -119,11 +126,13 @@ const readFileOrStdin = (path: string): Buffer => {
  * @throws CliError BAD_USAGE if it cannot be read or has another encoding, which cannot be detected
  */
 export const readDocument = (path: string): string => {
-  const text = decodeText(readFileOrStdin(path));
+  const bytes = readFileOrStdin(path);
+  const text = decodeText(bytes);
   if (text !== null) return text;
+  const file = path === '-' ? 'FILE' : path;
   throw usageError(
     `${path} is not UTF-8 text.`,
-    `Save it as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8 ${path === '-' ? 'FILE' : path} > ${path === '-' ? 'FILE' : path}.utf8`,
+    sh`Save it as UTF-8, or convert it: iconv -f ${guessEncoding(bytes)} -t UTF-8 ${file} > ${`${file}.utf8`}`,
   );
 };
 

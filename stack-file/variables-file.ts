@@ -6,7 +6,19 @@ import { type Diagnostic, StackFileError } from './value.ts';
 import type { VariableLookup } from './variables.ts';
 import type { SourceFile } from './yaml.ts';
 
-export type VariablesFile = { variables: Map<string, string>; warnings: Diagnostic[] };
+export type VariablesFile = {
+  variables: Map<string, string>;
+  /** The values that lost a part, because it names a variable that is not set. */
+  losses: Diagnostic[];
+  /** What is valid in Compose, but may not be the value that was meant. */
+  warnings: Diagnostic[];
+};
+
+const unsetMessage = 'uses a variable that is not set; for a literal $, put the value in single quotes';
+const commentMessage =
+  'ends at a #, which starts a comment; put the whole value in single quotes, or write a space after the #';
+const bareNameMessage =
+  'has no = and sets nothing; if it continues the value above, put the whole value in single quotes';
 
 const escapes: Record<string, string> = { n: '\n', r: '\r', t: '\t', '"': '"', '\\': '\\', $: '$$' };
 const referencePattern = /\$(?:\$|([a-z_]\w*)|\{([a-z_]\w*)(?:(:?)([-+?])([^{}]*))?\}|\{)/gi;
@@ -56,7 +68,7 @@ export const parseVariablesFile = (
 ): VariablesFile => {
   const text = file.text.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n');
   const variables = new Map(earlier);
-  const warnings: Diagnostic[] = [];
+  const [losses, warnings]: [Diagnostic[], Diagnostic[]] = [[], []];
   let [offset, line, expandedLength] = [0, 1, 0];
   const findLineEnd = (from: number): number => {
     const end = text.indexOf('\n', from);
@@ -75,8 +87,9 @@ export const parseVariablesFile = (
       if (expandedLength > maxExpandedLength) throw new Error('expands to more than 16 MiB');
       return found;
     };
-    const message = 'uses a variable that is not set; for a literal $, put the value in single quotes';
-    return expandReferences(value, name, findValue, () => warnings.push(toDiagnostic(name, message)));
+    return expandReferences(value, name, findValue, () => {
+      if (losses.at(-1)?.line !== line) losses.push(toDiagnostic(name, unsetMessage));
+    });
   };
   /** Returns the end of the value's last line. */
   const readValue = (name: string, start: number): number => {
@@ -84,13 +97,17 @@ export const parseVariablesFile = (
     const quoteIndex = start + rest.length - rest.trimStart().length;
     const quote = text[quoteIndex];
     if (quote !== '"' && quote !== "'") {
-      variables.set(name, expand(name, rest.replace(/\s#.*/s, '').trim()));
+      const [comment = ''] = /\s#.*/s.exec(rest) ?? [];
+      if (/^\s#+[^\s#]/.test(comment)) warnings.push(toDiagnostic(name, commentMessage));
+      variables.set(name, expand(name, rest.slice(0, rest.length - comment.length).trim()));
       return start + rest.length;
     }
     const close = findClosingQuote(text, quoteIndex);
     if (close === -1) throw new Error(`has a ${quote} without its end`);
     const end = findLineEnd(close);
-    if (!/^\s*(#|$)/.test(text.slice(close + 1, end))) throw new Error(`has text after the closing ${quote}`);
+    const trailing = text.slice(close + 1, end);
+    if (!/^\s*(#|$)/.test(trailing)) throw new Error(`has text after the closing ${quote}`);
+    if (/^#+[^\s#]/.test(trailing)) warnings.push(toDiagnostic(name, commentMessage));
     const quoted = text.slice(quoteIndex + 1, close);
     const unescaped = (): string => quoted.replace(/\\(.)/gs, (match, char) => escapes[char] ?? match);
     variables.set(name, quote === "'" ? quoted.replaceAll("\\'", "'") : expand(name, unescaped()));
@@ -100,8 +117,12 @@ export const parseVariablesFile = (
   while (offset < text.length) {
     let end = findLineEnd(offset);
     const current = text.slice(offset, end);
-    // A name without a value takes it from the environment, which is what happens anyway.
-    if (!/^\s*(?:#|$|(?:export\s+)?[\w.-]+\s*$)/.test(current)) {
+    const [, bareName] = /^\s*(?:export\s+)?([\w.-]+)\s*$/.exec(current) ?? [];
+    if (bareName !== undefined) {
+      // A name alone takes its value from the environment. It may also be the rest of a wrapped key, so it is not shown.
+      if (!variables.has(bareName) && lookup(bareName) === null)
+        warnings.push(toDiagnostic('', bareNameMessage));
+    } else if (!/^\s*(?:#|$)/.test(current)) {
       const [head, name = ''] = /^\s*(?:export\s+)?([\w.-]+)\s*[=:]/.exec(current) ?? [];
       try {
         if (head === undefined) throw new Error('expected NAME=VALUE');
@@ -113,5 +134,21 @@ export const parseVariablesFile = (
     line += text.slice(offset, end).split('\n').length;
     offset = end + 1;
   }
-  return { variables, warnings };
+  return { variables, losses, warnings };
+};
+
+/**
+ * Parses files whose values the server stores. Nobody sees a stored value again, so a warning refuses the files too.
+ * A later file overrides an earlier one, and the environment supplies nothing.
+ * @throws StackFileError with the lines
+ */
+export const parseStoredVariables = (files: readonly SourceFile[]): { name: string; value: string }[] => {
+  let variables = new Map<string, string>();
+  const problems = files.flatMap((file) => {
+    const parsed = parseVariablesFile(file, () => null, variables);
+    variables = parsed.variables;
+    return [...parsed.losses, ...parsed.warnings];
+  });
+  if (problems.length > 0) throw new StackFileError(problems);
+  return [...variables].map(([name, value]) => ({ name, value }));
 };

@@ -14,7 +14,7 @@ import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { resolveCluster, resolveRepository } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
-import { readVariables } from '../stack-source.ts';
+import { readStoredVariables } from '../stack-source.ts';
 import { parseDuration, readDocument, readOrPromptPassword } from '../values.ts';
 import { chooseHostKeys, type HostKeyOptions } from './repo-host-keys.ts';
 
@@ -75,15 +75,13 @@ const readSettings = async (session: Session, options: SettingOptions, showsSecr
   checkSecretOutput(session, output);
   const password = passwordStdin ? await readOrPromptPassword('-', 'Token: ', false) : undefined;
   if (password?.trim() === '') throw usageError('There is no token in standard input.');
-  // Without an environment, only the files supply values.
-  const variables = variablesFile && Object.entries(readVariables({ variablesFile }, {}, session.err));
   return {
     branch,
     intervalSeconds: interval === undefined ? undefined : Math.ceil(interval),
     username,
     password,
     caCertificate: caFile === undefined ? undefined : readDocument(caFile),
-    variables: variables?.map(([name, value = '']) => ({ name, value })),
+    variables: readStoredVariables(variablesFile),
     skipCheck,
   };
 };

@@ -3,7 +3,7 @@ import { usageError } from '../cli-error.ts';
 import type { FileOptions } from '../commands/stack-options.ts';
 import type { LocalFileInput, ResolveImage } from '../generated/documents.ts';
 import type { Session } from '../session.ts';
-import { assertHostFolder, readVariables } from '../stack-source.ts';
+import { assertHostFolder, readStoredVariables } from '../stack-source.ts';
 import { readSecret } from '../values.ts';
 import { fetchGitSources } from './sources.ts';
 
@@ -60,13 +60,12 @@ const parseLocalFile = (text: string): { path: string; file: string } => {
 };
 
 /** The caller's environment is not read, because later syncs run without it. */
-export const readStoredValues = (session: Session, { variablesFile, localFile = [] }: FollowOptions) => {
+export const readStoredValues = ({ variablesFile, localFile = [] }: FollowOptions) => {
   const files = localFile.map(parseLocalFile);
   if ([...files.map(({ file }) => file), ...(variablesFile ?? [])].filter((path) => path === '-').length > 1)
     throw usageError('Only one file can come from standard input.');
-  const variables = variablesFile && Object.entries(readVariables({ variablesFile }, {}, session.err));
   return {
-    variables: variables?.map(([name, value = '']) => ({ name, value })),
+    variables: readStoredVariables(variablesFile),
     localFiles: files.map(
       ({ path, file }): LocalFileInput => ({
         path,

@@ -36,7 +36,7 @@ const validatePlan = (
     );
   const requirements = stacks.flatMap((preview) => preview.requirements);
   const unknown = root.find((name) => !requirements.some((requirement) => hasName(requirement, name)));
-  // The requirements of a stack that waits for variables are not known yet.
+  // The requirements of a stack that waits for variables are not all known yet.
   if (unknown !== undefined && stacks.every(({ status }) => status === 'READY'))
     throw usageError(`No stack uses anything named ${unknown}.`, 'Leave out this --root');
   const needed = stacks.flatMap((preview) => listNeededApprovals(preview));
@@ -77,7 +77,7 @@ export const followStacks = async (
   options: Options,
 ): Promise<ExitStatus> => {
   const stackOptions = toStackOptions(options);
-  const values = readStoredValues(session, options);
+  const values = readStoredValues(options);
   const { id: cluster } = await resolveCluster(session);
   const { repository, paths } = await resolveSource(session, cluster, stack, options);
   const common = { cluster, repository, ...values };

@@ -33,7 +33,7 @@ const readDotEnv = (files: CommitFiles, resolveStored: ResolveVariable): Resolve
   const references = new Map<string, Map<string, { hasDefault: boolean }>>();
   const { variables } = parseVariablesFile({ name: location, text }, (name, use) => {
     const key = String(use?.path[0]);
-    references.set(key, (references.get(key) ?? new Map()).set(name, use));
+    if (use) references.set(key, (references.get(key) ?? new Map()).set(name, use));
     return resolveStored(name)?.value ?? null;
   });
 

@@ -1,5 +1,6 @@
 // The form that makes stacks follow git, and its conversion to the input of the API.
-import { parseVariablesFile } from '../../../../stack-file/variables-file.ts';
+import { StackFileError } from '../../../../stack-file/value.ts';
+import { parseStoredVariables } from '../../../../stack-file/variables-file.ts';
 import type { FollowSetupQuery } from '../../../generated/documents.ts';
 
 export type StoredSource = FollowSetupQuery['gitSources'][number];
@@ -48,18 +49,23 @@ export const hasPattern = ({ paths }: FollowDraft): boolean => paths.includes('*
 
 const splitList = (text: string): string[] => text.split(',').flatMap((item) => item.trim() || []);
 
+/** Returns null for an empty field. */
+const parseVariablesField = (text: string): { name: string; value: string }[] | null => {
+  try {
+    return text.trim() === '' ? null : parseStoredVariables([{ name: 'Variables', text }]);
+  } catch (error) {
+    const [problem] = error instanceof StackFileError ? error.problems : [];
+    if (!problem) throw error;
+    throw new Error(`Variables, line ${problem.line}: ${`${problem.path} ${problem.message}`.trim()}`);
+  }
+};
+
 /**
  * @param stored the source that the form started with.
  * @throws Error with a message for the user.
  */
 export const toFollowInput = (cluster: string, draft: FollowDraft, stored: StoredSource | undefined) => {
-  const { variables, warnings } = parseVariablesFile(
-    { name: 'Variables', text: draft.variables },
-    () => null,
-  );
-  // A value that silently lost its `$word` would be stored as a wrong password.
-  if (warnings[0])
-    throw new Error(`Variables, line ${warnings[0].line}: ${warnings[0].path} ${warnings[0].message}`);
+  const variables = parseVariablesField(draft.variables);
   const localFiles = draft.localFiles.map(({ path, content }) => {
     if (content === null || path.trim() === '') throw new Error('Each local file needs a path and an upload');
     return { path: path.trim(), content, encoding: 'BASE64' as const };
@@ -70,8 +76,7 @@ export const toFollowInput = (cluster: string, draft: FollowDraft, stored: Store
     common: {
       cluster,
       repository: draft.repository,
-      variables:
-        draft.variables.trim() === '' ? null : [...variables].map(([name, value]) => ({ name, value })),
+      variables,
       localFiles,
     },
     selection: {
