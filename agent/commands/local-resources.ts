@@ -120,13 +120,20 @@ export async function readLocalResources(
   }
   const names = new Set(body.volumes);
   const volumes: Result['volumes'] = [];
-  for (const { Name, Driver, Options } of names.size === 0 ? [] : (await engine.volumes()).Volumes) {
+  for (const { Name, Driver, Options, Labels } of names.size === 0 ? [] : (await engine.volumes()).Volumes) {
     if (!names.has(Name)) continue;
     const boundPath = getBoundPath(Options);
     const isShared =
       isNetworkVolume(Driver ?? '', Options) ||
       (boundPath !== null && (await inspect(boundPath)) === 'SHARED');
-    volumes.push({ name: Name, isShared, driver: Driver, optionsDigest: hashVolumeOptions(Options) });
+    const stack = boundPath === null ? undefined : Labels?.['com.docker.stack.namespace'];
+    volumes.push({
+      name: Name,
+      isShared,
+      driver: Driver,
+      optionsDigest: hashVolumeOptions(Options),
+      ...(stack && { boundByStack: stack }),
+    });
   }
   return {
     volumes,

@@ -106,6 +106,8 @@ export const readLocalResourcesResult = z.object({
       driver: z.nullish(z.string()),
       /** See `hashVolumeOptions`. */
       optionsDigest: z.nullish(z.string()),
+      /** The stack that created it, if it binds a host folder. Agents up to 0.3.0 omit this. */
+      boundByStack: z.nullish(z.string()),
     }),
   ),
   /** SHARED: on a network file system. SPECIAL: a socket, device or pipe. */

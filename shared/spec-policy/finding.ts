@@ -21,6 +21,8 @@ export type Finding = {
   readonly isExempt?: boolean;
   /** Everything that the setting reaches. Absent if that is not known exactly, so that it cannot be approved. */
   readonly resources?: readonly HostResource[];
+  /** What to write instead of a setting without `resources`, so that it can be approved. It names no value. */
+  readonly remedy?: string;
   /** Set by the server if approvals cover all resources. The caller then needs no permission; the host still decides. */
   readonly isApproved?: boolean;
 };

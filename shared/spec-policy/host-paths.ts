@@ -1,5 +1,6 @@
 // The host paths that tasks should not reach, and helpers to compare a path with them.
 import { normalize } from 'node:path';
+import { hasTemplate } from './templates.ts';
 
 /**
  * Access to one of these paths, to anything inside it or to a parent folder gives control of the engine or
@@ -27,6 +28,20 @@ export function canonicalizePath(path: string): string {
   return normalized === '/var/run' || normalized.startsWith('/var/run/')
     ? normalized.slice('/var'.length)
     : normalized;
+}
+
+export function hasParentSegment(path: string): boolean {
+  return path.split('/').includes('..');
+}
+
+/**
+ * Returns how to write a path so that it can be approved, or null if it can. A template, a relative path or `..` can
+ * lead anywhere.
+ */
+export function findPathRemedy(path: string, subject: string): string | null {
+  if (hasTemplate(path)) return `write ${subject} without a template`;
+  if (!path.startsWith('/')) return `write ${subject} as an absolute path`;
+  return hasParentSegment(path) ? `write ${subject} without ..` : null;
 }
 
 export function isWithin(path: string, folder: string): boolean {

@@ -1,8 +1,9 @@
 // Classifies the mounts of a service.
 import { getAtPath, type Json } from '../json.ts';
+import { bindVolumeRemedy, getVolumeResources } from './bound-volumes.ts';
 import { foldCase } from './fields.ts';
 import type { AccessLevel, Finding } from './finding.ts';
-import type { EnginePathTest } from './host-paths.ts';
+import { type EnginePathTest, findPathRemedy, hasParentSegment } from './host-paths.ts';
 import { hasArbitraryTemplate, hasTemplate } from './templates.ts';
 
 /** File systems that expose nothing of the host. */
@@ -51,17 +52,16 @@ function classifyBind(mount: Json, isEnginePath: EnginePathTest): Finding {
     : { level, description, isExempt: true };
 }
 
-/** A template or `..` can lead anywhere, and shared propagation lets a task mount over the host's folders. */
-function getBindResources(mount: Json): Pick<Finding, 'resources'> {
+/** Shared propagation lets a task mount over the host's folders. */
+function getBindResources(mount: Json): Pick<Finding, 'resources' | 'remedy'> {
   const name = String(mount.Source ?? '');
   const { CreateMountpoint, ReadOnlyNonRecursive, Propagation } = Object(mount.BindOptions);
-  if (!isExactPath(name) || ['shared', 'rshared'].includes(Propagation)) return {};
+  const remedy = ['shared', 'rshared'].includes(Propagation)
+    ? 'use the propagation rslave, or none'
+    : findPathRemedy(name, 'its source');
+  if (remedy) return { remedy };
   const readOnly = mount.ReadOnly === true && !CreateMountpoint && !ReadOnlyNonRecursive;
   return { resources: [{ kind: 'HOST_PATH', name, readOnly }] };
-}
-
-export function isExactPath(path: string): boolean {
-  return path.startsWith('/') && !hasTemplate(path) && !hasParentSegment(path);
 }
 
 /** A path that cannot be known in advance counts as the worst case. */
@@ -80,31 +80,38 @@ export function classifyRawPath(path: string, isEnginePath: EnginePathTest): Acc
   return !path.startsWith('/') || hasParentSegment(path) ? 'engine' : classifyPath(path, isEnginePath);
 }
 
-function hasParentSegment(path: string): boolean {
-  return path.split('/').includes('..');
-}
-
 /** The local driver passes `type`, `device` and `o` to mount(2): moby daemon/volume/local/local_unix.go. */
 function classifyVolume(mount: Json, isEnginePath: EnginePathTest): Finding[] {
   const driver = getAtPath(mount, 'VolumeOptions.DriverConfig');
   const getOption = (name: string): string => String(getAtPath(driver, `Options.${name}`) ?? '');
   const [type, device, flags] = [getOption('type'), getOption('device'), getOption('o')];
-  const toFindings = (level: AccessLevel, behaviour: string): Finding[] => [
+  const toFindings = (level: AccessLevel, behaviour: string, details: Partial<Finding>): Finding[] => [
     {
+      ...details,
       level,
       description: `a volume that ${behaviour} (${String(mount.Source || mount.Target || 'anonymous')})`,
     },
   ];
   const classifyDevice = (): Finding[] =>
-    toFindings(classifyRawPath(device, isEnginePath), 'mounts a host path');
+    toFindings(
+      classifyRawPath(device, isEnginePath),
+      'mounts a host path',
+      getVolumeResources(String(getAtPath(driver, 'Name') ?? ''), Object(getAtPath(driver, 'Options'))),
+    );
 
   if (flags.split(',').some((flag) => bindFlags.has(foldCase(flag.trim())))) return classifyDevice();
   // An admin installed the plugin, and only the plugin knows what its options mean. Some take those of the local driver.
   if (foldCase(String(getAtPath(driver, 'Name') || 'local')) !== 'local')
     return /^\/(?!\/)/.test(device) && !harmlessTypes.has(type) ? classifyDevice() : [];
   if (hasArbitraryTemplate(flags) || flags.split(',').some((flag) => hasTemplate(flag.split('=')[0] ?? '')))
-    return toFindings('engine', 'has a template in its mount options');
+    return toFindings('engine', 'has a template in its mount options', {
+      remedy: 'write its option o without a template',
+    });
   if (harmlessTypes.has(type) || (type === '' && device === '')) return [];
-  if (diskType.test(type)) return classifyDevice();
-  return toFindings('engine', 'is not NFS, CIFS, Ceph, tmpfs or a disk');
+  if (diskType.test(type))
+    return classifyDevice().map((finding) => ({
+      ...finding,
+      remedy: 'mount the disk on the hosts, and bind its folder',
+    }));
+  return toFindings('engine', 'is not NFS, CIFS, Ceph, tmpfs or a disk', { remedy: bindVolumeRemedy });
 }

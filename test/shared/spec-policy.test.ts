@@ -106,6 +106,45 @@ describe('classifying', () => {
     expect(levelsOf(spec)).toEqual(['engine']);
   });
 
+  const classifyVolume = (options: Spec, driver?: string) =>
+    classifyWrite(
+      normalize(volume({ type: 'none', o: 'bind', device: '/srv/a', ...options }, driver)),
+      undefined,
+    );
+
+  it.each<[Spec, boolean]>([
+    [{}, false],
+    [{ type: '', o: 'rbind' }, false],
+    [{ type: 'bind', o: 'defaults,bind,uid=1000' }, false],
+    [{ o: 'bind,ro' }, true],
+    [{ o: 'ro,bind,rw' }, false],
+    [{ o: 'bind, ro' }, false],
+    [{ o: 'rbind,ro' }, false],
+  ])('names the folder of a volume with %j, read-only: %s', (options, readOnly) => {
+    expect(classifyVolume(options)).toMatchObject([
+      { resources: [{ kind: 'HOST_PATH', name: '/srv/a', readOnly }] },
+    ]);
+  });
+
+  it.each<[Spec, string, string?]>([
+    [{ device: '/srv/a/../b' }, 'without ..'],
+    [{ device: './data' }, 'as an absolute path'],
+    [{ device: '/srv/{{.Task.Slot}}' }, 'without a template'],
+    [{ o: 'bind,{{.Service.Labels.a}}' }, 'o: bind'],
+    [{ o: 'bind,rshared' }, 'remove rshared'],
+    [{ o: 'bind,remount' }, 'remove remount'],
+    [{ type: 'proc', o: 'BIND' }, 'o: bind'],
+    [{ type: 'bind', o: '' }, 'o: bind'],
+    [{ type: 'cifs' }, 'type: none'],
+    [{ type: 'ext4', o: '', device: '/dev/example1' }, 'mount the disk'],
+    [{ size: '1G' }, 'leave out all options'],
+    [{}, 'leave out its driver', 'plugin'],
+  ])('names no folder for a volume with %j, but what to write', (options, remedy, driver) => {
+    expect(classifyVolume(options, driver).map((finding) => [finding.resources, finding.remedy])).toEqual([
+      [undefined, expect.stringContaining(remedy)],
+    ]);
+  });
+
   it('accepts an unknown field only where and as the engine stores it', () => {
     const stored = mount({ Type: 'volume', Source: 'a', Future: { x: 1, y: 2 } });
     expect(

@@ -1,6 +1,6 @@
 // The approveStack action: stores approvals for exactly the resources that the caller lists.
 import * as z from 'zod';
-import { isExactPath } from '../../../../shared/spec-policy/mounts.ts';
+import { findPathRemedy } from '../../../../shared/spec-policy/host-paths.ts';
 import { hasTemplate } from '../../../../shared/spec-policy/templates.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
@@ -26,7 +26,7 @@ export const resourceSchema = z
     path: ['name'],
     message: 'has a template, which cannot be approved',
   })
-  .refine(({ kind, name }) => kind !== 'HOST_PATH' || isExactPath(name), {
+  .refine(({ kind, name }) => kind !== 'HOST_PATH' || findPathRemedy(name, 'it') === null, {
     path: ['name'],
     message: 'must be an absolute path without ..',
   })

@@ -83,8 +83,8 @@ export const listRequirements = (
     if (!use) return [];
     const common = { stack, services: [...new Set(group.map(({ service }) => service))] };
     if (use.resource) return [{ ...common, ...checkResource(use.resource) }];
-    const { description } = use;
-    const obstacle = `${description} cannot be approved`;
+    const { description, remedy } = use;
+    const obstacle = `${description} cannot be approved${remedy ? `; ${remedy}` : ''}`;
     return [
       {
         ...common,

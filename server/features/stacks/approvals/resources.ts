@@ -23,7 +23,7 @@ export type StackContent = {
 /** `resource` is null for a setting that cannot be approved, which `description` then names. */
 export type ResourceUse = { service: string } & (
   | { resource: Resource }
-  | { resource: null; description: string }
+  | { resource: null; description: string; remedy: string | undefined }
 );
 
 type ClusterObjects = { objects: StackState; allServices: readonly Service[] };
@@ -72,8 +72,10 @@ export const listResourceUses = (stack: StackContent, state: ClusterObjects): Re
     const hostUses = classifyWrite(spec, spec, {
       hostNetworks: new Set([...hostNetworks, ...hostIds]),
     }).flatMap(
-      ({ resources, description }): ResourceUse[] =>
-        resources?.map((resource) => ({ service, resource })) ?? [{ service, resource: null, description }],
+      ({ resources, description, remedy }): ResourceUse[] =>
+        resources?.map((resource) => ({ service, resource })) ?? [
+          { service, resource: null, description, remedy },
+        ],
     );
     const objectUses = references
       .map(({ kind, name }) => ({ kind, name: kind === 'NETWORK' ? getNetworkName(name) : name }))
@@ -87,7 +89,12 @@ export const listResourceUses = (stack: StackContent, state: ClusterObjects): Re
       .map(
         (name): ResourceUse =>
           hasTemplate(name)
-            ? { service, resource: null, description: `the volume ${name}` }
+            ? {
+                service,
+                resource: null,
+                description: `the volume ${name}`,
+                remedy: `start its name with ${stack.name}_, or write it without a template`,
+              }
             : { service, resource: resolve({ kind: 'VOLUME', name, readOnly: false }) },
       );
     return [...hostUses, ...objectUses, ...volumeUses];

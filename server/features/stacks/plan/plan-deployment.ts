@@ -28,6 +28,7 @@ import { findDefaultTarget } from '../rollback/rollback-target.ts';
 import type { LoadedSource } from '../source.ts';
 import { createNetworkNameResolver } from '../stack-state.ts';
 import { toPlannedContent } from '../version-content.ts';
+import { refuseReboundVolumes } from './bound-volumes.ts';
 import type { StacksDeps } from './checks.ts';
 import { warnOfLeftData } from './local-data.ts';
 import { refuseMissingImages } from './missing-images.ts';
@@ -114,6 +115,7 @@ export const planDeployment = async (
   );
   const { current } = plan;
   await refuseMissingImages(deps, clusterId, plan, missingImages);
+  await refuseReboundVolumes(deps, requireCluster(deps.clusters, clusterId), plan, options.hasPermission);
 
   const drift = await findDrift(history, current);
   const fileDrift = await findDriftFromFile(history, current, 'ALL', drift);

@@ -14,7 +14,10 @@ import { indexByName } from '../by-name.ts';
 import type { StackPlan } from './plan-stack.ts';
 
 type VolumeSettings = { driver: string; options: Readonly<Record<string, string>> };
-type NodeVolume = ResultOf<'ReadLocalResources'>['volumes'][number] & { hostname: string };
+export type NodeVolume = ResultOf<'ReadLocalResources'>['volumes'][number] & {
+  nodeId: string;
+  hostname: string;
+};
 
 /** Returns the settings with which each volume would be created. External volumes lack the stack's label. */
 const getVolumeSettings = (spec: ServiceSpec | undefined): Map<string, VolumeSettings> =>
@@ -40,7 +43,7 @@ const matchesSettings = ({ driver, optionsDigest }: NodeVolume, desired: VolumeS
 };
 
 /** `isComplete` is false if a node could not be read. */
-const readNodeVolumes = async (
+export const readNodeVolumes = async (
   deps: ResourceDeps,
   { nodes }: Cluster,
   volumes: string[],
@@ -50,7 +53,8 @@ const readNodeVolumes = async (
   await startInSlices([...nodes.values()], async ({ id, hostname }) => {
     const found = await readNodeResources(deps, id, { volumes, paths: [], images: [] });
     isComplete &&= found !== null;
-    for (const volume of found?.volumes ?? []) copies.get(volume.name)?.push({ ...volume, hostname });
+    for (const volume of found?.volumes ?? [])
+      copies.get(volume.name)?.push({ ...volume, nodeId: id, hostname });
   });
   return { copies, isComplete };
 };

@@ -78,11 +78,16 @@ const findAccessDenial = (
   const causes = refusing.length > 0 ? findings : unapproved;
   const isApprovable =
     permissions.includes(accessPermission) && unapproved.every(({ resources }) => resources);
+  const remedies =
+    approveCommand && permissions.includes(accessPermission)
+      ? [...new Set(unapproved.flatMap(({ remedy }) => remedy ?? []))]
+      : [];
+  const advice = remedies.length > 0 ? `; so that it can be approved, ${remedies.join(', and ')}` : '';
   const cause = causes.length > 0 ? `${subject} with ${summarizeFindings(causes)}` : subject;
   const separator = causes.length === 0 && permissions.length > 0 ? ' ' : ': ';
   return {
     code: permissions.length > 0 ? 'FORBIDDEN' : 'NOT_ALLOWED',
-    message: `${cause}${separator}${obstacles.join(', and ')}`,
+    message: `${cause}${separator}${obstacles.join(', and ')}${advice}`,
     missingAccess: {
       permissions,
       hostIds: refusing.map(({ id }) => id),

@@ -175,6 +175,59 @@ describe('a stack with approvals', () => {
   });
 });
 
+describe('a volume that binds a host folder', () => {
+  const bind = (device: string, o = 'bind') => ({ driver_opts: { type: 'none', o, device } });
+  const deploy = (data: Fields, stack = 'shop-notes') =>
+    lab.tryDeploy(
+      stack,
+      { web: service('1', { volumes: ['data:/data:ro'] }) },
+      { top: { volumes: { data } } },
+      keys.team,
+    );
+  const update = (image: string) => perform(keys.team, 'updateService', { service: 'shop-notes_web', image });
+
+  it('needs the approval of exactly that folder', async () => {
+    expect((await deploy(bind('/srv/notes/'))).failure?.hint).toContain('skep stack approve shop-notes -c');
+    await approve('shop-notes', [path('/srv/notes', true)]);
+    expect(await deploy(bind('/srv/notes/'))).toMatchObject(forbidden);
+    await approve('shop-notes', [path('/srv/notes')]);
+    expect(await deploy(bind('/srv/notes/'))).toMatchObject(succeeded);
+    expect(await update('bb:2')).toMatchObject(succeeded);
+    expect(await deploy(bind('/srv/notes/inner'))).toMatchObject(forbidden);
+    expect((await deploy(bind('/srv/notes/../notes'))).failure?.message).toContain(
+      'write its device without ..',
+    );
+    expect((await deploy(bind('/etc'))).failure?.hint).toContain('--root /etc --for');
+    const { stackRequirements } = await lab.system.as(keys.team)(
+      `query($cluster: ID!) { stackRequirements(input: { cluster: $cluster, stack: "shop-notes" }) { description isApproved } }`,
+      { cluster: lab.cluster },
+    );
+    expect(stackRequirements).toEqual([
+      { description: 'host path /srv/notes/ (writable)', isApproved: true },
+    ]);
+  });
+
+  it('is not reached through other options once it exists, also after a revocation', async () => {
+    // Simulated tasks create no volumes.
+    lab.system.machines.world?.engines()[0]?.disk.volumes.set('shop-notes_data', {
+      bytes: 0,
+      options: bind('/srv/notes/').driver_opts,
+      labels: { 'com.docker.stack.namespace': 'shop-notes' },
+    });
+    expect((await deploy(bind('/srv/notes', 'bind,ro'))).failure?.message).toMatch(
+      /exists on .* with other options/,
+    );
+    await revoke('shop-notes', '/srv/notes');
+    expect(await update('bb:1')).toMatchObject(forbidden);
+    expect(await perform(keys.team, 'removeStack', { stack: 'shop-notes' })).toMatchObject(succeeded);
+    for (const data of [{}, { external: true, name: 'shop-notes_data' }])
+      expect((await deploy(data)).failure?.message).toContain(
+        'the volume shop-notes_data binds a host folder on',
+      );
+    expect(await deploy({ name: 'shop-notes_empty' })).toMatchObject(succeeded);
+  });
+});
+
 it('lets a key from --for-stack return to the objects of its removed stack', async () => {
   const services = { web: service('1', { networks: ['public'], volumes: ['media:/media'] }) };
   const top = { networks: { public: { external: true } }, volumes: { media: { external: true } } };

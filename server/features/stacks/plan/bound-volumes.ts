@@ -1,0 +1,84 @@
+// Docker mounts an existing volume with the options that it was created with. Approvals are checked against the options
+// of the file, so a caller who relies on them must not get a host folder that the file does not name.
+import { hashVolumeOptions } from '../../../../protocol/volume-options.ts';
+import { getBoundPath } from '../../../../shared/network-storage.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
+import { quoteForShell } from '../../../../shared/shell-quote.ts';
+import { formatSortedNames } from '../../../platform/format-names.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { Cluster } from '../../../swarm/clusters/cluster.ts';
+import type { ResourceDeps } from '../../../swarm/nodes/impact/read-resources.ts';
+import { indexByName } from '../by-name.ts';
+import type { StackPlan } from './plan-stack.ts';
+import { type NodeVolume, readNodeVolumes } from './volume-warnings.ts';
+
+type VolumeMount = { name: string; digest: string | null; isBound: boolean };
+
+const listVolumeMounts = (service: { name: string; spec: ServiceSpec }): VolumeMount[] =>
+  (service.spec.TaskTemplate?.ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source, VolumeOptions }) => {
+    if (Type !== 'volume' || !Source) return [];
+    const options = VolumeOptions?.DriverConfig?.Options ?? {};
+    const name = Source.replace(/\{\{ *\.Service\.Name *\}\}/g, service.name);
+    return [{ name, digest: hashVolumeOptions(options), isBound: getBoundPath(options) !== null }];
+  });
+
+const toKey = ({ name, digest }: Pick<VolumeMount, 'name' | 'digest'>): string => `${name} ${digest}`;
+
+const formatHosts = (copies: readonly NodeVolume[]): string =>
+  formatSortedNames(copies.map(({ hostname }) => hostname));
+
+/** @param isBoundByStack tells whether a copy binds a host folder because of an earlier deployment of the stack. */
+const findProblem = (
+  { hosts }: ResourceDeps,
+  { name, digest, isBound }: VolumeMount,
+  copies: readonly NodeVolume[],
+  isBoundByStack: (copy: NodeVolume) => boolean,
+): string | null => {
+  const different = copies.filter(
+    (copy) => copy.driver != null && copy.optionsDigest !== digest && (isBound || isBoundByStack(copy)),
+  );
+  if (different.length > 0)
+    return isBound
+      ? `the volume ${name} exists on ${formatHosts(different)} with other options, and docker would keep those; to get a volume of this folder, set a new name: under volumes`
+      : `the volume ${name} binds a host folder on ${formatHosts(different)}, and docker would keep that; restore its driver_opts, or set a new name: under volumes to get an empty volume`;
+  const unknown = isBound ? copies.filter(({ driver }) => driver == null) : [];
+  const names = unknown.map(({ nodeId, hostname }) =>
+    quoteForShell(hosts.findByNode(nodeId)?.name ?? hostname),
+  );
+  return unknown.length > 0
+    ? `the volume ${name} exists on ${formatHosts(unknown)}, where the agent is too old to report which folder it binds; update it: skep host update ${names.join(' ')}`
+    : null;
+};
+
+/** Adds a problem to each service with such a volume. A stack keeps the mounts that its services have now. */
+export const refuseReboundVolumes = async (
+  deps: ResourceDeps,
+  cluster: Cluster,
+  { stack, steps, current }: StackPlan,
+  hasPermission: (permission: string) => boolean,
+): Promise<void> => {
+  if (hasPermission('service:privileged') || hasPermission('service:engine')) return;
+  const deployed = (await mapInSlices(current.services, listVolumeMounts)).flat();
+  const deployedKeys = new Set(deployed.map(toKey));
+  const boundKeys = new Set(deployed.filter(({ isBound }) => isBound).map(toKey));
+  // A refused service may name the volume of another stack, whose options the caller must not be able to guess.
+  const acceptedSteps = indexByName(
+    steps.filter(({ kind, problems }) => kind === 'SERVICE' && problems.length === 0),
+  );
+  const added = (
+    await mapInSlices(stack.services, (service) => {
+      const step = acceptedSteps.get(service.name);
+      return listVolumeMounts(service).flatMap((mount) =>
+        step && !deployedKeys.has(toKey(mount)) ? [{ step, mount }] : [],
+      );
+    })
+  ).flat();
+  if (added.length === 0) return;
+  const { copies } = await readNodeVolumes(deps, cluster, [...new Set(added.map(({ mount }) => mount.name))]);
+  const isBoundByStack = ({ name, optionsDigest = null, boundByStack }: NodeVolume): boolean =>
+    boundByStack === stack.name || boundKeys.has(toKey({ name, digest: optionsDigest }));
+  for (const { step, mount } of added) {
+    const problem = findProblem(deps, mount, copies.get(mount.name) ?? [], isBoundByStack);
+    if (problem && !step.problems.includes(problem)) step.problems.push(problem);
+  }
+};
