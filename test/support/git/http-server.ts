@@ -64,6 +64,9 @@ export const startGitServer = async ({
     { credentials: string | null; interceptor: Interceptor | null; requests: IncomingMessage[] }
   >();
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
+    // GitLab redirects a URL without the suffix, before it asks for credentials.
+    const location = request.url?.replace(/^(\/[^/.]+)(?=\/info\/refs)/, '$1.git');
+    if (location !== request.url) return void response.writeHead(301, { location }).end();
     const state = repositories.get(/^\/([^/]+)\.git\//.exec(request.url ?? '')?.[1] ?? '');
     state?.requests.push(request);
     if (state?.interceptor?.(request, response)) return;

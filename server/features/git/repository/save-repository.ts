@@ -28,6 +28,30 @@ const fetchOrWarn = async (repositories: RepositoryService, run: Run, id: string
     run.warn({ code: 'REPOSITORY_NOT_FETCHED', message: `saved, but ${message}`, target });
 };
 
+/**
+ * GitLab redirects a URL without `.git`. Skep follows no redirect, but tries a new URL again with that suffix.
+ * @returns the repository with the URL that can be read.
+ */
+const checkWithSuffix = async (
+  repositories: RepositoryService,
+  repository: StoredRepository,
+  isNewUrl: boolean,
+): Promise<StoredRepository> => {
+  try {
+    await repositories.checkAccess(repository);
+    return repository;
+  } catch (error) {
+    const url = repository.url.replace(/(\.git)?\/*$/, '.git');
+    const isRedirected = error instanceof FetchError && error.kind === 'REDIRECTED';
+    if (!isNewUrl || !isRedirected || url === repository.url) throw error;
+    await repositories.checkAccess({ ...repository, url }).catch((cause: unknown) => {
+      if (!(cause instanceof FetchError) || cause.kind === 'REDIRECTED') throw cause;
+      throw new FetchError(cause.kind, `the URL redirects, and with ${url} ${cause.message}`);
+    });
+    return { ...repository, url };
+  }
+};
+
 /** @throws Failure FETCH_FAILED if new settings cannot read the branch. Nothing is saved then. */
 export const saveRepository = async (
   repositories: RepositoryService,
@@ -42,12 +66,13 @@ export const saveRepository = async (
   const isSameAccess =
     before?.branch === after.branch && isDeepStrictEqual(toConnection(before), toConnection(after));
   const hasNewKey = secrets?.deployKey != null && secrets.deployKey !== before?.secrets?.deployKey;
+  let checked = after;
   if (!skipCheck && !isSameAccess)
-    await run.step('check', name, () =>
-      repositories.checkAccess(after).catch((error: unknown) => {
+    checked = await run.step('check', name, () =>
+      checkWithSuffix(repositories, after, before?.url !== after.url).catch((error: unknown) => {
         if (!(error instanceof FetchError)) throw error;
         // The git server learns a new deploy key only after this operation has returned it.
-        if (hasNewKey && error.kind === 'ACCESS_DENIED') return;
+        if (hasNewKey && error.kind === 'ACCESS_DENIED') return after;
         const hint =
           error.kind === 'NOT_INSTALLED'
             ? 'install it there'
@@ -58,8 +83,8 @@ export const saveRepository = async (
         throw new Failure('FETCH_FAILED', `${name} was not saved: ${error.message}`, hint);
       }),
     );
-  await repositories.save(after);
-  run.changed(id, listChanges(before, after));
+  await repositories.save(checked);
+  run.changed(id, listChanges(before, checked));
   if (isSameAccess || skipCheck || hasNewKey) repositories.fetchInBackground(id);
   else await fetchOrWarn(repositories, run, id, name);
   if (hasNewKey)

@@ -92,6 +92,25 @@ describe('repositories', () => {
     expect(new Set(other.requests.map(({ headers }) => headers.authorization))).toEqual(new Set([undefined]));
   });
 
+  it('get the suffix .git if the git server redirects a URL without it, as GitLab does', async () => {
+    const { add, update, show } = fixture;
+    const origin = await createOrigin('gitlab', 'git:token');
+    const url = origin.url.replace(/\.git$/, '');
+    expect((await add('gitlab', url)).failure.message).toContain(
+      `with ${origin.url} the git server asks for a user name and token`,
+    );
+    expect((await add('gitlab', `${url}/`, { password: 'token' })).failure).toBeNull();
+    expect(await show('gitlab')).toMatchObject({ url: origin.url, head: { id: origin.firstCommit } });
+    expect((await update('gitlab', { url })).payload.repository.url).toBe(origin.url);
+
+    origin.intercept((_, response) => {
+      response.writeHead(301, { location: `${server.origin}/elsewhere.git/info/refs` }).end();
+      return true;
+    });
+    expect((await add('renamed', url)).failure.message).toContain('the git server redirects');
+    expect(await show('renamed')).toBeUndefined();
+  });
+
   it('refuse bad input, and plain HTTP for a key that is limited to clusters', async () => {
     const { add, perform, system, cluster } = fixture;
     const url = `${server.origin}/none.git`;
