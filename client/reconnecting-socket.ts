@@ -13,7 +13,7 @@ type CloseDetails = { code: number; reason: string };
 export const isCloseEvent = (cause: unknown): cause is CloseDetails =>
   typeof cause === 'object' && cause !== null && 'code' in cause && 'reason' in cause;
 
-/** Close codes for temporary conditions: a server error, a failing gateway, or too many clients at once. */
+/** Close codes for temporary conditions: a server error, a failing gateway, or a rate limit up to Skep 0.3.0. */
 const transientCloseCodes: readonly number[] = [
   1011,
   CloseCode.InternalServerError,

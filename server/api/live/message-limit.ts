@@ -6,7 +6,7 @@ import type { Reservation } from '../request-budget.ts';
 
 export const messageTooBig = 1009;
 const policyViolation = 1008;
-const tryAgainLater = 1013;
+export const tryAgainLater = 1013;
 
 /** The allowance for the headers of a message's frames. */
 const headerBytes = 16_384;

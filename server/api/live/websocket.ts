@@ -26,7 +26,7 @@ import {
 } from '../request-limits.ts';
 import { schema } from '../schema.ts';
 import type { TransportDeps } from '../transport-deps.ts';
-import { getMaxChunks, limitIncompleteMessages, messageTooBig } from './message-limit.ts';
+import { getMaxChunks, limitIncompleteMessages, messageTooBig, tryAgainLater } from './message-limit.ts';
 import { createSubscribe, type SubscribeArgs } from './subscribe.ts';
 
 export type SocketEndpoint = {
@@ -116,8 +116,8 @@ export const createSocketEndpoint = ({
         return true;
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
-        if (error.code === 'RATE_LIMITED')
-          socket.close(CloseCode.TooManyInitialisationRequests, 'Too many attempts');
+        // The protocol's 4429 means a second init message, and graphql-ws never reconnects after it.
+        if (error.code === 'RATE_LIMITED') socket.close(tryAgainLater, 'Too many attempts');
         return false;
       }
     },

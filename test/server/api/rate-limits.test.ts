@@ -4,7 +4,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createClient } from 'graphql-ws';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import WebSocket from 'ws';
 import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { createRateLimiter, toSourceKey } from '../../../server/access/rate-limits.ts';
@@ -83,7 +85,7 @@ describe('wrong keys', () => {
     expect((await tryKey(server.adminKey, '198.51.100.1')).status).toBe(200);
   });
 
-  it('over a WebSocket: closed with 4403, after 20 with 4429; the right key is accepted', async () => {
+  it('over a WebSocket: closed with 4403, after 20 with 1013; the right key is accepted', async () => {
     const headers = from('203.0.113.9');
     const codes: number[] = [];
     for (let n = 0; n < 25; n += 1) {
@@ -91,11 +93,29 @@ describe('wrong keys', () => {
       socket.init(guess(`sock${String(n).padStart(4, '0')}`, n));
       codes.push((await socket.closed).code);
     }
-    expect(codes).toEqual([...Array(20).fill(4403), ...Array(5).fill(4429)]);
+    expect(codes).toEqual([...Array(20).fill(4403), ...Array(5).fill(1013)]);
     const right = openSocket(server, { headers });
     right.init(server.adminKey);
     await until(() => right.messages.some(({ type }) => type === 'connection_ack'), 'the right key is taken');
     right.close();
+  });
+
+  it('graphql-ws reconnects after the limit has closed its socket', async () => {
+    const [, id = ''] = /^skep_key_(\w{8})_/.exec(server.adminKey) ?? [];
+    const reasons: string[] = [];
+    const client = createClient({
+      url: server.url.replace(/^http/, 'ws'),
+      webSocketImpl: WebSocket,
+      connectionParams: () => ({
+        authorization: `Bearer ${reasons.includes('Too many attempts') ? server.adminKey : guess(id, 1)}`,
+      }),
+      retryAttempts: 100,
+      retryWait: async () => undefined,
+      on: { closed: (event) => void reasons.push(Object(event).reason) },
+    });
+    onTestFinished(() => client.dispose());
+    const { value } = await client.iterate({ query: '{ __typename }' }).next();
+    expect(value).toEqual({ data: { __typename: 'Query' } });
   });
 
   it('addresses that one owner can multiply count as one', () => {
