@@ -18,6 +18,7 @@ export type OidcSettings = {
   SKEP_OIDC_ISSUER?: string | undefined;
   SKEP_OIDC_CLIENT_ID?: string | undefined;
   SKEP_OIDC_CLIENT_SECRET_FILE?: string | undefined;
+  SKEP_OIDC_CLIENT_AUTH_METHOD?: string | undefined;
   SKEP_OIDC_SCOPES?: string | undefined;
   SKEP_OIDC_GROUPS_CLAIM: string;
   SKEP_OIDC_GROUPS?: string | undefined;
@@ -52,6 +53,14 @@ const readClientSecret = (file: string): string => {
   return text;
 };
 
+/** @throws Error if the text names no method that sends a secret. */
+const parseAuthMethod = (text: string): OidcClient['authMethod'] => {
+  const [, name] = /^(?:client[_-]secret[_-])?(basic|post)$/.exec(text.trim().toLowerCase()) ?? [];
+  if (name === undefined)
+    throw new Error('SKEP_OIDC_CLIENT_AUTH_METHOD: must be client_secret_basic or client_secret_post');
+  return name === 'basic' ? 'client_secret_basic' : 'client_secret_post';
+};
+
 const loadGroupRules = (file: string): readonly GroupRule[] => {
   try {
     return readGroupRules(file);
@@ -70,6 +79,7 @@ export const parseOidcConfig = (
     SKEP_OIDC_ISSUER: issuer,
     SKEP_OIDC_CLIENT_ID: clientId,
     SKEP_OIDC_CLIENT_SECRET_FILE: secretFile,
+    SKEP_OIDC_CLIENT_AUTH_METHOD: authMethod,
     SKEP_OIDC_SCOPES: scopes,
     SKEP_OIDC_GROUPS_CLAIM: groupsClaim,
     SKEP_OIDC_GROUPS: groups,
@@ -82,6 +92,7 @@ export const parseOidcConfig = (
     const orphaned = Object.entries({
       SKEP_OIDC_CLIENT_ID: clientId,
       SKEP_OIDC_CLIENT_SECRET_FILE: secretFile,
+      SKEP_OIDC_CLIENT_AUTH_METHOD: authMethod,
       SKEP_OIDC_SCOPES: scopes,
       SKEP_OIDC_GROUPS: groups,
       SKEP_OIDC_NAME: name,
@@ -96,6 +107,8 @@ export const parseOidcConfig = (
     throw new Error(
       'SKEP_OIDC_GROUPS: required with SKEP_OIDC_ISSUER; the path of a file with the rights of each group',
     );
+  if (authMethod !== undefined && secretFile === undefined)
+    throw new Error('SKEP_OIDC_CLIENT_AUTH_METHOD: requires SKEP_OIDC_CLIENT_SECRET_FILE');
   if (scopes !== undefined && !scopes.split(/\s+/).includes('openid'))
     throw new Error('SKEP_OIDC_SCOPES: must contain openid');
   if (isReachedElsewhere)
@@ -107,6 +120,7 @@ export const parseOidcConfig = (
       issuer: url.href,
       clientId,
       clientSecret: secretFile === undefined ? null : readClientSecret(secretFile),
+      authMethod: authMethod === undefined ? null : parseAuthMethod(authMethod),
       scopes: scopes ?? 'openid profile email',
       groupsClaim,
     },

@@ -77,7 +77,7 @@ const createSignIn = (
       log.warn(
         { user: name, claim: groupsClaim, groups: groups.slice(0, maxLoggedGroups) },
         groups.length === 0
-          ? 'sign-in refused: the provider sent no groups. Configure it to list them in this claim'
+          ? 'sign-in refused: the provider sent no groups. Configure it to list them in this claim. Dex and Authelia also need the scope groups: SKEP_OIDC_SCOPES=openid profile email groups'
           : 'sign-in refused: no group of this user has an entry in SKEP_OIDC_GROUPS. Write the group there as it is shown here',
       );
       // The user's existing permissions came from groups that no longer apply.

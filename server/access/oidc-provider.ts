@@ -1,7 +1,7 @@
 // The OpenID Connect client, using the authorization code flow with PKCE. openid-client validates the
 // responses. It is loaded at the first sign-in, so servers without OpenID Connect never load it.
 // https://openid.net/specs/openid-connect-core-1_0.html
-import type { ClientAuth, Configuration } from 'openid-client';
+import type { ClientAuth, Configuration, ServerMetadata } from 'openid-client';
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import { Failure } from '../platform/failure.ts';
@@ -15,6 +15,8 @@ export type OidcClient = {
   clientId: string;
   /** Null for a public client, which relies on PKCE alone. */
   clientSecret: string | null;
+  /** How the secret is sent. Null chooses a method that the provider lists. */
+  authMethod: 'client_secret_basic' | 'client_secret_post' | null;
   /** Separated by spaces. */
   scopes: string;
   /** The claim that lists the groups, in the ID token or otherwise in userinfo. */
@@ -51,20 +53,29 @@ const loadLibrary = () => import('openid-client');
 type Library = Awaited<ReturnType<typeof loadLibrary>>;
 
 /**
- * Sends the secret in the body if the provider supports that. All providers must accept the header, but some
- * misread it, because the secret is encoded twice there.
+ * The default is the body if the provider supports that, because some misread the header, where the secret is
+ * encoded twice. But the provider lists the methods of all its clients, and may allow this client only one.
  */
+const chooseAuthMethod = (server: ServerMetadata, configured: OidcClient['authMethod']) =>
+  configured ??
+  (server.token_endpoint_auth_methods_supported?.includes('client_secret_post')
+    ? 'client_secret_post'
+    : 'client_secret_basic');
+
 const createClientAuth = (
   { ClientSecretBasic, ClientSecretPost, None }: Library,
   secret: string | null,
+  method: OidcClient['authMethod'],
 ): ClientAuth => {
   if (secret === null) return None();
   const [basic, post] = [ClientSecretBasic(secret), ClientSecretPost(secret)];
-  return (server, ...rest) => {
-    const supported = server.token_endpoint_auth_methods_supported ?? [];
-    return (supported.includes('client_secret_post') ? post : basic)(server, ...rest);
-  };
+  return (server, ...rest) =>
+    (chooseAuthMethod(server, method) === 'client_secret_post' ? post : basic)(server, ...rest);
 };
+
+/** If the response has a WWW-Authenticate header, the library does not read the error from its body. */
+const isClientRefused = (error: unknown): boolean =>
+  Object(error).error === 'invalid_client' || Object(error).status === 401;
 
 const providerUnreachable = (): Failure =>
   new Failure(
@@ -87,7 +98,7 @@ const networkCodes: ReadonlySet<unknown> = new Set([
 ]);
 
 export const createOidcProvider = (
-  { issuer, clientId, clientSecret, scopes, groupsClaim }: OidcClient,
+  { issuer, clientId, clientSecret, authMethod, scopes, groupsClaim }: OidcClient,
   { clock, log }: { clock: Clock; log: Log },
 ) => {
   const server = new URL(issuer);
@@ -101,7 +112,7 @@ export const createOidcProvider = (
       server,
       clientId,
       { [clockTolerance]: clockToleranceSeconds },
-      createClientAuth(library, clientSecret),
+      createClientAuth(library, clientSecret, authMethod),
       {
         timeout: timeoutSeconds,
         [library.customFetch]: (url, options) =>
@@ -144,6 +155,14 @@ export const createOidcProvider = (
       expectedState: state,
       expectedNonce: nonce,
       idTokenExpected: true,
+    }).catch((error: unknown) => {
+      if (!isClientRefused(error)) throw error;
+      const method = clientSecret === null ? 'none' : chooseAuthMethod(config.serverMetadata(), authMethod);
+      log.warn(
+        { reason: describeOidcError(error), method },
+        'the OpenID provider refused the client. Check SKEP_OIDC_CLIENT_ID and SKEP_OIDC_CLIENT_SECRET_FILE, and set SKEP_OIDC_CLIENT_AUTH_METHOD to the method that the client is registered with: client_secret_basic or client_secret_post',
+      );
+      throw signInInvalid();
     });
     const claims = tokens.claims();
     if (!claims || !tokens.id_token) throw new Error('the ID token is missing');

@@ -136,7 +136,9 @@ const environment = z.object({
   SKEP_OIDC_CLIENT_ID: z.string().min(1).optional(),
   /** File with the client secret; unset: a public client. */
   SKEP_OIDC_CLIENT_SECRET_FILE: z.string().min(1).optional(),
-  /** Scopes to request; default: `openid profile email`. */
+  /** The client’s `token_endpoint_auth_method`: `client_secret_basic` or `client_secret_post`; default: the latter if the provider lists it. */
+  SKEP_OIDC_CLIENT_AUTH_METHOD: z.string().min(1).optional(),
+  /** Scopes to request; default: `openid profile email`. Add `groups` for Dex and Authelia. */
   SKEP_OIDC_SCOPES: z.string().min(1).optional(),
   /** Claim that lists a user’s groups. */
   SKEP_OIDC_GROUPS_CLAIM: z.string().min(1).default('groups'),

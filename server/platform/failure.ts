@@ -20,7 +20,8 @@ export const failureCodes = {
   SIGN_IN_EXPIRED: 'The sign-in took over ten minutes or began in another browser. Sign in again.',
   SIGN_IN_REFUSED: 'The OpenID provider refused the user.',
   SIGN_IN_INVALID: 'The OpenID provider sent an invalid answer. See the server’s log.',
-  NO_GROUP_FITS: 'None of the user’s groups has rights here. Check `SKEP_OIDC_GROUPS`.',
+  NO_GROUP_FITS:
+    'None of the user’s groups has rights here. Check `SKEP_OIDC_GROUPS` and `SKEP_OIDC_SCOPES`.',
   PROVIDER_UNREACHABLE: 'The OpenID provider does not answer correctly.',
   NOT_FOUND: 'The object does not exist, or you may not see it.',
   AMBIGUOUS_REFERENCE: 'The name fits several objects. Use an id from the message.',

@@ -91,11 +91,13 @@ export const startOidcFixture = async ({
   accounts,
   env = {},
   method = 'client_secret_basic',
+  isStrict = false,
 }: {
   rules: string;
   accounts: Record<string, Account>;
   env?: NodeJS.ProcessEnv;
   method?: 'client_secret_basic' | 'client_secret_post';
+  isStrict?: boolean;
 }): Promise<OidcFixture> => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const port = await reservePort();
@@ -103,6 +105,7 @@ export const startOidcFixture = async ({
     redirectUri: `http://127.0.0.1:${port}/session/callback`,
     secret: clientSecret,
     method,
+    isStrict,
     accounts,
   });
   const settings = writeOidcSettings(dir, provider.issuer, rules);

@@ -31,18 +31,22 @@ const readFormBody = async (request: IncomingMessage): Promise<URLSearchParams> 
 /**
  * @param secret the client secret, or null for a public client.
  * @param method how the client authenticates.
+ * @param isStrict lists both methods but accepts only the client's, and sends groups only for the scope `groups`, as
+ * Authelia does.
  */
 export const startProvider = async ({
   redirectUri,
   postLogoutUri,
   secret = null,
   method = 'client_secret_basic',
+  isStrict = false,
   accounts,
 }: {
   redirectUri: string;
   postLogoutUri?: string;
   secret?: string | null;
   method?: 'client_secret_basic' | 'client_secret_post';
+  isStrict?: boolean;
   accounts: Record<string, Account>;
 }): Promise<RunningProvider> => {
   const port = await reservePort();
@@ -62,12 +66,17 @@ export const startProvider = async ({
           : { client_secret: secret, token_endpoint_auth_method: method }),
       },
     ],
-    ...(secret === null ? {} : { clientAuthMethods: [method] }),
+    ...(secret === null || isStrict ? {} : { clientAuthMethods: [method] }),
     jwks: { keys: [{ ...privateKey.export({ format: 'jwk' }), kid: 'one', use: 'sig', alg: 'RS256' }] },
     // Without explicit lifetimes, oidc-provider prints notices about its defaults.
     ttl: { Interaction: 600, Grant: 600, Session: 600, AccessToken: 600, IdToken: 600 },
     cookies: { keys: ['only for tests'] },
-    claims: { openid: ['sub'], profile: ['name', 'preferred_username', 'groups'], email: ['email'] },
+    claims: {
+      openid: ['sub'],
+      profile: ['name', 'preferred_username', ...(isStrict ? [] : ['groups'])],
+      email: ['email'],
+      ...(isStrict && { groups: ['groups'] }),
+    },
     pkce: { required: () => true },
     features: { devInteractions: { enabled: false } },
     interactions: { url: (_, { uid }) => `/interaction/${uid}` },
@@ -104,7 +113,11 @@ export const startProvider = async ({
       );
     };
     const running = createServer((request, response) => {
-      if (!request.url?.startsWith('/interaction/')) void callback(request, response);
+      // oidc-provider itself accepts a secret in either place.
+      const sentMethod = request.headers.authorization ? 'client_secret_basic' : 'client_secret_post';
+      if (isStrict && request.url === '/token' && sentMethod !== method)
+        response.writeHead(401, { 'content-type': 'application/json' }).end('{"error":"invalid_client"}');
+      else if (!request.url?.startsWith('/interaction/')) void callback(request, response);
       else
         handleInteraction(request, response).catch((error: unknown) =>
           response.writeHead(500).end(String(error)),

@@ -81,6 +81,19 @@ describe('settings are refused', () => {
       'is empty',
     ],
     [
+      'with a method but no secret',
+      () => ({ SKEP_OIDC_CLIENT_AUTH_METHOD: 'client_secret_basic' }),
+      'SKEP_OIDC_CLIENT_AUTH_METHOD: requires SKEP_OIDC_CLIENT_SECRET_FILE',
+    ],
+    [
+      'with an unknown method',
+      () => ({
+        SKEP_OIDC_CLIENT_SECRET_FILE: file('secret', 'hush'),
+        SKEP_OIDC_CLIENT_AUTH_METHOD: 'private_key_jwt',
+      }),
+      'must be client_secret_basic or client_secret_post',
+    ],
+    [
       'with groups that are not there',
       () => ({ SKEP_OIDC_GROUPS: join(dir, 'nosuch') }),
       'cannot be read (ENOENT)',
@@ -130,6 +143,7 @@ describe('settings', () => {
         issuer: 'https://id.example/',
         clientId: 'skep',
         clientSecret: null,
+        authMethod: null,
         scopes: 'openid profile email',
         groupsClaim: 'groups',
       },
@@ -140,6 +154,7 @@ describe('settings', () => {
     const more = {
       SKEP_OIDC_ISSUER: 'http://127.0.0.1:8080/realms/one',
       SKEP_OIDC_CLIENT_SECRET_FILE: file('secret', 'hush\n'),
+      SKEP_OIDC_CLIENT_AUTH_METHOD: 'Basic',
       SKEP_OIDC_SCOPES: 'openid groups',
       SKEP_OIDC_GROUPS_CLAIM: 'https://example/roles',
       SKEP_OIDC_NAME: 'Our accounts',
@@ -148,6 +163,7 @@ describe('settings', () => {
       client: {
         issuer: 'http://127.0.0.1:8080/realms/one',
         clientSecret: 'hush',
+        authMethod: 'client_secret_basic',
         scopes: 'openid groups',
         groupsClaim: 'https://example/roles',
       },
