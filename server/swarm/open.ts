@@ -50,6 +50,7 @@ import { createPinStore } from './services/pins/store.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
+import { createReadJobTasks } from './services/read-job-tasks.ts';
 import { createSwarmState, type SwarmState } from './services/state.ts';
 import { createTaskExplainer } from './services/task-explainer.ts';
 import { createExplainKills, createKillCache } from './tasks/out-of-memory.ts';
@@ -181,6 +182,7 @@ export const openSwarm = async ({
   const dataTracker = await createDataTracker({ clusters, hosts, commands, state, db, clock, log });
   const workload = createWorkloadReader({
     getLastObserved: (cluster) => getCachedImpactState(state, cluster),
+    readJobTasks: createReadJobTasks({ state, changes: readChanges }),
     readAnonymousData: dataTracker.readAnonymousData,
     findPinHosts: (clusterId, serviceId) => {
       const cluster = clusters.find(clusterId);

@@ -125,13 +125,13 @@ export const createMovePlanner =
   (deps: MoveDeps): PlanMoves =>
   async (request) => {
     const { clusterId, serviceIds } = request;
-    const [{ nodes }, specs, { tasks }] = await Promise.all([
+    const [{ nodes }, specs, tasks] = await Promise.all([
       deps.change.readForChange(clusterId),
       deps.workload.readSpecs(clusterId),
-      deps.workload.ofCluster(clusterId),
+      deps.workload.readPlacedTasks(clusterId),
     ]);
     const view = { clusterId, nodes, specs };
-    const load: Load = { tasks: [...tasks], volumes: [] };
+    const load: Load = { tasks, volumes: [] };
     const { moves, refusals }: Omit<MovePlanning, 'warnings'> = { moves: [], refusals: [] };
     for (const serviceId of new Set(serviceIds)) {
       if (moves.some(({ services }) => services.some(({ id }) => id === serviceId))) continue;

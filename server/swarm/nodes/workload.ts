@@ -12,9 +12,9 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import type { ReadJobTasks } from '../services/read-job-tasks.ts';
 import type { ExplainKills } from '../tasks/out-of-memory.ts';
-import { getTaskRequirements } from '../tasks/task-requirements.ts';
-import { isActiveJobTask, parseTasks, type Task } from '../tasks/tasks.ts';
+import { parseTasks, type Task } from '../tasks/tasks.ts';
 import type { ClusterModel } from './impact/cluster-model.ts';
 import { readHostResources } from './impact/read-resources.ts';
 import {
@@ -50,6 +50,7 @@ export const createWorkloadReader = ({
   agentConnections,
   explainKills,
   getLastObserved,
+  readJobTasks,
   readAnonymousData,
   checkWaitingTasks,
   checkHold,
@@ -59,6 +60,7 @@ export const createWorkloadReader = ({
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
     explainKills: ExplainKills;
     getLastObserved: (cluster: Cluster) => Promise<ImpactState>;
+    readJobTasks: ReadJobTasks;
     readAnonymousData(
       clusterId: string,
       nodes: readonly NodeObservation[],
@@ -88,29 +90,28 @@ export const createWorkloadReader = ({
     const parsed = await mapInSlices(services, ({ ID, Spec }) => toImpactService(String(ID), Spec as Json));
     return new Map(parsed.map((service) => [service.id, service]));
   };
-  /** The workload omits the tasks of jobs, whose desired state is complete, but they hold their reservations. */
-  const readJobTasks = async (clusterId: string, services: readonly Service[]): Promise<ImpactTask[]> => {
-    const jobIds = services
-      .filter(({ modes }) => modes.some((mode) => mode.endsWith('Job')))
-      .map(({ id }) => id);
-    if (jobIds.length === 0) return [];
-    const body = { kind: 'ReadServiceTasks', services: jobIds, known: null } as const;
-    const { tasks } = await queryManager(deps, clusterId, body, previewTimeoutMs);
-    return parseTasks(tasks)
-      .filter(isActiveJobTask)
-      .map(({ serviceId, nodeId, slot, state, spec }) => {
-        const { nanoCpus, memoryBytes } = getTaskRequirements(spec, []);
-        return { serviceId, nodeId, slot, state, nanoCpus, memoryBytes };
-      });
-  };
+  const ofJobs = (clusterId: string, services: readonly Service[]): Promise<ImpactTask[]> =>
+    readJobTasks(
+      clusterId,
+      services.filter(({ modes }) => modes.some((mode) => mode.endsWith('Job'))).map(({ id }) => id),
+      previewTimeoutMs,
+    );
   const readResources = readHostResources.bind(null, { hosts, agentConnections, commands: deps.commands });
 
   return {
     /**
-     * Reads the cluster's services and tasks.
+     * Reads the cluster's services, and the tasks of those that are no jobs.
      * @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's error.
      */
     ofCluster,
+    /**
+     * Reads the tasks that the scheduler counts, including those of running jobs.
+     * @throws Failure like `ofCluster`.
+     */
+    readPlacedTasks: async (clusterId: string): Promise<ImpactTask[]> => {
+      const { services, tasks } = await ofCluster(clusterId);
+      return [...tasks, ...(await ofJobs(clusterId, services))];
+    },
     /** Reads the specs of all services, by id. */
     readSpecs,
     readResources,
@@ -136,7 +137,7 @@ export const createWorkloadReader = ({
           nodes.filter(({ id }) => targets.has(id)),
         ),
       ]);
-      const jobTasks = await readJobTasks(clusterId, listed).catch(catchFailure);
+      const jobTasks = await ofJobs(clusterId, listed).catch(catchFailure);
       const tasks = jobTasks instanceof Failure ? serviceTasks : [...serviceTasks, ...jobTasks];
       const services = listed.map(
         (service) =>

@@ -72,7 +72,7 @@ export const createReadChanges = ({
     return groups;
   };
 
-  const readTasks = async (clusterId: string, services: string[]): Promise<void> => {
+  const readTasks = async (clusterId: string, services: string[], timeoutMs?: number): Promise<void> => {
     const at = clock.now();
     const marks = getMarks(clusterId).tasks;
     const hasTasks = (id: string): boolean => state.tasks(clusterId, id).length > 0;
@@ -81,7 +81,7 @@ export const createReadChanges = ({
       services,
       known: toKnownMarks(marks, services, hasTasks),
     } as const;
-    const { tasks: changed, of } = await queryManager(deps, clusterId, body);
+    const { tasks: changed, of } = await queryManager(deps, clusterId, body, timeoutMs);
     const tasks = parseTasks(changed);
     const ids = new Map(Object.entries(of).map(([id, entry]) => [id, entry.ids]));
     const storedIds = state.keepTasks(clusterId, { found: tasks, of: ids, at });
@@ -138,8 +138,8 @@ export const createReadChanges = ({
      * Reads the tasks of these services.
      * @throws Failure from `queryManager`; also NOT_ALLOWED for agents up to 0.1.0
      */
-    tasks: async (clusterId: string, services: readonly string[]): Promise<void> => {
-      for (const group of splitIntoBatches(clusterId, services)) await readTasks(clusterId, group);
+    tasks: async (clusterId: string, services: readonly string[], timeoutMs?: number): Promise<void> => {
+      for (const group of splitIntoBatches(clusterId, services)) await readTasks(clusterId, group, timeoutMs);
     },
   };
 };
