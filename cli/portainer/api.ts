@@ -48,8 +48,10 @@ export type PortainerStack = {
   isStopped: boolean;
   entryFile: string;
   additionalFiles: string[];
-  /** Where Portainer keeps the entry file. Docker resolved relative bind mounts against it. */
+  /** Where relative bind mounts start. Most versions of Portainer take the folder of the entry file. */
   folder: string;
+  /** The root of the stack's files, which Portainer 2.39.4 and 2.43 take instead. */
+  projectFolder: string;
   variables: { name: string; value: string }[];
   prune: boolean;
   git: PortainerGitSource | null;
@@ -59,6 +61,7 @@ export type PortainerStack = {
 export type PortainerApi = {
   /** Sorted by name. @throws CliError FORBIDDEN unless the token is an administrator's. */
   listStacks(): Promise<PortainerStack[]>;
+  /** @throws CliError PORTAINER_FAILED, also if the git settings of the stack changed after its last deployment. */
   readEntryFile(stack: PortainerStack): Promise<string>;
   listUserNames(): Promise<Map<number, string>>;
   listTeamNames(): Promise<Map<number, string>>;
@@ -93,6 +96,7 @@ const toStack = (response: StackResponse): PortainerStack => {
     entryFile,
     additionalFiles: response.AdditionalFiles ?? [],
     folder: posix.dirname(posix.join('/', ProjectPath ?? '', entryFile)),
+    projectFolder: posix.resolve('/', ProjectPath ?? ''),
     variables: toVariables(response),
     prune: response.Option?.Prune === true,
     git: toGitSource(response),

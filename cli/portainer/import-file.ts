@@ -4,6 +4,7 @@ import { DeployStackDocument, PlanStackDocument, StackVersionsDocument } from '.
 import { translateLegacyText } from '../legacy-wording.ts';
 import { performAction } from '../run-action.ts';
 import type { PortainerStack } from './api.ts';
+import { planInRunningFolder, withFolderNote } from './host-folder.ts';
 import { describeChanges, describeOutcome, type ImportContext, type ImportResult, skip } from './result.ts';
 
 /** The tasks run already, so only an unhealthy service needs this long. */
@@ -16,15 +17,11 @@ const isDeployedBySkep = async ({ session, cluster }: ImportContext, name: strin
   return last?.cause === 'DEPLOY' && last.differingServices?.length === 0;
 };
 
-/** Plans the one file that Portainer's API returns. */
-export const planEntryFile = async (
-  { session, portainer, cluster }: ImportContext,
-  stack: PortainerStack,
-) => {
+const planFile = async ({ session, cluster }: ImportContext, stack: PortainerStack, content: string) => {
   const input = {
     cluster,
     stack: stack.name,
-    files: [{ name: stack.entryFile, content: await portainer.readEntryFile(stack) }],
+    files: [{ name: stack.entryFile, content }],
     variables: stack.variables,
     folder: stack.folder,
     // The files of secrets and configs are out of reach, so these keep their values.
@@ -33,31 +30,44 @@ export const planEntryFile = async (
   };
   const { planStack: plan } = await session.request(PlanStackDocument, { input });
   if (!plan) throw notFoundError('The cluster no longer exists.');
-  return { input, plan };
+  return { input: { ...input, baseVersion: plan.baseVersion }, steps: plan.steps };
+};
+
+/** Plans the one file that Portainer's API returns. */
+export const planEntryFile = async (context: ImportContext, stack: PortainerStack) => {
+  const content = await context.portainer.readEntryFile(stack);
+  return planInRunningFolder(stack, (candidate) => planFile(context, candidate, content));
+};
+
+const deployUnchanged = async (
+  context: ImportContext,
+  { input, steps }: Awaited<ReturnType<typeof planFile>>,
+): Promise<ImportResult> => {
+  const { session, options } = context;
+  const changes = describeChanges(steps);
+  if (changes) return skip(`it would ${changes}`);
+  const problems = steps.flatMap((step) => step.problems);
+  if (problems.length > 0) return skip(translateLegacyText(problems.join('; ')));
+  if (options.dryRun) return { action: 'import', note: '' };
+
+  const deployInput = { ...input, deadlineSeconds };
+  const { operation } = await performAction(session, DeployStackDocument, deployInput, options, {
+    reviewed: new Set(),
+  });
+  if (operation.state === 'SUCCEEDED') return { action: 'import', note: '' };
+  return (await isDeployedBySkep(context, input.stack))
+    ? { action: 'import', note: `stored, but ${describeOutcome(operation)}` }
+    : skip(describeOutcome(operation));
 };
 
 export const importFileStack = async (
   context: ImportContext,
   stack: PortainerStack,
 ): Promise<ImportResult> => {
-  const { session, options } = context;
   if (await isDeployedBySkep(context, stack.name))
     return { action: 'keep', note: 'Skep has its file already' };
   if (stack.additionalFiles.length > 0)
     return skip(`Portainer’s API does not return its other files: ${stack.additionalFiles.join(', ')}`);
-  const { input, plan } = await planEntryFile(context, stack);
-  const changes = describeChanges(plan.steps);
-  if (changes) return skip(`it would ${changes}`);
-  const problems = plan.steps.flatMap((step) => step.problems);
-  if (problems.length > 0) return skip(translateLegacyText(problems.join('; ')));
-  if (options.dryRun) return { action: 'import', note: '' };
-
-  const deployInput = { ...input, baseVersion: plan.baseVersion, deadlineSeconds };
-  const { operation } = await performAction(session, DeployStackDocument, deployInput, options, {
-    reviewed: new Set(),
-  });
-  if (operation.state === 'SUCCEEDED') return { action: 'import', note: '' };
-  return (await isDeployedBySkep(context, stack.name))
-    ? { action: 'import', note: `stored, but ${describeOutcome(operation)}` }
-    : skip(describeOutcome(operation));
+  const planned = await planEntryFile(context, stack);
+  return withFolderNote(await deployUnchanged(context, planned), stack, planned.stack);
 };

@@ -8,6 +8,7 @@ import { translateLegacyText } from '../legacy-wording.ts';
 import { performAction } from '../run-action.ts';
 import type { PortainerGitSource, PortainerStack } from './api.ts';
 import { findOrAddRepository } from './find-repository.ts';
+import { planInRunningFolder, withFolderNote } from './host-folder.ts';
 import { planEntryFile } from './import-file.ts';
 import { describeChanges, describeOutcome, type ImportContext, type ImportResult, skip } from './result.ts';
 
@@ -60,29 +61,24 @@ const predictImport = async (
     stack.additionalFiles.length > 0
       ? null
       : await planEntryFile(context, stack).catch((error: unknown) => {
-          // The file refers to others in the repository.
-          if (Object(error).code !== 'BAD_USER_INPUT') throw error;
+          // The file refers to others in the repository, or Portainer does not return it.
+          if (!['BAD_USER_INPUT', 'PORTAINER_FAILED'].includes(Object(error).code)) throw error;
           return null;
         });
-  const changes = planned && describeChanges(planned.plan.steps);
-  if (changes) return skip(`it would ${changes}`);
-  return {
-    action: 'import',
-    note: `adds the repository ${repository}${planned ? '' : '; not compared until then'}`,
-  };
+  const note = `adds the repository ${repository}`;
+  if (!planned) return { action: 'import', note: `${note}; not compared until then` };
+  const changes = describeChanges(planned.steps);
+  const result: ImportResult = changes ? skip(`it would ${changes}`) : { action: 'import', note };
+  return withFolderNote(result, stack, planned.stack);
 };
 
-export const importGitStack = async (
+/** Compares the newest commit, and the one that Portainer deployed if the newest would change something. */
+const compareCommits = async (
   context: ImportContext,
   stack: PortainerStack,
   git: PortainerGitSource,
-): Promise<ImportResult> => {
-  const { session, cluster, options } = context;
-  const found = await findOrAddRepository(context, git);
-  if ('problem' in found) return skip(found.problem);
-  const { name: repository } = found;
-  if (found.isMissing) return predictImport(context, stack, repository);
-
+  repository: string,
+) => {
   const head = await compareWithCluster(context, stack, repository);
   const isBehind =
     findReasonToSkip(head) !== null && git.deployedCommit !== '' && git.deployedCommit !== head.commitId;
@@ -93,6 +89,15 @@ export const importGitStack = async (
         return head;
       })
     : head;
+  return { compared, isBehind, steps: compared.preview.plan.steps };
+};
+
+const followUnchanged = async (
+  { session, cluster, options }: ImportContext,
+  git: PortainerGitSource,
+  repository: string,
+  { stack, compared, isBehind }: { stack: PortainerStack; compared: Comparison; isBehind: boolean },
+): Promise<ImportResult> => {
   const reason = findReasonToSkip(compared);
   if (reason) return skip(reason);
 
@@ -116,4 +121,19 @@ export const importGitStack = async (
     git.hasAutoUpdate && 'turn off its GitOps updates in Portainer',
   ];
   return { action: 'import', note: notes.filter(Boolean).join('; ') };
+};
+
+export const importGitStack = async (
+  context: ImportContext,
+  stack: PortainerStack,
+  git: PortainerGitSource,
+): Promise<ImportResult> => {
+  const found = await findOrAddRepository(context, git);
+  if ('problem' in found) return skip(found.problem);
+  const { name: repository } = found;
+  if (found.isMissing) return predictImport(context, stack, repository);
+  const planned = await planInRunningFolder(stack, (candidate) =>
+    compareCommits(context, candidate, git, repository),
+  );
+  return withFolderNote(await followUnchanged(context, git, repository, planned), stack, planned.stack);
 };

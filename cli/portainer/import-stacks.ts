@@ -10,7 +10,7 @@ import type { Session } from '../session.ts';
 import type { PortainerApi, PortainerStack } from './api.ts';
 import { importFileStack } from './import-file.ts';
 import { importGitStack } from './import-git.ts';
-import { type ImportContext, type ImportResult, skip } from './result.ts';
+import { addNote, type ImportContext, type ImportResult, skip } from './result.ts';
 import { getStackFolder, saveStack } from './save-stack.ts';
 
 export type ImportOptions = ActionOptions & { outputDir?: string };
@@ -30,13 +30,40 @@ const findReasonToIgnore = ({ type, swarmId }: PortainerStack, cluster: string):
   return swarmId === cluster ? null : `a stack of the swarm ${swarmId}`;
 };
 
+/** `fileError` says why Portainer does not return the stack file. The other files are saved anyway. */
+type SavedFiles = { folder: string; fileError: CliError | null };
+
 const saveFiles = async (
   { portainer, options }: ImportContext,
   stack: PortainerStack,
   outputDir: string,
-): Promise<string> => {
-  const content = await portainer.readEntryFile(stack);
-  return options.dryRun ? getStackFolder(outputDir, stack) : saveStack(outputDir, stack, content);
+): Promise<SavedFiles> => {
+  const file = await portainer.readEntryFile(stack).catch((error: unknown) => {
+    if (error instanceof CliError && error.code === 'PORTAINER_FAILED') return error;
+    throw error;
+  });
+  const [content, fileError] = typeof file === 'string' ? [file, null] : [null, file];
+  const folder = options.dryRun ? getStackFolder(outputDir, stack) : saveStack(outputDir, stack, content);
+  return { folder, fileError };
+};
+
+const importSavedStack = async (
+  context: ImportContext,
+  stack: PortainerStack,
+  saved: SavedFiles | null,
+): Promise<ImportResult> => {
+  const reasonToIgnore = findReasonToIgnore(stack, context.cluster);
+  if (reasonToIgnore) return { action: 'ignore', note: reasonToIgnore };
+  const source = context.gitSources.find((candidate) => candidate.stack === stack.name);
+  if (source) return { action: 'keep', note: `follows ${source.repositoryName} already` };
+  if (!stack.isStopped)
+    return stack.git ? importGitStack(context, stack, stack.git) : importFileStack(context, stack);
+  if (saved === null) return skip('stopped; save its file with --output-dir');
+  const subject = saved.fileError ? 'git source' : 'file';
+  return {
+    action: 'save',
+    note: `stopped; its ${subject} ${context.options.dryRun ? 'would be' : 'is'} in ${saved.folder}`,
+  };
 };
 
 const importStack = async (
@@ -44,19 +71,11 @@ const importStack = async (
   stack: PortainerStack,
   outputDir?: string,
 ): Promise<ImportResult> => {
-  const folder = outputDir === undefined ? null : await saveFiles(context, stack, outputDir);
-  const reasonToIgnore = findReasonToIgnore(stack, context.cluster);
-  if (reasonToIgnore) return { action: 'ignore', note: reasonToIgnore };
-  const source = context.gitSources.find((candidate) => candidate.stack === stack.name);
-  if (source) return { action: 'keep', note: `follows ${source.repositoryName} already` };
-  if (stack.isStopped)
-    return folder === null
-      ? skip('stopped; save its file with --output-dir')
-      : {
-          action: 'save',
-          note: `stopped; its file ${context.options.dryRun ? 'would be' : 'is'} in ${folder}`,
-        };
-  return stack.git ? importGitStack(context, stack, stack.git) : importFileStack(context, stack);
+  const saved = outputDir === undefined ? null : await saveFiles(context, stack, outputDir);
+  // Without git, Portainer has the only copy of the file, so the stack needs attention.
+  if (saved?.fileError && !stack.git) throw saved.fileError;
+  const result = await importSavedStack(context, stack, saved);
+  return saved?.fileError ? addNote(result, `its file is not saved. ${saved.fileError.message}`) : result;
 };
 
 /** An error about one stack must not hold up the others. One about the connection or a key ends the import. */

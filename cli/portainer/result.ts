@@ -26,6 +26,11 @@ export type ImportResult = {
 
 export const skip = (note: string): ImportResult => ({ action: 'skip', note });
 
+export const addNote = (result: ImportResult, note: string): ImportResult => ({
+  ...result,
+  note: result.note ? `${result.note}; ${note}` : note,
+});
+
 /** Says why an operation has not succeeded. */
 export const describeOutcome = ({ id, failure }: OperationFieldsFragment): string =>
   failure ? getCause(failure) : `operation ${id} has not ended`;

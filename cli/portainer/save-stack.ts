@@ -26,13 +26,14 @@ const hasOtherContent = (path: string, text: string): boolean =>
 /**
  * Only the user can read the files, because they can contain passwords. The user may have edited an earlier copy, so
  * other content goes into a numbered folder beside it.
+ * @param content null if Portainer does not return the file
  * @returns the folder
  * @throws CliError NOT_SAVED
  */
-export const saveStack = (outputDir: string, stack: PortainerStack, content: string): string => {
+export const saveStack = (outputDir: string, stack: PortainerStack, content: string | null): string => {
   const gitSource = formatGitSource(stack);
   const files = Object.entries({
-    'stack.yml': content,
+    ...(content !== null && { 'stack.yml': content }),
     'variables.env': stack.variables.map(formatVariable).join(''),
     ...(gitSource && { 'git.json': gitSource }),
   });

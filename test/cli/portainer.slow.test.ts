@@ -129,6 +129,7 @@ it('imports running stacks without a write to the engine, skips the others, and 
   expect(statSync(variablesPath).mode & 0o777).toBe(0o600);
   expect(readFileSync(join(folder, 'stopped-3/stack.yml'), 'utf8')).toBe(content);
   expect(existsSync(join(folder, '___compose-8/stack.yml'))).toBe(true);
+  expect(existsSync(join(folder, 'lost-5/variables.env'))).toBe(true);
 
   writeFileSync(variablesPath, 'TAG=edited');
   expect(listRows((await runImport(`${url} --output-dir ${folder} --format json`)).out)).toContain(

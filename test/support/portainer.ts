@@ -76,7 +76,10 @@ export const startPortainer = async (
     if (route === 'stacks') return listStacks(url, isAdmin);
     if (!isAdmin) return toError(403, 'Access denied');
     if (id === undefined) return [200, route === 'users' ? users : teams];
-    const content = stacks[Number(id) - 1]?.content;
+    const { content, CurrentDeploymentInfo: deployed, GitConfig } = Object(stacks[Number(id) - 1]);
+    // Newer versions refuse while the git settings differ from the deployed ones.
+    if (deployed && deployed.RepositoryURL !== GitConfig?.URL)
+      return toError(409, 'Redeploy the stack first');
     return content === undefined
       ? toError(500, 'Unable to retrieve Compose file from disk')
       : [200, { StackFileContent: content }];
