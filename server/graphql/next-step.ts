@@ -35,6 +35,12 @@ const StepViewRef = builder.objectRef<StepView>('StepView').implement({
 export const withPlace = <Value extends object>(value: Value, place: Place | undefined): Value =>
   place ? { ...value, place } : value;
 
+/** An operation that was refused early has no stack, but the mutation of its step may name one. */
+const getStepPlace = ({ place, mutation }: NextStep & { place?: Place }): Place | undefined => {
+  const stack = mutation?.input.stack;
+  return place?.stack === null && typeof stack === 'string' ? { ...place, stack } : place;
+};
+
 export const NextStepRef = builder.objectRef<NextStep & { place?: Place }>('NextStep').implement({
   description: 'What to do about a problem, a warning or a failure.',
   fields: (t) => ({
@@ -60,8 +66,11 @@ export const NextStepRef = builder.objectRef<NextStep & { place?: Place }>('Next
       description:
         'Null if you may run the step. Otherwise whom to ask, such as `an owner`; `command` is what to pass on.',
       resolve: (step, _, context) =>
-        findWhomToAsk(context.principals.getGrants(context.requester.actor), step, step.place, (service) =>
-          findHostAccessPermission(context, step.place?.cluster ?? null, service),
+        findWhomToAsk(
+          context.principals.getGrants(context.requester.actor),
+          step,
+          getStepPlace(step),
+          (service) => findHostAccessPermission(context, step.place?.cluster ?? null, service),
         ),
     }),
   }),
