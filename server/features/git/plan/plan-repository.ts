@@ -31,7 +31,14 @@ export type SourcePlan = StackPreview & { stack: string };
 
 export type RepositoryPlan = { commit: Commit; stacks: SourcePlan[] };
 
-type Deps = PreviewDeps & RightsDeps & { repositories: Repositories; collectSource: CollectSource };
+export type PlanDeps = PreviewDeps &
+  RightsDeps & { repositories: Repositories; collectSource: CollectSource };
+
+/** What a repository gives to its stacks. */
+type Content = { reader: CommitReader; variables: Readonly<Record<string, string>> };
+
+/** If `current` is null or the same object as `next`, every stack is compared with the cluster. */
+type ContentChange = { next: Content; current: Content | null };
 
 /** `inputs` is null if the branch leaves the stack as the followed branch has it. */
 type Candidate = { source: GitSource; inputs: CollectedInputs | null; headInputs: ReadyInputs | null };
@@ -39,21 +46,25 @@ type Candidate = { source: GitSource; inputs: CollectedInputs | null; headInputs
 const maxConcurrentPlans = 4;
 
 const collectCandidate = async (
-  deps: Deps,
+  deps: PlanDeps,
   source: GitSource,
-  branch: CommitReader,
-  head: CommitReader,
+  { next, current }: ContentChange,
 ): Promise<Candidate> => {
-  const { stack, options, repositoryId } = source;
+  const { stack, options } = source;
   if (!options) return { source, inputs: null, headInputs: null };
-  const query = { stack, options, repositoryVariables: deps.repositories.getVariables(repositoryId) };
-  const atHead = await collectInputs(deps, { ...query, reader: head });
+  const toQuery = ({ reader, variables }: Content) => ({
+    stack,
+    options,
+    reader,
+    repositoryVariables: variables,
+  });
+  if (!current) return { source, inputs: await collectInputs(deps, toQuery(next)), headInputs: null };
+  const atHead = await collectInputs(deps, toQuery(current));
   const headInputs = atHead.status === 'READY' ? atHead : null;
-  if (branch.commit.id === head.commit.id) return { source, inputs: atHead, headInputs };
-  const branchQuery = { ...query, reader: branch };
-  const inputs = (await isUnchanged(atHead.fingerprint, branchQuery))
+  if (next === current) return { source, inputs: atHead, headInputs };
+  const inputs = (await isUnchanged(atHead.fingerprint, toQuery(next)))
     ? atHead
-    : await collectInputs(deps, branchQuery);
+    : await collectInputs(deps, toQuery(next));
   const mountedFiles = inputs.status === 'READY' ? inputs.mountedFiles : undefined;
   const isSame = inputs.hash === atHead.hash && isDeepStrictEqual(mountedFiles, headInputs?.mountedFiles);
   return { source, inputs: isSame ? null : inputs, headInputs };
@@ -61,7 +72,7 @@ const collectCandidate = async (
 
 /** A plan has no next steps, so its hint says whom to ask if the caller may not run one of them. */
 const formatHint = (
-  { principals }: Deps,
+  { principals }: PlanDeps,
   caller: Actor,
   { clusterId, stack }: GitSource,
   { hint, steps }: { hint: string; steps: readonly NextStep[] },
@@ -78,7 +89,7 @@ const formatHint = (
 };
 
 const planCandidate = async (
-  deps: Deps,
+  deps: PlanDeps,
   caller: Actor,
   { source, inputs, headInputs }: Candidate,
   created: readonly ObjectName[],
@@ -124,7 +135,7 @@ const planCandidate = async (
 
 /** A caller who is limited to stacks gets the subject and author only of a commit that changes one of them. */
 const toVisibleCommit = async (
-  { principals, repositories }: Deps,
+  { principals, repositories }: PlanDeps,
   caller: Actor,
   { id, clusterId }: Repository,
   commit: Commit,
@@ -137,39 +148,19 @@ const toVisibleCommit = async (
   return withoutMessage(commit);
 };
 
-/** The history of a stack shows commits that the caches may have discarded. */
-const listDeployedCommitIds = async (
-  { versions }: Deps,
-  sources: readonly GitSource[],
-): Promise<string[]> => {
-  const histories = await Promise.all(
-    sources.map(({ clusterId, stack }) => versions.list({ clusterId, kind: 'STACK', name: stack })),
-  );
-  return histories.flat().flatMap(({ commit }) => commit?.id ?? []);
-};
-
 /**
- * Compares the stacks whose inputs differ from the followed branch with the cluster, with the rights of their syncs.
- * For the followed branch itself, it compares all of them.
- * @param sources the caller must have service:write for each.
- * @throws Failure as `openRef` does, or if the cluster cannot be read.
+ * Plans the stacks whose inputs differ between the two contents, in the order of their syncs.
+ * @throws Failure if the cluster cannot be read.
  */
-export const planRepository = async (
-  deps: Deps,
+export const planSources = async (
+  deps: PlanDeps,
   caller: Actor,
-  { repository, ref, sources }: { repository: Repository; ref: string | null; sources: readonly GitSource[] },
-): Promise<RepositoryPlan> => {
-  // A fetch of the followed branch would start its syncs.
-  const openFollowed = (): Promise<CommitReader> =>
-    deps.repositories.openRef(repository.id, repository.branch ?? 'HEAD');
-  const knownIds = ref !== null && isShortCommitId(ref) ? await listDeployedCommitIds(deps, sources) : [];
-  const branch = await (ref === null
-    ? openFollowed()
-    : deps.repositories.openRef(repository.id, ref, knownIds));
-  const head = ref === null ? branch : await openFollowed();
+  sources: readonly GitSource[],
+  change: ContentChange,
+): Promise<{ stacks: SourcePlan[]; candidates: Candidate[] }> => {
   const limit = createConcurrencyLimit(maxConcurrentPlans);
   const candidates = await Promise.all(
-    sources.map((source) => limit(() => collectCandidate(deps, source, branch, head))),
+    sources.map((source) => limit(() => collectCandidate(deps, source, change))),
   );
   const ordered = orderStacks(
     candidates.map((candidate) => {
@@ -188,6 +179,41 @@ export const planRepository = async (
       }));
     }),
   );
-  const commit = await toVisibleCommit(deps, caller, repository, branch.commit, candidates);
-  return { commit, stacks: withPortConflicts(stacks) };
+  return { stacks: withPortConflicts(stacks), candidates };
+};
+
+/** The history of a stack shows commits that the caches may have discarded. */
+const listDeployedCommitIds = async (
+  { versions }: PlanDeps,
+  sources: readonly GitSource[],
+): Promise<string[]> => {
+  const histories = await Promise.all(
+    sources.map(({ clusterId, stack }) => versions.list({ clusterId, kind: 'STACK', name: stack })),
+  );
+  return histories.flat().flatMap(({ commit }) => commit?.id ?? []);
+};
+
+/**
+ * Compares the stacks whose inputs differ from the followed branch with the cluster, with the rights of their syncs.
+ * For the followed branch itself, it compares all of them.
+ * @param sources the caller must have service:write for each.
+ * @throws Failure as `openRef` does, or if the cluster cannot be read.
+ */
+export const planRepository = async (
+  deps: PlanDeps,
+  caller: Actor,
+  { repository, ref, sources }: { repository: Repository; ref: string | null; sources: readonly GitSource[] },
+): Promise<RepositoryPlan> => {
+  // A fetch of the followed branch would start its syncs.
+  const openFollowed = (): Promise<CommitReader> =>
+    deps.repositories.openRef(repository.id, repository.branch ?? 'HEAD');
+  const knownIds = ref !== null && isShortCommitId(ref) ? await listDeployedCommitIds(deps, sources) : [];
+  const branch = await (ref === null
+    ? openFollowed()
+    : deps.repositories.openRef(repository.id, ref, knownIds));
+  const head = ref === null ? branch : await openFollowed();
+  const current = { reader: head, variables: deps.repositories.getVariables(repository.id) };
+  const next = branch.commit.id === head.commit.id ? current : { ...current, reader: branch };
+  const { stacks, candidates } = await planSources(deps, caller, sources, { next, current });
+  return { commit: await toVisibleCommit(deps, caller, repository, branch.commit, candidates), stacks };
 };
