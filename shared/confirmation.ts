@@ -1,6 +1,6 @@
 // Decides which warnings a person confirms before a change. The code decides, so older servers are covered too.
 
-/** Data would be left behind or replaced, or a service would stop although that was not requested. */
+/** Data would be left behind, replaced or forgotten, or a service would stop or change as a side effect. */
 export const confirmationCodes = [
   'LOCAL_DATA',
   'ANONYMOUS_DATA',
@@ -8,6 +8,8 @@ export const confirmationCodes = [
   'DATA_STAYS',
   'SERVICE_STOPS',
   'MOVE_DOWNTIME',
+  'SOURCE_FORGOTTEN',
+  'STACKS_AFFECTED',
 ] as const;
 
 export type ConfirmationCode = (typeof confirmationCodes)[number];

@@ -99,7 +99,8 @@ const formatSaved = (
   const secretLines = showsSecret ? outputSecret(session, webhookSecret, output, []) : [];
   if (session.quiet) return showsSecret ? secretLines : [name];
   const hasNewKey = operation.warnings.some(({ code }) => code === 'DEPLOY_KEY_NEEDED');
-  const wasFetched = repository?.head && operation.steps.length > 0 && operation.warnings.length === 0;
+  const isUnfetched = hasNewKey || operation.warnings.some(({ code }) => code === 'REPOSITORY_NOT_FETCHED');
+  const wasFetched = repository?.head && operation.steps.length > 0 && !isUnfetched;
   return [
     wasFetched ? `${name} is at ${formatHead(repository)}` : name,
     ...(hasNewKey && repository ? [`Deploy key:      ${repository.deployKey}`] : []),
@@ -152,6 +153,7 @@ export const addRepoUpdate = (runtime: CliRuntime, repo: Command): Command =>
       isAction: true,
       examples: [
         'repo update infra --variables-file production.env --unset OLD_PASSWORD',
+        'repo update infra --branch release --dry-run',
         'repo update infra --password-stdin < token.txt',
         'repo update infra --scan-host-keys',
       ],

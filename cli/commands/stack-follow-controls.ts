@@ -30,7 +30,7 @@ const controls = [
   },
   {
     name: 'unfollow',
-    summary: 'Stop following git, and forget the stored variables; services and approvals stay',
+    summary: 'Stop following git, and forget the stored variables, files and options; services keep running',
     example: 'stack unfollow shop',
     document: UnfollowStackDocument,
   },
@@ -59,20 +59,29 @@ export const addFollowControls = (runtime: CliRuntime, group: Command): void => 
     );
 };
 
+/** Nothing was deployed then, which is what the exit code of a refusal promises. */
+const areAllWaiting = ({ targets }: OperationFieldsFragment): boolean =>
+  targets.length > 0 &&
+  targets.every(({ failure }) => failure?.code === 'LOCAL_DATA' || failure?.code === 'CANNOT_RUN');
+
 export const addRepoSync = (runtime: CliRuntime, repo: Command): void => {
-  addSubcommand<{ pull?: boolean; commit?: string }>(
+  addSubcommand<{ pull?: boolean; commit?: string; waitOnDataRisk?: boolean }>(
     runtime,
     repo,
     'sync <repository> [stack...]',
     {
       summary: 'Fetch a repository and deploy its stacks now, also manual and failed ones',
       isAction: true,
-      examples: ['repo sync infra', 'repo sync infra shop --pull'],
+      examples: ['repo sync infra', 'repo sync infra shop --pull', 'repo sync infra --wait-on-data-risk'],
     },
     (command) =>
       command
         .option('--pull', 'also update images whose tag has moved, such as latest')
-        .option('--commit <commit>', 'refuse if the branch is at another commit'),
+        .option('--commit <commit>', 'refuse if the branch is at another commit')
+        .option(
+          '--wait-on-data-risk',
+          'like an automatic sync, wait if data is at risk or no node fits; exits with 3 if all stacks wait, else 1',
+        ),
     async (session, [repository = '', ...stacks], options) => {
       const { id: cluster } = await resolveCluster(session);
       const input = {
@@ -81,6 +90,7 @@ export const addRepoSync = (runtime: CliRuntime, repo: Command): void => {
         stacks: stacks.length > 0 ? stacks : undefined,
         pull: options.pull,
         commit: options.commit,
+        waitOnDataRisk: options.waitOnDataRisk,
       };
       const result = await performAction(session, SyncRepositoryDocument, input, options);
       const status = await reportSyncs(session, cluster, result);
@@ -88,7 +98,9 @@ export const addRepoSync = (runtime: CliRuntime, repo: Command): void => {
         session.hint('no stack was deployed; see which ones follow git: skep stack ls');
       else if (status === 'succeeded' && options.dryRun)
         session.hint(sh`see what would change: skep repo plan ${repository}`);
-      return status;
+      return status === 'failed' && options.waitOnDataRisk && areAllWaiting(result.operation)
+        ? 'refused'
+        : status;
     },
   );
 };

@@ -24,9 +24,11 @@ import type { ApplyFleetDeps } from '../features/fleet/execute-step.ts';
 import { forgetFleetAction } from '../features/fleet/forget.ts';
 import type { FollowDeps } from '../features/git/follow/deps.ts';
 import { followStackAction } from '../features/git/follow/follow.ts';
-import { pauseStackAction, resumeStackAction, unfollowStackAction } from '../features/git/follow/pause.ts';
+import { pauseStackAction, resumeStackAction } from '../features/git/follow/pause.ts';
 import { withDriftWarning, withPause, withSyncChecks } from '../features/git/follow/stack-hooks.ts';
 import { syncRepositoryAction } from '../features/git/follow/sync-repository.ts';
+import { unfollowStackAction, withUnfollowChecks } from '../features/git/follow/unfollow.ts';
+import { predictUpdateEffects } from '../features/git/plan/update-warnings.ts';
 import {
   addRepositoryAction,
   type RepositoryDeps,
@@ -215,7 +217,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     initClusterAction(deps),
     adoptClusterAction(deps),
     renameClusterAction(deps),
-    forgetClusterAction(deps),
+    withUnfollowChecks(deps, forgetClusterAction(deps)),
     revealJoinTokenAction(deps),
     revealUnlockKeyAction(deps),
     rotateJoinTokenAction(deps),
@@ -280,7 +282,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     approveStackAction(deps),
     revokeStackApprovalsAction(deps),
     addRepositoryAction(deps),
-    updateRepositoryAction(deps),
+    updateRepositoryAction(deps, (operation, update) => predictUpdateEffects(deps, operation, update)),
     removeRepositoryAction(deps),
     syncRepositoryAction(deps),
     followStackAction(deps),

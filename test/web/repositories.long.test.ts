@@ -1,15 +1,20 @@
 // Adds, changes and removes git repositories under Settings.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
-import { confirmAction } from '../support/console-actions.ts';
+import { chooseAction, confirmAction, getConsent, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
+import { toStackFile } from '../support/git/follow-fixture.ts';
 import { startGitServer } from '../support/git/http-server.ts';
 import { hasSshServer, sshServerMissing, startSshGitServer } from '../support/git/ssh-server.ts';
+import { service } from '../support/stack-system.ts';
 
 describe.skipIf(browserSkipReason)(`repositories in the console${browserSkipReason ?? ''}`, () => {
   let fixture: ConsoleFixture;
   beforeAll(async () => {
-    fixture = await startConsoleFixture({ hosts: 1 });
+    fixture = await startConsoleFixture({
+      hosts: 1,
+      agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services' }),
+    });
   });
   afterAll(() => fixture?.stop());
 
@@ -61,6 +66,42 @@ describe.skipIf(browserSkipReason)(`repositories in the console${browserSkipReas
     await choose('apps', /^Remove/);
     await confirmAction(dialog, 'Remove', 'no longer used');
     await page.getByText('None yet').waitFor();
+  });
+
+  it('lists the stacks that another branch deploys, and asks before it unfollows one', async () => {
+    const server = await startGitServer();
+    onTestFinished(server.close);
+    const origin = await server.createRepository('site');
+    await origin.commit({ 'blog.yml': toStackFile({ web: service('1') }) });
+    await origin.commit(
+      { 'blog.yml': toStackFile({ web: service('2') }) },
+      { subject: 'Second', branch: 'next' },
+    );
+    const { page, system, goto, perform, cluster } = fixture;
+    await perform('addRepository', { cluster, name: 'site', url: origin.url });
+    const stacks = [{ stack: 'blog', paths: ['blog.yml'], resolveImage: 'NEVER' }];
+    expect((await perform('followStack', { cluster, repository: 'site', stacks })).failure).toBeNull();
+
+    await goto('/settings/repositories');
+    await choose('site', /^Change/);
+    const dialog = page.getByRole('dialog');
+    await dialog.getByLabel('Branch').fill('next');
+    await dialog.getByRole('button', { name: 'Save' }).click();
+    await dialog.getByText('blog will be deployed: 1 to update').waitFor();
+    expect(await system.graphql('{ repositories { branch } }')).toEqual({ repositories: [{ branch: null }] });
+    expect(await findViolations(page)).toEqual([]);
+    await getConsent(dialog).check();
+    await dialog.getByRole('button', { name: 'Save' }).click();
+    await dialog.getByRole('button', { name: 'Done' }).click();
+    await page.getByRole('row', { name: /site.*Second/ }).waitFor();
+
+    await goto(`/stacks/${cluster}/blog`);
+    await chooseAction(page, 'Git actions', 'Unfollow');
+    await dialog.getByText('forgets its options: --repo site -c blog.yml').waitFor();
+    await getConsent(dialog).check();
+    await confirmAction(dialog, 'Unfollow', 'deployed by hand');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+    await perform('removeRepository', { cluster, repository: 'site' });
   });
 
   it('pins confirmed host keys, and shows the deploy key', async ({ skip }) => {

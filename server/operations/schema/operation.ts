@@ -87,7 +87,7 @@ export const WarningRef = builder.objectRef<Warning>('Warning').implement({
     target: t.exposeID('target', { nullable: true, description: 'Id of the target. Null: all targets.' }),
     requiresConfirmation: t.boolean({
       description:
-        'Data would be left behind or replaced, or a service would stop although that was not requested. Interactive clients ask after a dry run; the server does not wait for an answer.',
+        'Data would be left behind, replaced or forgotten, or a service would stop or change as a side effect. Interactive clients ask after a dry run; the server does not wait for an answer.',
       resolve: requiresConfirmation,
     }),
   }),

@@ -1,4 +1,4 @@
-// Runs docs/git-files.md and docs/git-plans.md against a git server on loopback, and compares their output.
+// Runs docs/git-files.md, docs/git-plans.md and docs/git-controls.md against a git server on loopback, and compares their output.
 import { it, onTestFinished } from 'vitest';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { startGitServer } from '../../support/git/http-server.ts';
@@ -51,4 +51,29 @@ it('docs/git-plans.md', async () => {
     { branch: 'logs', subject: 'Keep the logs', author: 'ci' },
   );
   await checkConsoleExamples('docs/git-plans.md', shell, { varying: [commitId] });
+});
+
+it('docs/git-controls.md', async () => {
+  const toDbFile = (volume: string): string =>
+    `services: { postgres: { image: postgres:17-alpine, volumes: [${volume}:/data] } }\nvolumes: { ${volume}: {} }`;
+  const { shell, repository } = await startWithRepository({
+    'shop/stack.yml': `${shopFile}    environment: { API_KEY: $API_KEY }\n`,
+    'db/stack.yml': toDbFile('data'),
+  });
+  shell.save('api.env', 'API_KEY=a-long-key\n');
+  await prepare(shell, 'skep repo update infra --variables-file shop.env');
+  await prepare(
+    shell,
+    'skep stack follow shop --repo infra -c shop/stack.yml --variables-file api.env --yes',
+  );
+  await prepare(shell, 'skep stack follow db --repo infra -c db/stack.yml --yes');
+  const moved = { 'db/stack.yml': toDbFile('rows') };
+  await repository.commit(
+    { ...moved, 'shop/stack.yml': shopFile.replace('1.27', '1.28') },
+    { branch: 'release' },
+  );
+  await checkConsoleExamples('docs/git-controls.md', shell, {
+    varying: [commitId, /web-\d/],
+    before: { 'skep repo sync': async () => void (await repository.commit(moved)) },
+  });
 });

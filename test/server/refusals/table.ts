@@ -814,7 +814,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   syncRepository: ['NOT_FOUND', 'FETCH_FAILED', 'SYNC_PAUSED'],
   pauseStack: ['NOT_FOUND', 'SYNC_IN_PROGRESS'],
   resumeStack: ['NOT_FOUND', 'OUT_OF_SYNC'],
-  unfollowStack: ['NOT_FOUND'],
+  unfollowStack: ['NOT_FOUND', 'SOURCE_FORGOTTEN'],
+  forgetCluster: ['SOURCE_FORGOTTEN'],
   approveStack: ['INVALID_ARGUMENT', 'NOT_FOUND'],
   revokeStackApprovals: ['NOT_FOUND'],
   removeStack: ['NOT_FOUND', 'SECRETS_NOT_STORED'],
@@ -882,7 +883,14 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'DEPLOY_KEY_NEEDED',
     'REPOSITORY_NOT_FETCHED',
   ],
-  updateRepository: ['NOT_FOUND', 'TOO_MANY', 'FETCH_FAILED', 'DEPLOY_KEY_NEEDED'],
+  updateRepository: [
+    'NOT_FOUND',
+    'TOO_MANY',
+    'FETCH_FAILED',
+    'DEPLOY_KEY_NEEDED',
+    'STACKS_AFFECTED',
+    'PREVIEW_INCOMPLETE',
+  ],
   removeRepository: ['NOT_FOUND', 'IN_USE'],
   // services/kernels.test.ts; two are warnings. The warning MTU_LOW: e2e/outages/overlay.long.real.test.ts.
   createNetwork: [

@@ -40,6 +40,16 @@ const defaultTexts: Required<ConsentTexts> = {
     text: 'They start again on the new node.',
     missing: 'Confirm the downtime.',
   },
+  SOURCE_FORGOTTEN: {
+    label: 'Forget these settings',
+    text: 'This cannot be undone.',
+    missing: 'Confirm that the settings are forgotten.',
+  },
+  STACKS_AFFECTED: {
+    label: 'Apply the change to these stacks',
+    text: 'Stacks that are neither manual nor paused sync at once.',
+    missing: 'Confirm the effect on the stacks.',
+  },
   SERVICE_STOPS: {
     label: 'Let these services stop',
     text: 'They have no task until a node can run them.',

@@ -18,6 +18,7 @@ const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permis
   forgetHost: { title: 'Forget the host', permission: 'host:update' },
   leaveSwarm: { title: 'Leave swarm', permission: 'host:leave' },
   moveService: { title: 'Move', permission: 'volume:move' },
+  pauseStack: { title: 'Pause syncs', permission: 'service:write' },
   pinService: { title: 'Pin', permission: 'service:write' },
   promoteNodes: { title: 'Promote', permission: 'node:promote' },
   rebalanceCluster: { title: 'Rebalance', permission: 'service:write' },

@@ -15,6 +15,7 @@ import { useRequest } from '../live/live.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Checkbox, Choice, Field, TextField } from '../ui/field.tsx';
 import { HostKeysField, type VariableRow, VariablesField } from './repository-fields.tsx';
+import { useUpdateReview } from './use-update-review.tsx';
 
 export type Repository = RepositorySettingsQuery['repositories'][number];
 type Saved = AddRepositoryMutation['saved'];
@@ -77,7 +78,9 @@ export const RepositoryDialog = ({
   const { cluster, url, hostKeys, variables } = draft;
   const sshHost = getSshHost(url);
 
-  const save = async (reason: string | null): Promise<Saved> => {
+  const review = useUpdateReview(draft);
+
+  const save = async (reason: string | null, dryRun = false): Promise<Saved> => {
     const { username, password, caCertificate, rotateWebhookSecret } = draft;
     const settings = {
       cluster,
@@ -98,6 +101,7 @@ export const RepositoryDialog = ({
       unsetVariables: current.variableNames.filter((name) => !variables.some((row) => row.name === name)),
       rotateDeployKey: sshHost !== null && draft.rotateDeployKey,
       rotateWebhookSecret,
+      dryRun,
     };
     return (await request(UpdateRepositoryDocument, { input })).saved;
   };
@@ -109,9 +113,13 @@ export const RepositoryDialog = ({
       submitLabel={current ? 'Save' : 'Add the repository'}
       permission="repository:write"
       incompleteReason={
-        needsHostKeys(url, current?.url) && !hostKeys ? 'Confirm the host keys first.' : undefined
+        needsHostKeys(url, current?.url) && !hostKeys
+          ? 'Confirm the host keys first.'
+          : review.incompleteReason
       }
       run={async (reason) => {
+        if (current && !(await review.confirm(() => save(reason, true))))
+          return { result: null, failure: null };
         const saved = await save(reason);
         const { failure } = saved.operation;
         return { result: failure ? null : saved, failure };
@@ -196,6 +204,7 @@ export const RepositoryDialog = ({
           />
         )}
       </details>
+      {review.view}
     </OneTimeResultDialog>
   );
 };

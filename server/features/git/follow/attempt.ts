@@ -194,7 +194,7 @@ const openAttempt = async (
     commit: inputs.lastChange,
     services: inputs.services,
     pull: request?.isPending ? request.pull : isRetry && previous.pull,
-    isRequested: request?.isPending === true || (isRetry && previous.isRequested),
+    isRequested: request?.isPending ? !request.waitOnDataRisk : isRetry && previous.isRequested,
     isRepeated: isRetry && (previous.isRepeated || previous.hasBegun === true),
     retries: isRetry && previous.retryAt !== null ? previous.retries + 1 : 0,
     approvalsHash: hashApprovals(deps, source),

@@ -31,7 +31,7 @@ const nodeMutations: readonly string[] = ['updateNodeLabels', 'setNodeAvailabili
  * Whether the service would be left without a task, lose some, or be restarted only to be rolled back. Replicas that
  * are merely added stop nothing, and their pending tasks may be what makes an autoscaler add a node.
  */
-const cannotRun = (service: ServiceImpact, rollsBack: boolean): boolean => {
+export const cannotRun = (service: ServiceImpact, rollsBack: boolean): boolean => {
   const {
     isCertain,
     staysDown = false,

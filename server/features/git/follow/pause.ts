@@ -1,24 +1,24 @@
-// The actions pauseStack, resumeStack and unfollowStack. None of them changes a service.
+// The actions pauseStack and resumeStack. Neither changes a service.
 import * as z from 'zod';
 import { sh } from '../../../../shared/shell-quote.ts';
-import type { Requester } from '../../../audit/actor.ts';
+import type { Actor, Requester } from '../../../audit/actor.ts';
 import type { GetClusterScope } from '../../../hosts/actions.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { defineMutation, type Mutation } from '../../../operations/mutation.ts';
+import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
 import { findCluster } from '../../../swarm/clusters/find.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import { stackNameSchema } from '../../stacks/source.ts';
-import { stackLockKey } from '../../stacks/stack-lock.ts';
 import type { RightsDeps } from './rights.ts';
 import { dropRequest, type GitSource } from './source.ts';
 import type { GitSources } from './store.ts';
 import { hasNewInputs } from './sync-state.ts';
 
-type Deps = { gitSources: GitSources; clusters: Clusters; scopeOf: GetClusterScope };
+export type SourceActionDeps = { gitSources: GitSources; clusters: Clusters; scopeOf: GetClusterScope };
 
-const inputSchema = z.object({ cluster: z.string().min(1).max(255), stack: stackNameSchema });
-type Input = z.output<typeof inputSchema>;
+export const sourceInputSchema = z.object({ cluster: z.string().min(1).max(255), stack: stackNameSchema });
+type Input = z.output<typeof sourceInputSchema>;
 
 /** Held while a source is added, replaced or removed. */
 export const getSourceLock = (clusterId: string, stack: string): string => `git-source:${clusterId}:${stack}`;
@@ -43,11 +43,18 @@ export const pauseSource = (
     status: { ...status, ...dropRequest(status, toFailureInfo(createPausedFailure(stack))) },
   }));
 
-const defineSourceAction = (
-  deps: Deps,
-  mutation: Mutation<typeof inputSchema>,
+type SourceActionOptions = {
+  listLocks?: (source: GitSource) => string[];
+  /** Throws a Failure to refuse. It is called before the action waits for its locks, and again afterwards. */
+  authorize?: (actor: Actor, source: GitSource) => void;
+  listWarnings?: (source: GitSource, operation: Operation) => Warning[];
+};
+
+export const defineSourceAction = (
+  deps: SourceActionDeps,
+  mutation: Mutation<typeof sourceInputSchema>,
   change: (run: Run, source: GitSource) => Promise<void>,
-  listLocks: (source: GitSource) => string[] = () => [],
+  { listLocks, authorize, listWarnings }: SourceActionOptions = {},
 ) =>
   defineAction({
     ...mutation,
@@ -63,13 +70,20 @@ const defineSourceAction = (
           `there is no stack ${stack} that follows a repository`,
           'see: skep stack ls',
         );
+      authorize?.(requester.actor, source);
       return {
         clusterId,
         stacks: [stack],
         plan: { id: source.id },
         targets: [{ kind: 'STACK', id: stack, name: stack }],
-        locks: listLocks(source),
+        locks: listLocks?.(source) ?? [],
       };
+    },
+    validate: async ({ id }, operation) => {
+      const source = deps.gitSources.get(id);
+      if (!source) return undefined;
+      authorize?.(operation.actor, source);
+      return { warnings: listWarnings?.(source, operation) ?? [] };
     },
     execute: (run, { id }) =>
       run.forEachTarget(async () => {
@@ -78,11 +92,10 @@ const defineSourceAction = (
       }),
   });
 
-export const pauseStackMutation = defineMutation('pauseStack', 'service:write', inputSchema);
-export const resumeStackMutation = defineMutation('resumeStack', 'service:write', inputSchema);
-export const unfollowStackMutation = defineMutation('unfollowStack', 'service:write', inputSchema);
+export const pauseStackMutation = defineMutation('pauseStack', 'service:write', sourceInputSchema);
+export const resumeStackMutation = defineMutation('resumeStack', 'service:write', sourceInputSchema);
 
-export const pauseStackAction = (deps: Deps) =>
+export const pauseStackAction = (deps: SourceActionDeps) =>
   defineSourceAction(deps, pauseStackMutation, async (run, { id, stack, pause }) => {
     await pauseSource(deps.gitSources, id, run, run.operation.reason);
     if (!pause) run.changed(stack, [{ path: 'paused', old: false, new: true }]);
@@ -95,7 +108,7 @@ export const pauseStackAction = (deps: Deps) =>
       });
   });
 
-export const resumeStackAction = (deps: Deps & Pick<RightsDeps, 'repositories'>) =>
+export const resumeStackAction = (deps: SourceActionDeps & Pick<RightsDeps, 'repositories'>) =>
   defineSourceAction(deps, resumeStackMutation, async (run, source) => {
     const { id, stack, pause, repositoryId, status } = source;
     await deps.gitSources.update(id, () => ({ pause: null }));
@@ -108,15 +121,3 @@ export const resumeStackAction = (deps: Deps & Pick<RightsDeps, 'repositories'>)
         target: stack,
       });
   });
-
-/** It waits for an open sync, which would otherwise lose the rights for its rollback. */
-export const unfollowStackAction = (deps: Deps) =>
-  defineSourceAction(
-    deps,
-    unfollowStackMutation,
-    async (run, { id, stack }) => {
-      await deps.gitSources.remove(id);
-      run.changed(stack, [{ path: 'followed', old: true, new: false }]);
-    },
-    ({ clusterId, stack }) => [getSourceLock(clusterId, stack), stackLockKey(clusterId, stack)],
-  );

@@ -3,7 +3,13 @@ import { shortenCommitId } from '../../../../shared/git-wording.ts';
 import type { Run, UpdateStep } from '../../../operations/action.ts';
 import type { Operations } from '../../../operations/operations.ts';
 import { waitFor } from '../../../operations/wait.ts';
-import { Failure, type FailureInfo, ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
+import {
+  Failure,
+  type FailureCode,
+  type FailureInfo,
+  ignoreFailure,
+  toFailureInfo,
+} from '../../../platform/failure.ts';
 import { pickFindingDetails } from '../../../platform/finding.ts';
 import { createPausedFailure } from './pause.ts';
 import type { RightsDeps } from './rights.ts';
@@ -58,6 +64,17 @@ const findFailure = ({ stack, status: { request, attempt } }: GitSource): Failur
     ? toFailureInfo(new Failure('CANCELLED', `the sync of ${stack} gave way to a newer commit`))
     : (attempt?.issue?.failure ?? null));
 
+/** The issue of a sync that waits has the code FORBIDDEN, from which a script could not tell that data is at risk. */
+const findTargetCode = async (
+  deps: Deps,
+  { status }: GitSource,
+  { code }: FailureInfo,
+): Promise<FailureCode> => {
+  const operationId = code === 'FORBIDDEN' && !status.request?.failure ? status.attempt?.operationId : null;
+  const deployment = operationId ? await deps.operations().find(operationId) : null;
+  return deployment?.failure?.code === 'LOCAL_DATA' ? 'LOCAL_DATA' : code;
+};
+
 const cancelSync = async (deps: Deps, { id, status }: GitSource): Promise<void> => {
   const failure = toFailureInfo(new Failure('CANCELLED', 'the sync was cancelled'));
   if (status.request?.isPending) await deps.gitSources.updateStatus(id, (now) => dropRequest(now, failure));
@@ -78,8 +95,8 @@ const waitForSync = async (deps: Deps, run: Run, stack: string, updateStep: Upda
   };
   const source = await waitFor(run, poll, { timeoutMs: Infinity });
   const failure = source && findFailure(source);
-  if (failure)
-    throw new Failure(failure.code, failure.message, failure.hint, {
+  if (source && failure)
+    throw new Failure(await findTargetCode(deps, source, failure), failure.message, failure.hint, {
       ...pickFindingDetails(failure),
       ...(failure.task && { task: failure.task }),
     });

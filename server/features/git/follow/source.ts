@@ -42,7 +42,7 @@ export type SyncAttempt = {
   services?: string[];
   /** Whether the tags of unchanged images are resolved again. */
   pull: boolean;
-  /** A user asked for it, and so accepts its warnings about data. */
+  /** A user asked for it without `waitOnDataRisk`, and so accepts its warnings about data and nodes. */
   isRequested: boolean;
   /** An earlier attempt with the same inputs may have run jobs. */
   isRepeated: boolean;
@@ -69,6 +69,8 @@ export type SyncRequest = {
   /** A manual source deploys no other commit. */
   commitId: string;
   pull: boolean;
+  /** It waits where an automatic sync would. */
+  waitOnDataRisk?: boolean;
   isPending: boolean;
   /** Why it ended without an attempt. */
   failure?: FailureInfo;

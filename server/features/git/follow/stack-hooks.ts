@@ -12,13 +12,14 @@ import { type CannotRunDeps, findPlacementObstacle, toPortObstacle } from './can
 import { createPausedFailure, pauseSource } from './pause.ts';
 import type { GitSource } from './source.ts';
 import type { GitSources } from './store.ts';
+import { isDataRisk } from './sync-waits.ts';
 
 type Deps = { gitSources: GitSources };
 
 const listSources = ({ gitSources }: Deps, { clusterId, stacks }: Operation): GitSource[] =>
   stacks.flatMap((stack) => (clusterId && stack && gitSources.find(clusterId, stack)) || []);
 
-const withWarnings = (
+export const withWarnings = (
   action: AnyAction,
   listWarnings: (operation: Operation, plan: unknown) => Warning[],
 ): AnyAction =>
@@ -77,15 +78,12 @@ export const withDriftWarning = (deps: Deps, action: AnyAction): AnyAction =>
     return isRestart ? [] : warnAboutRevert(listSources(deps, operation), 'change');
   });
 
-/** The warnings for which `skep` and the console would ask a user. Nobody reads those of an automatic sync. */
-const dataWarningCodes: ReadonlySet<string> = new Set(['LOCAL_DATA', 'ANONYMOUS_DATA', 'TWO_WRITERS']);
-
 const isRequested = ({ status: { attempt } }: GitSource, operation: Operation): boolean =>
   attempt?.isRequested === true && attempt.idempotencyKey === operation.idempotencyKey;
 
 /** @throws Failure LOCAL_DATA */
 const assertDataIsSafe = ({ effect }: ValidationWithEffect): void => {
-  const risks = effect.warnings.filter(({ code }) => dataWarningCodes.has(code));
+  const risks = effect.warnings.filter(isDataRisk);
   if (risks.length > 0) throw new Failure('LOCAL_DATA', risks.map(({ message }) => message).join('; '));
 };
 

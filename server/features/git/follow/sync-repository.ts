@@ -25,6 +25,7 @@ const inputSchema = z.object({
   stacks: optional(z.array(stackNameSchema).min(1, 'must not be empty').max(1_000)),
   commit: commitIdSchema,
   pull: optional(z.boolean(), false),
+  waitOnDataRisk: optional(z.boolean(), false),
 });
 
 const selectSources = (
@@ -57,7 +58,7 @@ export const syncRepositoryAction = (deps: FollowDeps & PreviewDeps) =>
     affectsTasks: false,
     writesServerData: true,
     namedTargets: ({ stacks }) => (stacks ?? []).map((name) => ({ kind: 'STACK', name })),
-    resolve: async ({ cluster, repository: reference, stacks, commit, pull }, requester) => {
+    resolve: async ({ cluster, repository: reference, stacks, commit, pull, waitOnDataRisk }, requester) => {
       const { id: clusterId } = findWritableCluster(deps, cluster, requester);
       const repository = findRepository(deps.repositories, [clusterId], reference);
       const selected = selectSources(deps, requester, repository, stacks);
@@ -72,22 +73,23 @@ export const syncRepositoryAction = (deps: FollowDeps & PreviewDeps) =>
           paused,
           commit,
           pull,
+          waitOnDataRisk,
           isRequested: false,
         },
         targets: active.map(({ stack }) => ({ kind: 'STACK', id: stack, name: stack })),
       };
     },
-    validate: async ({ paused, repositoryId, ids }, { dryRun, actor }) => ({
+    validate: async (plan, { dryRun, actor }) => ({
       warnings: [
-        ...paused.map((stack) => {
+        ...plan.paused.map((stack) => {
           const { code, message, hint } = createPausedFailure(stack);
           return { code, message: `${message}; ${hint}`, target: stack };
         }),
-        ...(dryRun ? await predictSyncRisks(deps, actor, repositoryId, ids) : []),
+        ...(dryRun ? await predictSyncRisks(deps, actor, plan) : []),
       ],
     }),
     execute: async (run, plan) => {
-      const { repositoryId, ids, pull } = plan;
+      const { repositoryId, ids, pull, waitOnDataRisk } = plan;
       const operationId = run.operation.id;
       const listSources = (): GitSource[] => ids.flatMap((id) => deps.gitSources.get(id) ?? []);
       plan.isRequested ||= listSources().some(({ status }) => status.request?.operationId === operationId);
@@ -96,7 +98,9 @@ export const syncRepositoryAction = (deps: FollowDeps & PreviewDeps) =>
         assertHead(plan.commit, commitId);
         if (!run.cancel.aborted)
           await deps.gitSources.save(() =>
-            listSources().map((source) => withRequest(source, { operationId, commitId, pull })),
+            listSources().map((source) =>
+              withRequest(source, { operationId, commitId, pull, waitOnDataRisk }),
+            ),
           );
         deps.syncLoop.refresh(repositoryId);
         plan.isRequested = true;

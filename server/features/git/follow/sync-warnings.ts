@@ -1,26 +1,40 @@
-// A sync that a user requests does not wait when data is at risk, so that user must see the risks.
+// By default, a sync that a user requests does not wait when data is at risk, so that user must see the risks.
 import { requiresConfirmation } from '../../../../shared/confirmation.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { planRepository } from '../plan/plan-repository.ts';
+import { withMessage } from '../../../platform/finding.ts';
+import { planRepository, type SourcePlan } from '../plan/plan-repository.ts';
 import type { PreviewDeps } from '../plan/preview-stack.ts';
 import type { FollowDeps } from './deps.ts';
+import { describeWait } from './sync-waits.ts';
+
+/** A stack that waits is not changed, so its risks need no confirmation. */
+const listRisks = (plan: SourcePlan, waitOnDataRisk: boolean): Warning[] => {
+  const { stack, clusterWarnings } = plan;
+  const wait = waitOnDataRisk ? describeWait(plan) : null;
+  if (wait === null) return clusterWarnings.filter(requiresConfirmation);
+  const subjects = [{ kind: 'STACK', id: null, name: stack }];
+  return [withMessage({ code: 'SYNC_WAITS', target: stack, title: `${stack} will wait: ${wait}`, subjects })];
+};
 
 /** Returns the warnings for which `skep` and the console ask before they send the sync. */
 export const predictSyncRisks = async (
   deps: FollowDeps & PreviewDeps,
   caller: Actor,
-  repositoryId: string,
-  sourceIds: readonly string[],
+  {
+    repositoryId,
+    ids,
+    waitOnDataRisk,
+  }: { repositoryId: string; ids: readonly string[]; waitOnDataRisk: boolean },
 ): Promise<Warning[]> => {
   const repository = deps.repositories.get(repositoryId);
-  const sources = sourceIds.flatMap((id) => deps.gitSources.get(id) ?? []);
+  const sources = ids.flatMap((id) => deps.gitSources.get(id) ?? []);
   if (!repository || sources.length === 0) return [];
   try {
     const { stacks } = await planRepository(deps, caller, { repository, ref: null, sources });
-    return stacks.flatMap(({ clusterWarnings }) => clusterWarnings.filter(requiresConfirmation));
+    return stacks.flatMap((plan) => listRisks(plan, waitOnDataRisk));
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const message = `Skep could not check whether this puts data at risk: ${error.message}`;

@@ -28,12 +28,14 @@ import {
 } from '../../stacks/plan/step.ts';
 import { listStepDenials } from '../../stacks/plan/step-access.ts';
 import { deployOptionFields, loadStack, type ParseStack, stackSourceFields } from '../../stacks/source.ts';
+import { cannotRun } from '../follow/cannot-run.ts';
 import type { ReadyInputs } from '../inputs/inputs.ts';
 import { compareFiles } from './compare-files.ts';
 import { createPlanMask, type PlanMask } from './mask-plan.ts';
 import { listPlannedPorts, type PlannedPort } from './port-conflicts.ts';
 
 export type PreviewDeps = StacksDeps & LocalDataDeps & { parseStack: ParseStack };
+type PreviewPlan = DeploymentPlan & Pick<StackPreview, 'servicesWithoutNode'>;
 type Rights = ReturnType<typeof getCallerRights>;
 
 export type PreviewQuery = {
@@ -63,6 +65,8 @@ export type StackPreview = {
   hint: string | null;
   warnings: Diagnostic[];
   clusterWarnings: Warning[];
+  /** The services for which an automatic sync would wait until a node fits. */
+  servicesWithoutNode: string[];
   ports: PlannedPort[];
   /** Whether a problem is about host access or an external object. */
   needsApproval: boolean;
@@ -76,6 +80,7 @@ export const emptyPreview: StackPreview = {
   hint: null,
   warnings: [],
   clusterWarnings: [],
+  servicesWithoutNode: [],
   ports: [],
   needsApproval: false,
 };
@@ -112,7 +117,7 @@ const explainStep = (step: StackStep, explainUnusable: PreviewQuery['explainUnus
 };
 
 /** The plan's warnings leave out those of the parser, which `inputs` has with the paths of the repository. */
-export const planInputs = async (deps: PreviewDeps, query: PreviewQuery): Promise<DeploymentPlan> => {
+export const planInputs = async (deps: PreviewDeps, query: PreviewQuery): Promise<PreviewPlan> => {
   const { clusterId, state, inputs, headInputs, caller, deployer, overrideRights } = query;
   const place = { cluster: clusterId, stack: inputs.input.stack };
   const options = parseDeployInput(inputs);
@@ -137,9 +142,17 @@ export const planInputs = async (deps: PreviewDeps, query: PreviewQuery): Promis
     step.problems.unshift(message);
   const steps = plan.steps.flatMap((step) => explainStep(step, query.explainUnusable));
   // The prediction looks for host paths, so it must not run for one that is not approved.
-  if (steps.some(({ problems }) => problems.length > 0)) return { ...plan, steps };
+  if (steps.some(({ problems }) => problems.length > 0)) return { ...plan, steps, servicesWithoutNode: [] };
   const { analysis } = await predictStackEffect(deps, requireCluster(deps.clusters, clusterId), plan, []);
-  return { ...plan, steps, warnings: [...plan.warnings, ...(analysis ? warnAboutStops(analysis) : [])] };
+  const servicesWithoutNode = (analysis?.services ?? [])
+    .filter((service) => cannotRun(service, inputs.input.rollbackOnFailure ?? false))
+    .map(({ name }) => name);
+  return {
+    ...plan,
+    steps,
+    servicesWithoutNode,
+    warnings: [...plan.warnings, ...(analysis ? warnAboutStops(analysis) : [])],
+  };
 };
 
 /** The platforms of a new image are not known without its registry, and the label repeats the image. */
@@ -164,7 +177,7 @@ const warnOfExtraServices = ({ stack, steps }: DeploymentPlan): Warning[] => {
   ];
 };
 
-const toPreview = (plan: DeploymentPlan, inputs: ReadyInputs, mask: PlanMask): StackPreview => {
+const toPreview = (plan: PreviewPlan, inputs: ReadyInputs, mask: PlanMask): StackPreview => {
   const steps = plan.steps.map((step) => mask.maskStep(withoutImageDetails(step), plan.stack.name));
   return {
     hasChanges: steps.some((step) => step.restarts > 0 || (step.does !== 'KEEP' && !isCleanupStep(step))),
@@ -172,6 +185,7 @@ const toPreview = (plan: DeploymentPlan, inputs: ReadyInputs, mask: PlanMask): S
     steps,
     problems: steps.flatMap((step) => step.problems.map((problem) => withLocation(step.place, problem))),
     hint: null,
+    servicesWithoutNode: plan.servicesWithoutNode,
     ports: listPlannedPorts(plan.stack),
     needsApproval: plan.steps.some(
       (step) =>

@@ -4,7 +4,7 @@ import type { Requester } from '../../../audit/actor.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { runSingleTarget } from '../../../operations/action-result.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
-import type { Operation } from '../../../operations/operation.ts';
+import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure, interrupted, nameTaken } from '../../../platform/failure.ts';
 import { uuidv7 } from '../../../platform/ids.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
@@ -28,6 +28,7 @@ import { initialStatus, type StoredRepository, toRepository } from './store.ts';
 export type RepositoryDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
   repositories: RepositoryService;
 };
+export type PendingUpdate = { before: StoredRepository; after: StoredRepository };
 /** The update is sealed, because plans are stored in the database. */
 type SavePlan = { id: string; sealed: string };
 
@@ -35,6 +36,7 @@ const maxRepositories = 200;
 const defaultIntervalSeconds = 60;
 const referenceFields = { cluster: z.string(), repository: z.string().max(255) };
 const checkedFields = ['url', 'branch', 'hostKeys', 'caCertificate', 'variables'] as const;
+const contentFields: ReadonlySet<string> = new Set(['url', 'branch', 'variables']);
 
 const toTarget = (name: string) => ({ kind: 'REPOSITORY', name });
 const toRequester = ({ actor, sourceAddress, requestId }: Operation): Requester => ({
@@ -148,7 +150,11 @@ export const updateRepositoryMutation = defineMutation(
   z.object({ ...referenceFields, ...updateFields }),
 );
 
-export const updateRepositoryAction = (deps: RepositoryDeps) =>
+/** @param predictEffects returns the warnings about the stacks that follow the repository. */
+export const updateRepositoryAction = (
+  deps: RepositoryDeps,
+  predictEffects: (operation: Operation, update: PendingUpdate) => Promise<Warning[]>,
+) =>
   defineAction({
     ...updateRepositoryMutation,
     affectsTasks: false,
@@ -167,7 +173,8 @@ export const updateRepositoryAction = (deps: RepositoryDeps) =>
         (name) => !toRepository(before).variableNames.includes(name),
       );
       if (unknown !== undefined) throw new Failure('NOT_FOUND', `${before.name} has no variable ${unknown}`);
-      const changes = listChanges(before, applyUpdate(before, update));
+      const after = applyUpdate(before, update);
+      const changes = listChanges(before, after);
       const fields = checkedFields.filter((field) =>
         changes.some(({ path }) => path.split('.')[0] === field),
       );
@@ -178,7 +185,8 @@ export const updateRepositoryAction = (deps: RepositoryDeps) =>
           repository: toRepository(before),
           requester: toRequester(operation),
         });
-      return undefined;
+      const changesContent = fields.some((field) => contentFields.has(field));
+      return { warnings: changesContent ? await predictEffects(operation, { before, after }) : [] };
     },
     execute: (run, plan) =>
       runSingleTarget(run, async () => {

@@ -168,6 +168,13 @@ export const openRepositories = async ({
     /** Checks that these settings can read the branch. @throws FetchError */
     checkAccess: (repository: StoredRepository): Promise<void> =>
       remote.check(toConnection(repository), toFullRef(repository.branch), stopping.signal),
+    /** Fetches and opens the branch with settings that are not saved. The head stays. @throws FetchError */
+    openBranch: (repository: StoredRepository): Promise<CommitReader> =>
+      requireMirror(repository.id).refCache.fetch(
+        toConnection(repository),
+        toFullRef(repository.branch),
+        stopping.signal,
+      ),
     scanHostKeys: (url: RepositoryUrl): Promise<string[]> =>
       limitScans(() => remote.scanHostKeys(url, stopping.signal)),
     /** Starts polling. Only the active server gets here. */

@@ -1,8 +1,9 @@
 // The GraphQL mutations for stacks that follow git.
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { followStackMutation } from '../follow/follow.ts';
-import { pauseStackMutation, resumeStackMutation, unfollowStackMutation } from '../follow/pause.ts';
+import { pauseStackMutation, resumeStackMutation } from '../follow/pause.ts';
 import { syncRepositoryMutation } from '../follow/sync-repository.ts';
+import { unfollowStackMutation } from '../follow/unfollow.ts';
 import { FollowedStackInput, FollowVariableInput, LocalFileInput } from './follow-inputs.ts';
 
 const repositoryFields = (t: InputFields) => ({
@@ -42,6 +43,10 @@ operationMutation(syncRepositoryMutation, {
     ...repositoryFields(t),
     stacks: t.stringList({ description: 'Default: all that you can deploy.' }),
     pull: t.boolean({ description: 'Resolve the tags of unchanged images again. Default false.' }),
+    waitOnDataRisk: t.boolean({
+      description:
+        'A stack waits where an automatic sync would: its target fails with LOCAL_DATA if its data is at risk, and with CANNOT_RUN if no node fits. A dry run has the warning SYNC_WAITS. Default false, which deploys it with a warning.',
+    }),
   }),
 });
 
@@ -59,6 +64,6 @@ operationMutation(resumeStackMutation, {
 
 operationMutation(unfollowStackMutation, {
   description:
-    'Removes the source of a stack, with its variables and local files, once an open deployment has ended. Services and approvals stay. NOT_FOUND.',
+    'Removes the source of a stack, with its variables, local files and options, once an open deployment has ended. Services and approvals stay, but a later source cannot use those that amount to root. Warning SOURCE_FORGOTTEN names what is lost. Like `followStack`, it also requires repository:write, and all rights of the source. NOT_FOUND.',
   fields: stackFields,
 });

@@ -70,7 +70,7 @@ payloadMutation(addRepositoryMutation, {
 
 payloadMutation(updateRepositoryMutation, {
   description:
-    'Changes a git repository and fetches it. Fields that you leave out stay; an empty text removes a value. Changing what followed stacks deploy also needs the permissions for those stacks. Codes and warnings as for addRepository, and NOT_FOUND.',
+    'Changes a git repository and fetches it. Fields that you leave out stay; an empty text removes a value. Changing what followed stacks deploy also needs the permissions for those stacks. Warning STACKS_AFFECTED lists the stacks that a new URL, branch or variable deploys or blocks, also in a dry run; with PREVIEW_INCOMPLETE, it lists all. Other codes and warnings as for addRepository, and NOT_FOUND.',
   fields: (t) => ({
     ...referenceFields(t),
     url: t.string({

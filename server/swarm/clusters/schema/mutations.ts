@@ -47,7 +47,7 @@ operationMutation(renameClusterMutation, {
 });
 operationMutation(forgetClusterMutation, {
   description:
-    'Removes a cluster from Skep. The swarm and the audit log stay. HOST_CONNECTED: a manager’s agent is still connected.',
+    'Removes a cluster from Skep. The swarm and the audit log stay. HOST_CONNECTED: a manager’s agent is still connected. If stacks follow git, it also requires the permissions to unfollow them, and warns with SOURCE_FORGOTTEN.',
   fields: (t) => ({ cluster: t.id({ required: true }) }),
 });
 const ExternalCaInput = builder.inputType('ExternalCaInput', {

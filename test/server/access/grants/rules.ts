@@ -167,6 +167,7 @@ export const clusterMutationRules: Record<string, Pick<Rule, 'alsoNeeds'> & { ne
   revokeSession: { alsoNeeds: ['key:admin'] },
   setPassword: { alsoNeeds: ['key:admin'] },
   followStack: { alsoNeeds: ['repository:write'] },
+  unfollowStack: { alsoNeeds: ['repository:write'] },
   // These prepare a swarm that does not exist yet.
   initCluster: { needsAllClusters: true },
   preflight: { needsAllClusters: true },
@@ -178,7 +179,6 @@ export const stackMutationRules: Rules = {
   rollbackStack: inStack(byStack),
   pauseStack: inStack(byStack),
   resumeStack: inStack(byStack),
-  unfollowStack: inStack(byStack),
   syncRepository: inStack(({ cluster, stack }) =>
     stack ? { cluster, repository: 'x', stacks: [stack] } : null,
   ),

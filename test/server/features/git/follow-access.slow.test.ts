@@ -225,7 +225,7 @@ describe('the rights of a followed stack', () => {
       (await fixture.perform('updateRepository', { repository: 'root', intervalSeconds: 600 }, admin)).state,
     ).toBe('SUCCEEDED');
 
-    await fixture.perform('unfollowStack', { stack: 'proxy' }, admin);
+    expect((await fixture.perform('unfollowStack', { stack: 'proxy' })).state).toBe('SUCCEEDED');
     expect((await other.tryFollow({ proxy: {} }, {}, admin)).state).toBe('FAILED');
     await fixture.waitForSource('proxy', needsApproval(other.firstCommit));
     expect(await fixture.listReleases('proxy_web')).toEqual(['1']);

@@ -35,7 +35,7 @@ const SourceActions = ({ source }: { source: GitSource }) => {
             onChoose: getFollowPath(source.clusterId, source.stack),
           },
           null,
-          { title: 'Unfollow…', disabledReason: permissionError, onChoose: unfollow },
+          { title: 'Unfollow…', disabledReason: followError ?? permissionError, onChoose: unfollow },
         ]}
       />
     </span>

@@ -64,9 +64,11 @@ export const useSourceActions = ({
       open(
         createAction(request, UnfollowStackDocument, input, {
           ...details,
+          permission: 'repository:write',
+          places: [{ cluster, stack: null }],
           title: 'Unfollow',
           meaning:
-            'Stops following git, and forgets the stack’s variables and local files. Services and approvals stay.',
+            'Stops following git, and forgets what Skep has stored for that. The services keep running.',
         }),
       ),
   };

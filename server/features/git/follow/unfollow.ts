@@ -1,0 +1,90 @@
+// The two ways to remove a source: unfollowStack and forgetCluster. Both need the rights to follow the stack again.
+import { wholeCluster } from '../../../../shared/grants.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
+import { capitalize } from '../../../../shared/wording.ts';
+import type { Actor } from '../../../audit/actor.ts';
+import type { AnyAction } from '../../../operations/action.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
+import { needsPermission } from '../../../operations/needs-permission.ts';
+import type { Operation, Warning } from '../../../operations/operation.ts';
+import { catchFailure, Failure, remedy } from '../../../platform/failure.ts';
+import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
+import { stackLockKey } from '../../stacks/stack-lock.ts';
+import { defineSourceAction, getSourceLock, type SourceActionDeps, sourceInputSchema } from './pause.ts';
+import { assertHasSourceRights, type RightsDeps } from './rights.ts';
+import type { GitSource } from './source.ts';
+import { withWarnings } from './stack-hooks.ts';
+import { warnAboutForgottenSource, warnAboutForgottenSources } from './unfollow-warnings.ts';
+
+type Deps = SourceActionDeps & RightsDeps;
+
+const followPermissions = ['repository:write', 'service:write'] as const;
+
+/** @throws Failure FORBIDDEN unless the actor may follow a stack of this cluster. */
+const assertMayFollow = (deps: Deps, actor: Actor, clusterId: string, activity: string): void => {
+  const place = wholeCluster(clusterId);
+  const missing = followPermissions.find((name) => !deps.principals.authorize(actor, name, place));
+  if (missing) throw needsPermission(deps, actor, place, activity, missing);
+};
+
+const suggestPause = (text: string, { clusterId, stack }: GitSource): NextStep =>
+  nextStep(text, sh`skep stack pause ${stack}`, { name: 'pauseStack', input: { cluster: clusterId, stack } });
+
+/** @throws Failure FORBIDDEN, whose first step is a pause. */
+const authorizeUnfollow = (deps: Deps, actor: Actor, source: GitSource): void => {
+  const activity = `unfollowing ${source.stack}`;
+  try {
+    assertMayFollow(deps, actor, source.clusterId, activity);
+    assertHasSourceRights(deps, actor, source, activity);
+  } catch (error) {
+    const { code, message, hint } = catchFailure(error);
+    const pause = suggestPause('To stop its syncs, pause it instead', source);
+    // The API says whom to ask for a command, but it does not know the rights of a source.
+    const alternative = deps.principals.authorize(actor, 'repository:write', wholeCluster(source.clusterId))
+      ? nextStep(capitalize(hint ?? 'ask an owner'))
+      : nextStep('Or unfollow it', sh`skep stack unfollow ${source.stack}`);
+    throw new Failure(
+      code,
+      message,
+      remedy([formatNextStep(pause), hint ?? []].flat().join('\n'), pause, alternative),
+    );
+  }
+};
+
+export const unfollowStackMutation = defineMutation('unfollowStack', 'service:write', sourceInputSchema);
+
+/** It waits for an open sync, which would otherwise lose the rights for its rollback. */
+export const unfollowStackAction = (deps: Deps) =>
+  defineSourceAction(
+    deps,
+    unfollowStackMutation,
+    async (run, { id, stack }) => {
+      await deps.gitSources.remove(id);
+      run.changed(stack, [{ path: 'followed', old: true, new: false }]);
+    },
+    {
+      listLocks: ({ clusterId, stack }) => [getSourceLock(clusterId, stack), stackLockKey(clusterId, stack)],
+      authorize: (actor, source) => authorizeUnfollow(deps, actor, source),
+      // A pause can keep the settings only before the change.
+      listWarnings: (source, { dryRun }) =>
+        warnAboutForgottenSource(
+          deps,
+          source,
+          dryRun ? [suggestPause('To keep them, pause its syncs instead', source)] : [],
+        ),
+    },
+  );
+
+const checkForgottenSources = (deps: Deps, { actor, clusterId }: Operation): Warning[] => {
+  const sources = clusterId === null ? [] : deps.gitSources.list(clusterId);
+  for (const source of sources) {
+    const activity = `forgetting the cluster, whose stack ${source.stack} follows git,`;
+    assertMayFollow(deps, actor, source.clusterId, activity);
+    assertHasSourceRights(deps, actor, source, 'forgetting the cluster');
+  }
+  return warnAboutForgottenSources(sources);
+};
+
+/** The sources and repositories of a cluster are removed with it. */
+export const withUnfollowChecks = (deps: Deps, forgetClusterAction: AnyAction): AnyAction =>
+  withWarnings(forgetClusterAction, (operation) => checkForgottenSources(deps, operation));
