@@ -31,11 +31,17 @@ export const listNeededApprovals = <Item extends { isApproved: boolean }>({
   requirements: readonly Item[];
 }): Item[] => requirements.filter(({ isApproved }) => !isApproved);
 
+const isMissingObject = ({ kind, objectId, ownerStack }: Requirement<unknown>): boolean =>
+  (kind === 'NETWORK' || kind === 'SECRET' || kind === 'CONFIG') && objectId === null && ownerStack === null;
+
 /** Returns why the stack would not deploy. */
 export const listFollowProblems = (preview: Preview): string[] => {
-  const obstacles = listNeededApprovals(preview).flatMap(({ obstacle }) => obstacle ?? []);
-  // The plan repeats most obstacles in other words.
-  return obstacles.length > 0 ? obstacles : [...preview.plan.problems];
+  const { problems } = preview.plan;
+  // The plan names a missing object too, with its line and the command that creates it.
+  const obstacles = listNeededApprovals(preview)
+    .filter((requirement) => problems.length === 0 || !isMissingObject(requirement))
+    .flatMap(({ obstacle }) => obstacle ?? []);
+  return [...problems, ...obstacles];
 };
 
 export const getFollowAction = (preview: Preview): FollowAction => {

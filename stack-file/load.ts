@@ -41,6 +41,8 @@ export type LoadEnvironment = {
   readFile(path: string, isEnvFile?: boolean): Uint8Array;
   /** The file of a secret or config may be unreadable. The object then has `missingFile` and no data. */
   mayOmitFile?: boolean;
+  /** Edits the values of all files in place, before they are interpolated. */
+  editFiles?: (values: readonly ParsedFile['value'][]) => void;
 };
 
 export type LoadedStack = {
@@ -274,6 +276,7 @@ export const loadStack = (
     const { file = '', line = 1 } = found.findLast((item) => item.depth === depth) ?? {};
     return { file, line };
   };
+  environment.editFiles?.(sources.map(({ value }) => value));
   const { warn, fail } = createDiagnostics(locate, budget, warnings);
   const chargedEnvironment = { ...environment, getVariable: chargeLookup(environment.getVariable, budget) };
   const readEnvFile = createReadEnvFile(chargedEnvironment, budget);

@@ -73,7 +73,13 @@ export const checkFollowedFiles = async (
   for (const input of plan.stacks) {
     const { stack } = input;
     const options = mergeSourceOptions(getStoredOptions(deps, plan, stack), input, sensitive);
-    const inputs = await collectInputs(deps, { reader, stack, options, repositoryVariables });
+    const inputs = await collectInputs(deps, {
+      reader,
+      stack,
+      options,
+      repositoryVariables,
+      listsAllObstacles: true,
+    });
     if (inputs.status === 'READY') continue;
     const message = `${stack}: ${inputs.message}`;
     if (!waitsForVariables(inputs)) throw new Failure('INVALID_ARGUMENT', message, inputs.hint);

@@ -14,6 +14,8 @@ export type InputsQuery = {
   options: SourceOptions;
   /** All variables of the repository. Only the confirmed ones are interpolated. */
   repositoryVariables: Readonly<Record<string, string>>;
+  /** Parses a blocked stack again, to report also the obstacles behind the first one. Missing variables then come last. */
+  listsAllObstacles?: boolean;
 };
 
 /** `deployStack` takes 50 stack files and 1,000 attachments. The rest is for mounted folders. */
@@ -60,7 +62,7 @@ export const collectInputs = async (
   { collectSource }: { collectSource: CollectSource },
   query: InputsQuery,
 ): Promise<CollectedInputs> => {
-  const { reader, stack } = query;
+  const { reader, stack, listsAllObstacles = false } = query;
   const repositoryVariables = new Map(Object.entries(query.repositoryVariables));
   const options = { ...query.options, paths: query.options.paths.map(normalizeRepositoryPath) };
   const entries = new Map<string, CommitEntry>();
@@ -82,9 +84,10 @@ export const collectInputs = async (
       await Promise.all(paths.slice(start, start + filesPerBatch).map(read));
       if (size > maxBytes) return refuse(`the files of the stack have more than ${maxBytes} bytes together`);
     }
-    const response = await collectSource({ stack, options, repositoryVariables, entries }, size).catch(
-      catchFailure,
-    );
+    const response = await collectSource(
+      { stack, options, repositoryVariables, entries, listsAllObstacles },
+      size,
+    ).catch(catchFailure);
     if (response instanceof Failure) {
       if (response.code !== 'BAD_USER_INPUT') throw response;
       return refuse(response.message);

@@ -1,5 +1,6 @@
 // The result of collecting the inputs of a followed stack.
 import type { SourceInput } from '../../../../stack-file/collect.ts';
+import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import type { StackDependencies } from '../../stacks/order.ts';
 import type { DeployOptions, LocalFile } from './source-options.ts';
@@ -55,7 +56,10 @@ type ObstacleStatus =
 
 /** The texts contain no stored values. */
 export type Obstacle = { status: ObstacleStatus; message: string; hint: string; isStackFile?: boolean };
-export type BlockedInputs = CommonInputs & Obstacle;
+/** A stack without the settings that depend on missing variables. It is only for checks, and must never be deployed. */
+export type KnownParts = { stack: Stack; storedValues: StoredValueUse[] };
+/** `known` is set only with `listsAllObstacles`. */
+export type BlockedInputs = CommonInputs & Obstacle & { known?: KnownParts };
 
 /** Plain JSON that lets `isUnchanged` skip a stack without reading a file. Like `hash`, it is not for display. */
 export type Fingerprint = {

@@ -1,4 +1,5 @@
 // Words the reasons for which the inputs of a followed stack cannot be deployed.
+import { groupBy } from '../../../../shared/group-by.ts';
 import { type Diagnostic, formatDiagnostic } from '../../../../stack-file/value.ts';
 import type { Obstacle } from './inputs.ts';
 import { maskDiagnostic, maskMessage, type StoredValueUse } from './stored-values.ts';
@@ -33,19 +34,25 @@ export const findVariablesObstacle = (summary: {
   };
 };
 
-/** Reports all files that have the same obstacle as the first one. */
-export const findFilesObstacle = (
+/** Returns one obstacle for all files that have the same status. */
+export const listFilesObstacles = (
   obstacles: readonly Obstacle[],
   uses: readonly StoredValueUse[],
-): Obstacle | null => {
-  const [first] = obstacles;
-  if (!first) return null;
+): Obstacle[] => {
   const inPaths = uses.filter(({ field }) => ['file', 'env_file', 'volumes'].includes(field));
-  const messages = obstacles
-    .filter(({ status }) => status === first.status)
-    .map(({ message }) => maskMessage(message, inPaths));
-  return { ...first, message: formatList([...new Set(messages)], '\n') };
+  return [...groupBy(obstacles, ({ status }) => status).values()].flatMap((group) => {
+    const messages = group.map(({ message }) => maskMessage(message, inPaths));
+    return group[0] ? [{ ...group[0], message: formatList([...new Set(messages)], '\n') }] : [];
+  });
 };
+
+/** The result has the status of the first obstacle, and the lines of all. */
+export const joinObstacles = (obstacles: readonly Obstacle[]): Obstacle | undefined =>
+  obstacles[0] && {
+    ...obstacles[0],
+    message: obstacles.map(({ message }) => message).join('\n'),
+    hint: [...new Set(obstacles.map(({ hint }) => hint))].join('\n'),
+  };
 
 const formatDiagnostics = (diagnostics: readonly Diagnostic[], uses: readonly StoredValueUse[]): string =>
   formatList(

@@ -15,6 +15,7 @@ export type CollectRequest = {
   repositoryVariables: ReadonlyMap<string, string>;
   /** The paths that were read so far. */
   entries: ReadonlyMap<string, CommitEntry>;
+  listsAllObstacles?: boolean;
 };
 
 export type CollectResponse =

@@ -11,8 +11,6 @@ import { hiddenValue, type StoredValueUse, toStoredValueUse } from './stored-val
 const isPathUse = ({ path }: VariableUse): boolean =>
   path[0] === 'services' ? path[2] === 'volumes' || path[2] === 'env_file' : path[2] === 'file';
 
-export type StackVariables = ReturnType<typeof createStackVariables>;
-
 export const createStackVariables = (
   { options, repositoryVariables }: CollectRequest,
   files: CommitFiles,
@@ -60,9 +58,15 @@ export const createStackVariables = (
     }
   };
 
-  const getVariable: VariableLookup = (name, use) => {
+  const resolve = (name: string, use: VariableUse | undefined): Resolution | null => {
     if (!resolutions.has(name)) resolutions.set(name, resolveStored(name) ?? resolveDotEnv(name));
-    const resolution = resolutions.get(name) ?? (name === 'PWD' ? resolveWorkingFolder(use) : null);
+    return resolutions.get(name) ?? (name === 'PWD' ? resolveWorkingFolder(use) : null);
+  };
+
+  const isUnconfirmed = (name: string): boolean => !options.confirmedVariables.includes(name);
+
+  const getVariable: VariableLookup = (name, use) => {
+    const resolution = resolve(name, use);
     if (resolution) recordDependencies(resolution, use);
     else if (use && !use.hasDefault) recordMissing(name, use);
     return resolution?.value ?? null;
@@ -70,13 +74,17 @@ export const createStackVariables = (
 
   return {
     getVariable,
+    /** Whether the stack waits for this value, or for a part of it. */
+    isUnknown: (name: string, use: VariableUse): boolean => {
+      const resolution = resolve(name, use);
+      if (!resolution) return !use.hasDefault;
+      return resolution.missing.length > 0 || resolution.fromRepository.some(isUnconfirmed);
+    },
     getDotEnvError: dotEnv.getError,
     listStoredValues: (): StoredValueUse[] => [...storedValues.values()],
     summarize: () => ({
       repositoryVariables: [...fromRepository].sort(),
-      unconfirmedVariables: [...fromRepository]
-        .filter((name) => !options.confirmedVariables.includes(name))
-        .sort(),
+      unconfirmedVariables: [...fromRepository].filter(isUnconfirmed).sort(),
       missingVariables: [...missing].sort(),
     }),
   };

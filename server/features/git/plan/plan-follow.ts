@@ -3,13 +3,14 @@ import type { Actor } from '../../../audit/actor.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { Approval } from '../../../swarm/approvals/approval.ts';
 import type { Requirement } from '../../stacks/approvals/requirements.ts';
-import { orderStacks, toObjectKey } from '../../stacks/order.ts';
+import { listDependencies, orderStacks, toObjectKey } from '../../stacks/order.ts';
 import { describeMissingObject } from '../../stacks/plan/plan-objects.ts';
-import { readClusterState } from '../../stacks/plan/plan-stack.ts';
+import { type ClusterState, readClusterState } from '../../stacks/plan/plan-stack.ts';
 import { stackNameSchema } from '../../stacks/source.ts';
 import type { FollowDeps } from '../follow/deps.ts';
 import { mergeSourceOptions, type SensitiveInput, type StackOptionsInput } from '../follow/follow-input.ts';
 import { getStoredOptions } from '../follow/follow-sources.ts';
+import { waitsForVariables } from '../follow/input-status.ts';
 import { createSourceId, toSourceActor } from '../follow/rights.ts';
 import { collectInputs } from '../inputs/collect-inputs.ts';
 import type { CollectedInputs } from '../inputs/inputs.ts';
@@ -17,15 +18,23 @@ import { expandPattern, isPattern, type PatternMatch } from '../inputs/patterns.
 import type { Commit, CommitReader } from '../repository/commit.ts';
 import type { Repository } from '../repository/repository.ts';
 import { listFollowRequirements, type RequirementsQuery, toPendingApprovals } from './follow-requirements.ts';
+import { listKnownProblems } from './known-problems.ts';
 import { withPortConflicts } from './port-conflicts.ts';
-import { type PreviewDeps, previewStack, type StackPreview, toBlockedPreview } from './preview-stack.ts';
+import {
+  type PreviewDeps,
+  type PreviewQuery,
+  previewStack,
+  type StackPreview,
+  toBlockedPreview,
+} from './preview-stack.ts';
 
 export type FollowQuery = Omit<StackOptionsInput, 'stack'> &
   SensitiveInput & { stack: string | null; exclude: string[]; ref: string | null };
 
 export type FollowPreview = PatternMatch &
   StackPreview &
-  Pick<CollectedInputs, 'status' | 'repositoryVariables' | 'missingVariables'> & {
+  Pick<CollectedInputs, 'repositoryVariables' | 'missingVariables'> & {
+    status: CollectedInputs['status'] | 'CANNOT_DEPLOY';
     isRunning: boolean;
     isFollowed: boolean;
     /** The subset of `repositoryVariables` that the stack does not get so far. */
@@ -39,6 +48,8 @@ export type FollowPlan = { commit: Commit; stacks: FollowPreview[] };
 type Deps = PreviewDeps & Omit<FollowDeps, 'syncLoop' | 'operations'>;
 
 const maxStacks = 500;
+/** A sync never has these. */
+const hostAccessPermissions = ['service:privileged', 'service:engine'];
 
 /** @throws Failure BAD_USER_INPUT or NOT_FOUND */
 const findStacks = async (
@@ -89,12 +100,81 @@ const collectCandidate = async (
   const repositoryVariables = deps.repositories.getVariables(repository.id);
   const confirmedVariables = query.confirmedVariables ?? Object.keys(repositoryVariables);
   const options = mergeSourceOptions(stored, { ...query, ...match, confirmedVariables }, query);
-  const inputs = await collectInputs(deps, { reader, stack: match.stack, options, repositoryVariables });
-  const { creates = [], needs = [] } = inputs.status === 'READY' ? inputs : {};
+  const inputs = await collectInputs(deps, {
+    reader,
+    stack: match.stack,
+    options,
+    repositoryVariables,
+    listsAllObstacles: true,
+  });
+  const dependencies =
+    inputs.status === 'READY' ? inputs : inputs.known && listDependencies(inputs.known.stack);
+  const { creates = [], needs = [] } = dependencies ?? {};
   const newVariables = inputs.repositoryVariables.filter(
     (name) => !stored?.confirmedVariables.includes(name),
   );
-  return { ...match, name: match.stack, inputs, creates, needs, newVariables };
+  return {
+    ...match,
+    name: match.stack,
+    inputs,
+    creates,
+    needs,
+    newVariables,
+    prune: options.deploy.prune ?? false,
+  };
+};
+
+type Candidate = Awaited<ReturnType<typeof collectCandidate>>;
+
+const indexCreators = (candidates: readonly Candidate[]): Map<string, string> =>
+  new Map(
+    candidates
+      .toReversed()
+      .flatMap(({ stack, creates }) => creates.map((object) => [toObjectKey(object), stack] as const)),
+  );
+
+/** Adds what the stack needs to `context.pending`, for the stacks after it. */
+const previewCandidate = async (
+  deps: Deps,
+  context: RequirementsQuery & { pending: Approval[] },
+  { stack, inputs, prune }: Candidate,
+  state: ClusterState,
+): Promise<StackPreview & Pick<FollowPreview, 'status' | 'requirements'>> => {
+  const { clusterId, caller, pending, creators } = context;
+  let requirements: Requirement[] = [];
+  const query: Omit<PreviewQuery, 'inputs'> = {
+    clusterId,
+    state,
+    caller,
+    deployer: caller,
+    overrideRights: (content) => {
+      requirements = listFollowRequirements(deps, context, content, state);
+      const [stackScope, approvals] = [[stack], toPendingApprovals(deps, context, requirements)];
+      const objectScopes = { NETWORK: stackScope, SECRET: stackScope, CONFIG: stackScope };
+      pending.push(...approvals);
+      const hasPermission = (permission: string): boolean =>
+        !hostAccessPermissions.includes(permission) &&
+        deps.authorize(caller, permission, { cluster: clusterId, stack });
+      return { stackScope, objectScopes, approvals, hasPermission, mayUseFormerObjects: false };
+    },
+    explainUnusable: (object) => (creators.has(toObjectKey(object)) ? null : describeMissingObject(object)),
+  };
+  if (inputs.status === 'READY') {
+    const preview = await previewStack(deps, { ...query, inputs });
+    return { ...preview, status: inputs.status, requirements };
+  }
+  const blocked = toBlockedPreview(inputs);
+  const problems = inputs.known
+    ? await listKnownProblems(deps, { ...query, known: inputs.known, prune })
+    : [];
+  const isRefused =
+    problems.length > 0 || requirements.some(({ isApproved, obstacle }) => !isApproved && obstacle);
+  return {
+    ...blocked,
+    problems: [...blocked.problems, ...problems],
+    status: isRefused && waitsForVariables(inputs) ? 'CANNOT_DEPLOY' : inputs.status,
+    requirements,
+  };
 };
 
 const findStackProblem = (deps: Deps, caller: Actor, place: { cluster: string; stack: string }) => {
@@ -125,58 +205,40 @@ export const planFollow = async (
 ): Promise<FollowPlan> => {
   const { clusterId, id: repositoryId } = repository;
   const reader = await deps.repositories.openRef(repositoryId, query.ref ?? repository.branch ?? 'HEAD');
-  const candidates = [];
+  const candidates: Candidate[] = [];
   for (const match of await findStacks(reader, query))
     candidates.push(await collectCandidate(deps, repository, reader, query, match));
-  const creators = new Map(
-    candidates
-      .toReversed()
-      .flatMap(({ stack, creates }) => creates.map((object) => [toObjectKey(object), stack] as const)),
-  );
+  // A stack that would deploy now cannot count on the objects of one that waits.
+  const readyCreators = indexCreators(candidates.filter(({ inputs }) => inputs.status === 'READY'));
+  const allCreators = indexCreators(candidates);
   const pending: Approval[] = [];
   const stacks: FollowPreview[] = [];
-  for (const { stack, paths, inputs, newVariables } of orderStacks(candidates)) {
-    const place = { cluster: clusterId, stack };
+  for (const candidate of orderStacks(candidates)) {
+    const { stack, paths, inputs, newVariables } = candidate;
     const existing = deps.gitSources.find(clusterId, stack);
     const state = await readClusterState(deps, clusterId, stack);
     const { status, repositoryVariables, missingVariables } = inputs;
     const common = {
-      ...{ stack, paths, status, repositoryVariables, missingVariables, newVariables },
+      ...{ stack, paths, repositoryVariables, missingVariables, newVariables },
       isRunning: state.objects.services.length > 0,
       isFollowed: existing !== null,
     };
-    const problem = findStackProblem(deps, caller, place);
-    if (problem) stacks.push({ ...common, ...toBlockedPreview(problem), requirements: [] });
-    else if (inputs.status !== 'READY')
-      stacks.push({ ...common, ...toBlockedPreview(inputs), requirements: [] });
-    else {
-      const source = toSourceActor(deps, {
-        id: existing?.id ?? createSourceId(),
-        clusterId,
-        stack,
-        repositoryId,
-        permissions: [],
+    const problem = findStackProblem(deps, caller, { cluster: clusterId, stack });
+    if (problem) {
+      const isWaiting = inputs.status !== 'READY' && waitsForVariables(inputs);
+      stacks.push({
+        ...common,
+        ...toBlockedPreview(problem),
+        status: isWaiting ? 'CANNOT_DEPLOY' : status,
+        requirements: [],
       });
-      const context: RequirementsQuery = { clusterId, caller, source, pending, creators };
-      let requirements: Requirement[] = [];
-      const preview = await previewStack(deps, {
-        clusterId,
-        state,
-        inputs,
-        caller,
-        deployer: caller,
-        overrideRights: (content) => {
-          requirements = listFollowRequirements(deps, context, content, state);
-          const [stackScope, approvals] = [[stack], toPendingApprovals(deps, context, requirements)];
-          const objectScopes = { NETWORK: stackScope, SECRET: stackScope, CONFIG: stackScope };
-          pending.push(...approvals);
-          return { stackScope, objectScopes, approvals, mayUseFormerObjects: false };
-        },
-        explainUnusable: (object) =>
-          creators.has(toObjectKey(object)) ? null : describeMissingObject(object),
-      });
-      stacks.push({ ...common, ...preview, requirements });
+      continue;
     }
+    const id = existing?.id ?? createSourceId();
+    const source = toSourceActor(deps, { id, clusterId, stack, repositoryId, permissions: [] });
+    const creators = status === 'READY' ? readyCreators : allCreators;
+    const context = { clusterId, caller, source, pending, creators };
+    stacks.push({ ...common, ...(await previewCandidate(deps, context, candidate, state)) });
   }
   return { commit: reader.commit, stacks: withPortConflicts(stacks) };
 };

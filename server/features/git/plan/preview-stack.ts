@@ -109,7 +109,10 @@ const parseDeployInput = ({ input }: ReadyInputs): z.output<typeof sourceSchema>
 /** An external object has a step only if it is missing or may not be used. */
 const isExternalStep = ({ id, desired }: StackStep): boolean => id === null && desired === null;
 
-const explainStep = (step: StackStep, explainUnusable: PreviewQuery['explainUnusable']): StackStep[] => {
+export const explainStep = (
+  step: StackStep,
+  explainUnusable: PreviewQuery['explainUnusable'],
+): StackStep[] => {
   const { kind, name } = step;
   if (kind === 'SERVICE' || !isExternalStep(step)) return [step];
   const problem = explainUnusable({ kind, name });

@@ -26,6 +26,9 @@ const InputStatusEnum = builder.enumType('GitInputStatus', {
     ENCRYPTED_FILE: { description: 'A file is encrypted with SOPS.' },
     RELATIVE_MOUNT: { description: 'A bind mount needs `mountsAsConfigs` or `hostFolder`.' },
     INVALID_FILE: {},
+    CANNOT_DEPLOY: {
+      description: 'Variables are missing, and the stack would be refused whatever their values are.',
+    },
   } as const,
 });
 
@@ -36,7 +39,8 @@ const FollowPreviewRef = builder.objectRef<FollowPreview>('FollowPreview').imple
     paths: t.exposeStringList('paths'),
     status: t.expose('status', {
       type: InputStatusEnum,
-      description: 'Unless READY, `plan.problems` has the details.',
+      description:
+        'Unless READY, `plan.problems` and `requirements` have every obstacle that does not depend on missing values.',
     }),
     isRunning: t.exposeBoolean('isRunning', {
       description: 'Whether the cluster has services of this stack.',
@@ -54,7 +58,7 @@ const FollowPreviewRef = builder.objectRef<FollowPreview>('FollowPreview').imple
     requirements: t.expose('requirements', {
       type: [RequirementRef],
       description:
-        'Empty unless READY. `isApproved` refers to its syncs. An object that another of these stacks creates has `ownerStack` and no `objectId`.',
+        'Unless READY, only those that do not depend on missing values. `isApproved` refers to its syncs. An object that another of these stacks creates has `ownerStack` and no `objectId`.',
     }),
     plan: t.field({
       type: GitSourcePlanRef,

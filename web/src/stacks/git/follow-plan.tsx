@@ -33,9 +33,15 @@ const actionLabels: Record<FollowAction, readonly [className: string, text: stri
 
 /** The server's hints name the flags of `skep`. */
 const hintsByStatus: Readonly<Record<string, string>> = {
-  MISSING_VARIABLES: 'Enter the values under Variables.',
   RELATIVE_MOUNT: 'Under More options, deliver the files as configs, or enter a host folder.',
   MISSING_FILE: 'Correct the path, commit the file, or upload it under More options.',
+};
+
+const getHint = ({ status, missingVariables, plan }: Preview): string | null => {
+  const variablesHint = missingVariables.length > 0 && 'Enter the values under Variables.';
+  const hasOnlyVariablesHint = status === 'MISSING_VARIABLES' || status === 'CANNOT_DEPLOY';
+  if (!hasOnlyVariablesHint && !hintsByStatus[status]) return plan.hint;
+  return [hintsByStatus[status], variablesHint].filter(Boolean).join('\n');
 };
 
 export const StackPreview = ({ preview }: { preview: Preview }) => {
@@ -56,7 +62,7 @@ export const StackPreview = ({ preview }: { preview: Preview }) => {
           {problems.map((problem) => (
             <div key={problem}>{problem}</div>
           ))}
-          <Hint text={hintsByStatus[preview.status] ?? plan.hint} />
+          <Hint text={getHint(preview)} />
         </div>
       )}
       <DescriptionList
