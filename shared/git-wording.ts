@@ -2,7 +2,8 @@
 
 export const shortenCommitId = (id: string): string => id.slice(0, 7);
 
-export const isShortCommitId = (text: string): boolean => /^[\da-f]{7,39}$/i.test(text);
+/** A text of 40 digits is a full id of SHA-1, or the start of one of SHA-256. */
+export const isShortCommitId = (text: string): boolean => /^[\da-f]{7,63}$/i.test(text);
 
 /** Returns a text such as `1a2b3c4: Add the stacks (ci)`, or only the hash if the subject was left out. */
 export const formatCommit = ({

@@ -6,6 +6,7 @@ import { addSubcommand, type CliRuntime, parsedOption, repeatableOption } from '
 import {
   AddRepositoryDocument,
   type AddRepositoryMutation,
+  type DeployKeyType,
   type OperationFieldsFragment,
   UpdateRepositoryDocument,
 } from '../generated/documents.ts';
@@ -15,7 +16,7 @@ import { resolveCluster, resolveRepository } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { readStoredVariables } from '../stack-source.ts';
-import { parseDuration, readDocument, readOrPromptPassword } from '../values.ts';
+import { parseDuration, parseEnum, readDocument, readOrPromptPassword } from '../values.ts';
 import { chooseHostKeys, type HostKeyOptions } from './repo-host-keys.ts';
 
 type SettingOptions = HostKeyOptions & {
@@ -25,6 +26,7 @@ type SettingOptions = HostKeyOptions & {
   password?: string;
   passwordStdin?: boolean;
   caFile?: string;
+  deployKeyType?: DeployKeyType;
   variablesFile?: string[];
   skipCheck?: boolean;
   output?: string;
@@ -55,6 +57,13 @@ const addSettingOptions = (command: Command): Command =>
       ),
     )
     .addOption(
+      parsedOption(
+        '--deploy-key-type <type>',
+        'ed25519 or rsa; a key of another type is replaced',
+        parseEnum<DeployKeyType>('ED25519', 'RSA'),
+      ),
+    )
+    .addOption(
       repeatableOption('--variables-file <file>', 'store the variables of a .env file; may be repeated'),
     )
     .option('--skip-check', 'save also if the branch cannot be read now')
@@ -80,6 +89,7 @@ const readSettings = async (session: Session, options: SettingOptions, showsSecr
     intervalSeconds: interval === undefined ? undefined : Math.ceil(interval),
     username,
     password,
+    deployKeyType: options.deployKeyType,
     caCertificate: caFile === undefined ? undefined : readDocument(caFile),
     variables: readStoredVariables(variablesFile),
     skipCheck,

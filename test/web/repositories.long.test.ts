@@ -104,7 +104,7 @@ describe.skipIf(browserSkipReason)(`repositories in the console${browserSkipReas
     await perform('removeRepository', { cluster, repository: 'site' });
   });
 
-  it('pins confirmed host keys, and shows the deploy key', async ({ skip }) => {
+  it('pins confirmed host keys, and shows a deploy key of the chosen type', async ({ skip }) => {
     skip(!hasSshServer, sshServerMissing);
     const ssh = await startSshGitServer();
     onTestFinished(ssh.close);
@@ -115,8 +115,11 @@ describe.skipIf(browserSkipReason)(`repositories in the console${browserSkipReas
     await dialog.getByRole('button', { name: 'Show the current host keys' }).click();
     for (const fingerprint of ssh.listFingerprints()) await dialog.getByText(fingerprint).waitFor();
     await dialog.getByRole('checkbox', { name: /^They match/ }).check();
+    await dialog.getByText('More options').click();
+    await dialog.getByLabel('Type of the deploy key').selectOption('RSA');
     await submit.click();
     const deployKey = await dialog.getByLabel('deploy key', { exact: true }).inputValue();
+    expect(deployKey).toMatch(/^ssh-rsa /);
     await dialog.getByRole('button', { name: 'Done' }).click();
     await page.getByText('refused the deploy key').waitFor();
     ssh.authorize(deployKey);

@@ -1,25 +1,31 @@
 // Detects git repositories that cannot be fetched.
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { GitSource } from '../git/follow/source.ts';
-import { describeFetchErrorKind, type FetchErrorKind } from '../git/repository/fetch-error.ts';
+import { accountMissingStep, describeFetchErrorKind, type FetchErrorKind } from '../git/repository/fetch-error.ts';
+import { requiresRsaKey } from '../git/repository/providers.ts';
+import { getDeployKeyType } from '../git/repository/ssh-keys.ts';
 import type { StoredRepository } from '../git/repository/store.ts';
+import { parseRepositoryUrl } from '../git/repository/url.ts';
 import type { Finding } from './problem.ts';
 
 /** These do not end by themselves, so they get no grace period. */
 const permanentKinds: readonly FetchErrorKind[] = [
   'NOT_INSTALLED',
+  'ACCOUNT_MISSING',
   'TOO_LARGE',
   'HOST_KEY_CHANGED',
   'REF_MISSING',
 ];
 
-const getNextStep = ({ name, secrets }: StoredRepository, kind: FetchErrorKind): NextStep => {
+const getNextStep = ({ name, url, secrets }: StoredRepository, kind: FetchErrorKind): NextStep => {
   const update = `skep repo update ${name}`;
   const show = `skep repo show ${name}`;
   const settings = stepView('REPOSITORIES');
   switch (kind) {
     case 'NOT_INSTALLED':
       return nextStep('Install git and ssh on the Skep server', 'apt-get install git openssh-client');
+    case 'ACCOUNT_MISSING':
+      return accountMissingStep;
     case 'TOO_LARGE':
       return nextStep('Remove large files from the branch, or raise SKEP_GIT_MAX_MIB', show, settings);
     case 'TIMEOUT':
@@ -33,9 +39,10 @@ const getNextStep = ({ name, secrets }: StoredRepository, kind: FetchErrorKind):
     case 'CERTIFICATE_INVALID':
       return nextStep('Renew the certificate, or save its CA', `${update} --ca-file FILE`, settings);
     case 'ACCESS_DENIED':
-      return secrets?.deployKey
-        ? nextStep('Add the deploy key on the git server', show, settings)
-        : nextStep('Save a new token', `${update} --password-stdin`, settings);
+      if (!secrets?.deployKey) return nextStep('Save a new token', `${update} --password-stdin`, settings);
+      return requiresRsaKey(parseRepositoryUrl(url).host) && getDeployKeyType(secrets.deployKey) !== 'RSA'
+        ? nextStep('Create an RSA key, which Azure DevOps needs', `${update} --deploy-key-type rsa`, settings)
+        : nextStep('Add the deploy key on the git server', show, settings);
     default:
       return nextStep('Check the URL and the git server', show, settings);
   }

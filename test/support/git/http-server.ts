@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { listenInNetns } from '../../../lab/engines/netns-sockets.ts';
-import { createTestRepository, gitEnvironment } from './repository.ts';
+import { createTestRepository, gitEnvironment, type RepositoryOptions } from './repository.ts';
 
 export type GitServer = Awaited<ReturnType<typeof startGitServer>>;
 export type ServedRepository = Awaited<ReturnType<GitServer['createRepository']>>;
@@ -83,7 +83,10 @@ export const startGitServer = async ({
   return {
     origin,
     /** @param credentials `USER:TOKEN`. Without it, the repository is public. */
-    createRepository: async (name: string, { credentials }: { credentials?: string } = {}) => {
+    createRepository: async (
+      name: string,
+      { credentials, ...options }: RepositoryOptions & { credentials?: string } = {},
+    ) => {
       const state: NonNullable<ReturnType<typeof repositories.get>> = {
         credentials: credentials ?? null,
         interceptor: null,
@@ -91,7 +94,7 @@ export const startGitServer = async ({
       };
       repositories.set(name, state);
       return {
-        ...(await createTestRepository(root, name)),
+        ...(await createTestRepository(root, name, options)),
         url: `${origin}/${name}.git`,
         /** The requests so far. */
         requests: state.requests,

@@ -15,6 +15,8 @@ export type CommitOptions = {
   force?: boolean;
 };
 
+export type RepositoryOptions = { objectFormat?: 'sha1' | 'sha256' };
+
 export const gitEnvironment = {
   PATH: process.env.PATH,
   GIT_CONFIG_NOSYSTEM: '1',
@@ -46,9 +48,21 @@ const encodeFile = (path: string, file: TestFile): Buffer[] => {
 const toRef = (branch: string): string => (branch.startsWith('refs/') ? branch : `refs/heads/${branch}`);
 
 /** Creates the empty, bare repository `NAME.git` in `root`, with the default branch `main`. */
-export const createTestRepository = async (root: string, name: string) => {
+export const createTestRepository = async (
+  root: string,
+  name: string,
+  { objectFormat = 'sha1' }: RepositoryOptions = {},
+) => {
   const folder = join(root, `${name}.git`);
-  await runGit(['init', '--quiet', '--bare', '--template=', '--initial-branch=main', folder]);
+  await runGit([
+    'init',
+    '--quiet',
+    '--bare',
+    '--template=',
+    '--initial-branch=main',
+    `--object-format=${objectFormat}`,
+    folder,
+  ]);
   const git = (...args: string[]): Promise<string> => runGit(['--git-dir', folder, ...args]);
   const heads = new Map<string, string>();
   let commitCount = 0;

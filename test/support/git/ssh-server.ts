@@ -1,11 +1,12 @@
 // Serves test repositories on loopback through the real OpenSSH server, which may run only git.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { createTestRepository } from './repository.ts';
+import { listenInNetns } from '../../../lab/engines/netns-sockets.ts';
+import { createTestRepository, type RepositoryOptions } from './repository.ts';
 
 const sshd = '/usr/sbin/sshd';
 export const hasSshServer = existsSync(sshd);
@@ -13,7 +14,17 @@ export const sshServerMissing = 'needs sshd: apt-get install openssh-server';
 
 const keyTypes = ['ecdsa', 'ed25519'];
 
-export const startSshGitServer = async () => {
+/**
+ * @param settings lines of sshd_config, which take precedence.
+ * @param netns the network namespace whose loopback address it listens on.
+ */
+export const startSshGitServer = async ({
+  settings = [],
+  netns,
+}: {
+  settings?: readonly string[];
+  netns?: string;
+} = {}) => {
   const root = mkdtempSync(join(tmpdir(), 'skep-ssh-'));
   const { username, uid } = userInfo();
   // As root, sshd needs this empty folder. Debian creates it only when it starts the service.
@@ -26,6 +37,7 @@ export const startSshGitServer = async () => {
   };
   replaceHostKeys();
   const config = [
+    ...settings,
     ...keyTypes.map((type) => `HostKey ${join(root, type)}`),
     `AuthorizedKeysFile ${join(root, 'authorized')}`,
     'ForceCommand git-shell -c "$SSH_ORIGINAL_COMMAND"',
@@ -42,16 +54,20 @@ export const startSshGitServer = async () => {
       () => socket.destroy(),
     );
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(
+    server.listen(netns ? await listenInNetns(netns, '127.0.0.1', 0) : { host: '127.0.0.1', port: 0 }),
+    'listening',
+  );
   const { port } = server.address() as AddressInfo;
   return {
-    createRepository: async (name: string) => {
-      const repository = await createTestRepository(root, name);
+    createRepository: async (name: string, options?: RepositoryOptions) => {
+      const repository = await createTestRepository(root, name, options);
       return { ...repository, url: `ssh://${username}@127.0.0.1:${port}${repository.folder}` };
     },
     /** Accepts only this key from now on. */
     authorize: (publicKey: string): void => writeFileSync(join(root, 'authorized'), `${publicKey}\n`),
     replaceHostKeys,
+    listHostKeys: (): string[] => keyTypes.map((type) => readFileSync(join(root, `${type}.pub`), 'utf8')),
     /** Returns the fingerprints as `ssh-keygen` prints them. */
     listFingerprints: (): string[] =>
       keyTypes.map(

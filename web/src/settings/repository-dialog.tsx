@@ -6,6 +6,7 @@ import { getSshHost, needsHostKeys } from '../../../shared/git-url.ts';
 import {
   AddRepositoryDocument,
   type AddRepositoryMutation,
+  type DeployKeyType,
   type RepositorySettingsQuery,
   UpdateRepositoryDocument,
 } from '../../generated/documents.ts';
@@ -67,6 +68,7 @@ export const RepositoryDialog = ({
     caCertificate: '',
     hostKeys: null as string[] | null,
     variables: (current?.variableNames ?? []).map((name, id): VariableRow => ({ id, name, value: null })),
+    deployKeyType: '' as DeployKeyType | '',
     rotateDeployKey: false,
     rotateWebhookSecret: false,
   });
@@ -89,7 +91,7 @@ export const RepositoryDialog = ({
       intervalSeconds: Number(draft.interval),
       variables: variables.flatMap(({ name, value }) => (value === null ? [] : { name: name.trim(), value })),
       ...(sshHost
-        ? { hostKeys }
+        ? { hostKeys, deployKeyType: draft.deployKeyType || null }
         : { username, password: password || null, caCertificate: caCertificate || null }),
       reason,
     };
@@ -187,6 +189,23 @@ export const RepositoryDialog = ({
               value={draft.caCertificate}
               onChange={({ currentTarget }) => change({ caCertificate: currentTarget.value })}
             />
+          </Field>
+        )}
+        {sshHost && (
+          <Field
+            label="Type of the deploy key"
+            hint={current?.deployKey ? 'Another type replaces the key.' : 'Azure DevOps accepts only RSA.'}
+          >
+            <select
+              value={draft.deployKeyType}
+              onChange={({ currentTarget }) =>
+                change({ deployKeyType: currentTarget.value as DeployKeyType | '' })
+              }
+            >
+              <option value="">{current?.deployKey ? 'Unchanged' : 'Automatic'}</option>
+              <option value="ED25519">Ed25519</option>
+              <option value="RSA">RSA</option>
+            </select>
           </Field>
         )}
         {current && (

@@ -131,7 +131,7 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
           'TOO_MANY',
           `there are already ${maxRepositories} repositories, which is the limit`,
         );
-      createRepository(plan);
+      await createRepository(plan);
       return undefined;
     },
     execute: (run, plan) =>
@@ -139,7 +139,11 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
         // An earlier server process may have saved it.
         if (repositories.get(plan.id)) return null;
         const { skipCheck } = unsealUpdate(deps, plan);
-        return saveRepository(repositories, run, { before: null, after: createRepository(plan), skipCheck });
+        return saveRepository(repositories, run, {
+          before: null,
+          after: await createRepository(plan),
+          skipCheck,
+        });
       }),
   });
 };
@@ -173,7 +177,7 @@ export const updateRepositoryAction = (
         (name) => !toRepository(before).variableNames.includes(name),
       );
       if (unknown !== undefined) throw new Failure('NOT_FOUND', `${before.name} has no variable ${unknown}`);
-      const after = applyUpdate(before, update);
+      const after = await applyUpdate(before, update);
       const changes = listChanges(before, after);
       const fields = checkedFields.filter((field) =>
         changes.some(({ path }) => path.split('.')[0] === field),
@@ -192,7 +196,7 @@ export const updateRepositoryAction = (
       runSingleTarget(run, async () => {
         const before = requireStored(deps, plan.id);
         const update = unsealUpdate(deps, plan);
-        const after = applyUpdate(before, update);
+        const after = await applyUpdate(before, update);
         return saveRepository(deps.repositories, run, { before, after, skipCheck: update.skipCheck });
       }),
   });

@@ -5,7 +5,8 @@ import { hiddenValue } from '../../../../shared/redact.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { maxVariables, type RepositoryUpdate } from './input.ts';
-import { generateDeployKey, getFingerprint } from './ssh-keys.ts';
+import { requiresRsaKey } from './providers.ts';
+import { type DeployKey, generateDeployKey, getDeployKeyType, getFingerprint } from './ssh-keys.ts';
 import type { StoredRepository } from './store.ts';
 import { isSameOrigin, parseRepositoryUrl } from './url.ts';
 
@@ -26,25 +27,44 @@ const updateVariables = ({ secrets }: StoredRepository, update: RepositoryUpdate
   return Object.fromEntries(variables);
 };
 
+/** A key is replaced only on request. The new one keeps the type, unless the host is known to refuse it. */
+const updateDeployKey = async (
+  current: DeployKey | null,
+  { deployKeyType, rotateDeployKey }: RepositoryUpdate,
+  { host, name }: { host: string; name: string },
+): Promise<DeployKey> => {
+  const currentType = current ? getDeployKeyType(current) : 'ED25519';
+  if (current && !rotateDeployKey && (deployKeyType ?? currentType) === currentType) return current;
+  return generateDeployKey(deployKeyType ?? (requiresRsaKey(host) ? 'RSA' : currentType), `skep-${name}`);
+};
+
 /**
  * Another host gets none of the credentials, host keys and certificates of the previous one.
  * @throws Failure BAD_USER_INPUT, TOO_MANY
  */
-export const applyUpdate = (before: StoredRepository, update: RepositoryUpdate): StoredRepository => {
+export const applyUpdate = async (
+  before: StoredRepository,
+  update: RepositoryUpdate,
+): Promise<StoredRepository> => {
   const url = parseRepositoryUrl(update.url ?? before.url);
   const retained = isSameOrigin(url, parseRepositoryUrl(before.url)) ? before : null;
   const isSsh = url.protocol === 'ssh';
   const hostKeys = [...new Set(update.hostKeys ?? retained?.hostKeys ?? [])].sort();
   if (isSsh && (update.username || update.password || update.caCertificate))
     throw badInput('an SSH URL uses a deploy key, and no user name, token or CA', 'or use an HTTPS URL');
-  if (!isSsh && (hostKeys.length > 0 || update.rotateDeployKey))
+  if (!isSsh && (hostKeys.length > 0 || update.rotateDeployKey || update.deployKeyType))
     throw badInput('only an SSH URL has host keys and a deploy key');
   if (isSsh && hostKeys.length === 0)
     throw badInput(
       `the host keys of ${url.host} are required`,
       'read them with scanHostKeys, and verify them',
     );
-  const deployKey = update.rotateDeployKey ? null : retained?.secrets?.deployKey;
+  const deployKey = isSsh
+    ? await updateDeployKey(retained?.secrets?.deployKey ?? null, update, {
+        host: url.host,
+        name: before.name,
+      })
+    : null;
   const webhookSecret = update.rotateWebhookSecret ? null : before.secrets?.webhookSecret;
   return {
     ...before,
@@ -56,7 +76,7 @@ export const applyUpdate = (before: StoredRepository, update: RepositoryUpdate):
     hostKeys,
     secrets: {
       password: updateText(retained?.secrets?.password ?? null, update.password),
-      deployKey: isSsh ? (deployKey ?? generateDeployKey(`skep-${before.name}`)) : null,
+      deployKey,
       webhookSecret: webhookSecret ?? `skep_hook_${randomBytes(32).toString('base64url')}`,
       variables: updateVariables(before, update),
     },

@@ -12,6 +12,7 @@ import { createCommitReader } from './commit-reader.ts';
 import { FetchError } from './fetch-error.ts';
 import { readCommit, readParentId, readTree, runLocalGit } from './read-commit.ts';
 import type { Connection, Remote } from './remote.ts';
+import { isCommitId } from './url.ts';
 
 export type Cache = ReturnType<typeof createCache>;
 
@@ -77,8 +78,12 @@ export const createCache = ({
     signal: AbortSignal,
   ): Promise<CommitReader> => {
     if (!exists()) {
+      const format = await remote.readObjectFormat(connection, ref, signal);
       await mkdir(gitDir, { recursive: true, mode: 0o700 });
-      await runLocalGit(gitDir, ['init', '--quiet', '--bare', '--template='], signal);
+      // Git before 2.27 ignores the variable, but would refuse the option --object-format.
+      await runLocalGit(gitDir, ['init', '--quiet', '--bare', '--template='], signal, {
+        GIT_DEFAULT_HASH: format,
+      });
     }
     const limited = new AbortController();
     const abort = (): void => limited.abort(signal.reason);
@@ -102,12 +107,14 @@ export const createCache = ({
 
   const fetch = async (connection: Connection, ref: string, signal: AbortSignal): Promise<CommitReader> => {
     const { fileCount } = await measurePacks(gitDir);
-    const isReused = !isDamaged && fileCount > 0 && fileCount <= maxPackFiles;
+    // Git would take a commit id of the other object format for the name of a missing branch.
+    const hasOtherFormat = isCommitId(ref) && latest !== null && latest.commit.id.length !== ref.length;
+    const isReused = !isDamaged && !hasOtherFormat && fileCount > 0 && fileCount <= maxPackFiles;
     if (!isReused) await discard();
     try {
       return await download(connection, ref, signal);
     } catch (error) {
-      // Older commits, a leftover lock or a damaged file can cause these two.
+      // Older commits, a leftover lock, a damaged file or another object format can cause these two.
       if (!(error instanceof FetchError) || (error.kind !== 'TOO_LARGE' && error.kind !== 'OTHER'))
         throw error;
       await discard();

@@ -1,10 +1,12 @@
 // The reasons why a fetch fails, and how they are recognized in the output of git and ssh.
 import { redactText } from '../../../../shared/redact.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { ProgramResult } from './run-program.ts';
 
 export const fetchErrorKinds = {
   NOT_INSTALLED: 'The server lacks git or ssh.',
+  ACCOUNT_MISSING: 'The server runs with a user id that has no account, and ssh needs one.',
   UNREACHABLE: 'The git server cannot be reached, or reports an error.',
   TIMEOUT: 'The fetch took longer than SKEP_GIT_SECONDS.',
   TOO_LARGE: 'The commit is larger than SKEP_GIT_MAX_MIB, or has too many files.',
@@ -35,6 +37,12 @@ export class FetchError extends Failure {
 export const notInstalled = (program: 'git' | 'ssh'): FetchError =>
   new FetchError('NOT_INSTALLED', `${program} is not installed on the Skep server`);
 
+/** The systemd unit of 0.3.0 and earlier has a dynamic user, whom only this package makes known. */
+export const accountMissingStep: NextStep = nextStep(
+  'In a container, leave out --user. Under systemd, install this on the Skep server',
+  'apt-get install libnss-systemd',
+);
+
 export const refMissing = (ref: string): FetchError =>
   new FetchError(
     'REF_MISSING',
@@ -53,11 +61,16 @@ export const toPrintable = (text: string, maxLength: number): string =>
 /** The first match counts. */
 const knownErrors: readonly (readonly [pattern: RegExp, kind: FetchErrorKind, message: string])[] = [
   [/Host key verification failed/, 'HOST_KEY_CHANGED', 'the host key is not one of the pinned keys'],
-  [/Permission denied \(/, 'ACCESS_DENIED', 'the git server refused the deploy key'],
+  [/No user exists for uid/, 'ACCOUNT_MISSING', 'ssh finds no account for the user id of the Skep server'],
+  [
+    /Permission denied \(|Public key authentication failed/,
+    'ACCESS_DENIED',
+    'the git server refused the deploy key',
+  ],
   [/Authentication failed|returned error: 40[13]/, 'ACCESS_DENIED', 'the git server refused access'],
   [/could not read (Username|Password)/, 'ACCESS_DENIED', 'the git server asks for a user name and token'],
   [
-    /repository .*not found|does not appear to be a git repo|could not be found|cannot find repository/i,
+    /repository .*not found|does not appear to be a git repo|could not be found|cannot find repository|TF401019/i,
     'ACCESS_DENIED',
     'the repository does not exist, or the credentials may not read it',
   ],
@@ -71,7 +84,12 @@ const knownErrors: readonly (readonly [pattern: RegExp, kind: FetchErrorKind, me
 
 const findErrorLine = (stderr: string): string => {
   const lines = stderr.split(/[\r\n]+/).filter((line) => line.trim() !== '');
-  const line = lines.find((text) => /^(fatal|error|ssh):/i.test(text)) ?? lines[0] ?? 'git failed';
+  const index = lines.findIndex((text) => /^(fatal|error|ssh):/i.test(text));
+  // Git ends each failure of ssh with this sentence. The cause is before it, and may be framed by lines of symbols.
+  const cause = lines[index]?.includes('Could not read from remote')
+    ? lines.slice(0, index).findLast((text) => /[a-z]/i.test(text.replace(/^remote:/, '')))
+    : undefined;
+  const line = cause ?? lines[index] ?? lines[0] ?? 'git failed';
   // A duration would make every attempt look like a new error.
   return line.replace(/^fatal: (unable to access '.*?': )?| after \d+ ms/g, '');
 };

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { optional } from '../../../operations/input.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { parseHostKey } from './ssh-keys.ts';
+import { deployKeyTypes, parseHostKey } from './ssh-keys.ts';
 import { isValidRef, parseRepositoryUrl } from './url.ts';
 
 export const maxVariables = 1_000;
@@ -80,6 +80,7 @@ export const settingFields = {
       )
       .max(20),
   ),
+  deployKeyType: optional(z.enum(deployKeyTypes)),
   caCertificate: optional(z.string().trim().max(262_144).transform(parseCertificates)),
   /** Only a string can be a secret field of an action. */
   variables: optional(

@@ -18,8 +18,13 @@ const tooManyFiles = (): FetchError =>
   new FetchError('TOO_LARGE', `the commit has more than ${maxTreeEntries.toLocaleString('en')} files`);
 
 /** @throws FetchError, or the reason of the signal. */
-export const runLocalGit = async (gitDir: string, args: string[], signal: AbortSignal): Promise<string> => {
-  const result = await runProgram('git', ['--git-dir=.', ...args], { cwd: gitDir, signal });
+export const runLocalGit = async (
+  gitDir: string,
+  args: string[],
+  signal: AbortSignal,
+  env: NodeJS.ProcessEnv = {},
+): Promise<string> => {
+  const result = await runProgram('git', ['--git-dir=.', ...args], { cwd: gitDir, env, signal });
   signal.throwIfAborted();
   if (result.outcome === 'outputTooLarge') throw tooManyFiles();
   if (result.outcome !== 'succeeded') throw toFetchError(result, '', []);

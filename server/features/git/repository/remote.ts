@@ -6,11 +6,14 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import type { Clock } from '../../../../shared/clock.ts';
 import { findProxy, ProxyError } from '../../../../shared/proxy.ts';
+import type { Log } from '../../../platform/log.ts';
 import { isLinkLocal } from '../../../platform/outbound-url.ts';
 import { FetchError, notInstalled, refMissing, toFetchError } from './fetch-error.ts';
+import { createGitVersionCheck } from './git-version.ts';
+import { getDefaultUsername } from './providers.ts';
 import { runProgram } from './run-program.ts';
 import { parseHostKey } from './ssh-keys.ts';
-import { parseRepositoryUrl, type RepositoryUrl } from './url.ts';
+import { isCommitId, parseRepositoryUrl, type RepositoryUrl } from './url.ts';
 
 export type Connection = {
   url: string;
@@ -20,6 +23,8 @@ export type Connection = {
   hostKeys: readonly string[];
   caCertificate: string | null;
 };
+/** The hash function of a repository's ids. */
+export type ObjectFormat = 'sha1' | 'sha256';
 export type Remote = ReturnType<typeof createRemote>;
 
 /** A caller waits for these commands, so they get less time than a fetch. */
@@ -101,7 +106,7 @@ const getSshSetup = ({ privateKey, hostKeys }: Connection): GitSetup => ({
 
 const getHttpSetup = (connection: Connection, url: RepositoryUrl, addresses: readonly string[]): GitSetup => {
   const { password, caCertificate } = connection;
-  const username = connection.username ?? 'git';
+  const username = connection.username ?? getDefaultUsername(url.host, password ?? '');
   const proxy = findGitProxy(url);
   const pinned = addresses.map((address) => (isIP(address) === 6 ? `[${address}]` : address)).join(',');
   return {
@@ -137,11 +142,14 @@ export const createRemote = ({
   folder,
   timeoutSeconds,
   clock,
+  log,
 }: {
   folder: string;
   timeoutSeconds: number;
   clock: Clock;
+  log: Log;
 }) => {
+  const checkGitVersion = createGitVersionCheck(log);
   const runLimited = async <Result>(
     seconds: number,
     signal: AbortSignal,
@@ -176,6 +184,7 @@ export const createRemote = ({
     runLimited(seconds, signal, async (cwd, limited) => {
       const url = parseRepositoryUrl(connection.url);
       const addresses = await resolveHost(url.host, limited);
+      if (url.protocol === 'https' && addresses.length > 0) await checkGitVersion({ cwd, signal: limited });
       const { config, env, files, secrets } =
         url.protocol === 'ssh' ? getSshSetup(connection) : getHttpSetup(connection, url, addresses);
       for (const [name, content] of Object.entries(files))
@@ -217,6 +226,18 @@ export const createRemote = ({
         signal,
       );
       if (!refs.includes(`\t${ref}\n`)) throw refMissing(ref);
+    },
+    /** Reads the format from the length of an id. A commit id is not listed itself, so any other one is used. */
+    readObjectFormat: async (
+      connection: Connection,
+      ref: string,
+      signal: AbortSignal,
+    ): Promise<ObjectFormat> => {
+      const patterns = isCommitId(ref) ? ['HEAD', 'refs/heads/*', 'refs/tags/*'] : [ref];
+      const args = ['ls-remote', '--', connection.url, ...patterns];
+      const refs = await runGit(connection, args, ref, timeoutSeconds, signal);
+      if (refs === '') throw refMissing(ref);
+      return refs.indexOf('\t') === 64 ? 'sha256' : 'sha1';
     },
     /** Returns the keys of all types that an SSH server presents. They are not verified. */
     scanHostKeys: ({ host, port }: RepositoryUrl, signal: AbortSignal): Promise<string[]> =>

@@ -17,7 +17,7 @@ import { createPoller, repositoryRemoved, unreadableSecrets } from './poller.ts'
 import { createRemote } from './remote.ts';
 import type { Repositories, RepositoryChange } from './repository.ts';
 import { createRepositoryStore, type StoredRepository, toConnection, toRepository } from './store.ts';
-import { isValidRef, type RepositoryUrl, toFullRef } from './url.ts';
+import { isCommitId, isValidRef, type RepositoryUrl, toFullRef } from './url.ts';
 
 export type GitSettings = { dataDir: string; gitSeconds: number; gitMaxMib: number };
 export type RepositoryService = Awaited<ReturnType<typeof openRepositories>>;
@@ -28,7 +28,7 @@ const maxConcurrentScans = 4;
 /** Lists what a name may mean, in the order in which it is tried. */
 const listRefCandidates = (ref: string): string[] => {
   if (!isValidRef(ref)) throw new Failure('BAD_USER_INPUT', 'the ref is not a valid name of a branch or tag');
-  if (/^[\da-f]{40}$/i.test(ref)) return [ref.toLowerCase()];
+  if (isCommitId(ref)) return [ref.toLowerCase()];
   return toFullRef(ref) === ref ? [ref] : [toFullRef(ref), `refs/tags/${ref}`];
 };
 
@@ -46,7 +46,7 @@ export const openRepositories = async ({
 }) => {
   const folder = join(settings.dataDir, gitCacheFolderName);
   const store = await createRepositoryStore({ db, seal });
-  const remote = createRemote({ folder, timeoutSeconds: settings.gitSeconds, clock });
+  const remote = createRemote({ folder, timeoutSeconds: settings.gitSeconds, clock, log });
   const limitPolls = createConcurrencyLimit(maxConcurrentPolls);
   const limitScans = createConcurrencyLimit(maxConcurrentScans);
   const fetchListeners = new Set<Parameters<Repositories['onFetched']>[0]>();
@@ -114,7 +114,7 @@ export const openRepositories = async ({
           (await headCache.expandCommitId(ref, stopping.signal)) ??
           (await refCache.expandCommitId(ref, stopping.signal)))
         : null;
-      for (const candidate of [...listRefCandidates(ref), ...(commitId ? [commitId] : [])])
+      for (const candidate of new Set([...listRefCandidates(ref), ...(commitId ? [commitId] : [])]))
         try {
           return await refCache.fetch(toConnection(stored), candidate, stopping.signal);
         } catch (error) {

@@ -1,10 +1,10 @@
 // The steps that addRepository and updateRepository share: check the access, store the settings, and fetch.
 import { isDeepStrictEqual } from 'node:util';
 import type { Run } from '../../../operations/action.ts';
-import { catchFailure, Failure, remedy } from '../../../platform/failure.ts';
+import { catchFailure, Failure, type Remedy, remedy } from '../../../platform/failure.ts';
 import { repeatStep } from '../../../platform/next-step.ts';
 import { listChanges } from './apply-update.ts';
-import { FetchError } from './fetch-error.ts';
+import { accountMissingStep, FetchError } from './fetch-error.ts';
 import type { RepositoryService } from './repositories.ts';
 import { type StoredRepository, toConnection } from './store.ts';
 
@@ -52,6 +52,19 @@ const checkWithSuffix = async (
   }
 };
 
+const getCheckHint = ({ kind }: FetchError): string | Remedy => {
+  if (kind === 'NOT_INSTALLED') return 'install it there';
+  if (kind === 'ACCOUNT_MISSING')
+    return remedy(
+      'under systemd, install libnss-systemd there; in a container, leave out --user',
+      accountMissingStep,
+    );
+  return remedy(
+    'correct it, or use skipCheck',
+    repeatStep('Correct it, or save it without the check on the command line', '--skip-check'),
+  );
+};
+
 /** @throws Failure FETCH_FAILED if new settings cannot read the branch. Nothing is saved then. */
 export const saveRepository = async (
   repositories: RepositoryService,
@@ -73,14 +86,7 @@ export const saveRepository = async (
         if (!(error instanceof FetchError)) throw error;
         // The git server learns a new deploy key only after this operation has returned it.
         if (hasNewKey && error.kind === 'ACCESS_DENIED') return after;
-        const hint =
-          error.kind === 'NOT_INSTALLED'
-            ? 'install it there'
-            : remedy(
-                'correct it, or use skipCheck',
-                repeatStep('Correct it, or save it without the check on the command line', '--skip-check'),
-              );
-        throw new Failure('FETCH_FAILED', `${name} was not saved: ${error.message}`, hint);
+        throw new Failure('FETCH_FAILED', `${name} was not saved: ${error.message}`, getCheckHint(error));
       }),
     );
   await repositories.save(checked);

@@ -1,6 +1,9 @@
 // Generates deploy keys, and parses host keys. The formats are those of RFC 4253 and OpenSSH's PROTOCOL.key.
-import { createHash, generateKeyPairSync, randomBytes } from 'node:crypto';
+import { createHash, generateKeyPair, generateKeyPairSync, randomBytes } from 'node:crypto';
+import { promisify } from 'node:util';
 
+export const deployKeyTypes = ['ED25519', 'RSA'] as const;
+export type DeployKeyType = (typeof deployKeyTypes)[number];
 export type DeployKey = { privateKey: string; publicKey: string };
 
 const encodeLength = (length: number): Buffer => Buffer.from(length.toString(16).padStart(8, '0'), 'hex');
@@ -8,7 +11,7 @@ const encodeStrings = (...values: (string | Buffer)[]): Buffer =>
   Buffer.concat(values.flatMap((value) => [encodeLength(Buffer.byteLength(value)), Buffer.from(value)]));
 
 /** Node cannot export OpenSSH's format, and most versions of OpenSSH read Ed25519 keys in no other. */
-export const generateDeployKey = (comment: string): DeployKey => {
+const generateEd25519Key = (comment: string): DeployKey => {
   const { d = '', x = '' } = generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' });
   const point = Buffer.from(x, 'base64url');
   const publicPart = encodeStrings('ssh-ed25519', point);
@@ -28,6 +31,29 @@ export const generateDeployKey = (comment: string): DeployKey => {
     publicKey: `ssh-ed25519 ${publicPart.toString('base64')} ${comment}`,
   };
 };
+
+/** SSH's integers are signed, so one whose first bit is set gets a zero byte in front. */
+const toPositiveInteger = (base64url: string): Buffer => {
+  const bytes = Buffer.from(base64url, 'base64url');
+  return bytes.readInt8() < 0 ? Buffer.concat([Buffer.alloc(1), bytes]) : bytes;
+};
+
+/** The size is the default of ssh-keygen. Finding the primes can take a second, so it runs in the thread pool. */
+const generateRsaKey = async (comment: string): Promise<DeployKey> => {
+  const { privateKey, publicKey } = await promisify(generateKeyPair)('rsa', { modulusLength: 3_072 });
+  const { e = '', n = '' } = publicKey.export({ format: 'jwk' });
+  const publicPart = encodeStrings('ssh-rsa', toPositiveInteger(e), toPositiveInteger(n));
+  return {
+    privateKey: String(privateKey.export({ type: 'pkcs1', format: 'pem' })),
+    publicKey: `ssh-rsa ${publicPart.toString('base64')} ${comment}`,
+  };
+};
+
+export const generateDeployKey = async (type: DeployKeyType, comment: string): Promise<DeployKey> =>
+  type === 'RSA' ? generateRsaKey(comment) : generateEd25519Key(comment);
+
+export const getDeployKeyType = ({ publicKey }: DeployKey): DeployKeyType =>
+  publicKey.startsWith('ssh-rsa ') ? 'RSA' : 'ED25519';
 
 /**
  * @param line a public key, or a line of known_hosts.

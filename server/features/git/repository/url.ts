@@ -65,6 +65,9 @@ export const isValidRef = (ref: string): boolean =>
   !/[\s\p{Cc}~^:?*[\\]|\.\.|@\{|^[-+]|^@$|\.$/u.test(ref) &&
   ref.split('/').every((part) => part !== '' && !part.startsWith('.') && !part.endsWith('.lock'));
 
+/** Whether it is a full hash, of SHA-1 or SHA-256. */
+export const isCommitId = (ref: string): boolean => /^([\da-f]{40}|[\da-f]{64})$/i.test(ref);
+
 /** A short name is always a branch. Git would prefer a tag, with which a branch's protection can be bypassed. */
 export const toFullRef = (branch: string | null): string => {
   if (branch === null || branch === 'HEAD') return 'HEAD';

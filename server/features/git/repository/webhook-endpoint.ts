@@ -48,6 +48,8 @@ export const createGitWebhookEndpoint = ({
       const signature = await signBody(request, secret);
       const isAuthentic =
         isEqual(headers['x-hub-signature-256'], `sha256=${signature}`) ||
+        // Bitbucket signs with SHA-256 in the header that GitHub uses for SHA-1.
+        isEqual(headers['x-hub-signature'], `sha256=${signature}`) ||
         isEqual(headers['x-gitea-signature'] ?? headers['x-forgejo-signature'], signature) ||
         isEqual(headers['x-gitlab-token'], secret);
       if (!isAuthentic) {

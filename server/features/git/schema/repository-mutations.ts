@@ -1,4 +1,5 @@
 // GraphQL mutations for git repositories.
+import { builder, toEnumValues } from '../../../graphql/builder.ts';
 import {
   type InputFields,
   operationMutation,
@@ -12,7 +13,16 @@ import {
   updateRepositoryMutation,
 } from '../repository/actions.ts';
 import type { SavedRepository } from '../repository/save-repository.ts';
+import type { DeployKeyType } from '../repository/ssh-keys.ts';
 import { RepositoryRef } from './repository.ts';
+
+const DeployKeyTypeEnum = builder.enumType('DeployKeyType', {
+  description: 'The algorithm of a deploy key.',
+  values: toEnumValues<DeployKeyType>({
+    ED25519: 'Most git servers accept it.',
+    RSA: '3,072 bits. Azure DevOps accepts no other type.',
+  }),
+});
 
 const referenceFields = (t: InputFields) => ({
   cluster: t.id({ required: true }),
@@ -25,12 +35,20 @@ const settingFields = (t: InputFields) => ({
       'A branch, or a full ref such as `refs/tags/v1`. Without one, the default branch is followed.',
   }),
   intervalSeconds: t.int({ description: 'The time between two polls: 5 to 86,400. At first 60.' }),
-  username: t.string({ description: 'For HTTPS. Without one, `git` is sent with the password.' }),
+  username: t.string({
+    description:
+      'For HTTPS. Without one, Skep sends `git`, or the name that a token of Bitbucket Cloud needs.',
+  }),
   password: t.string({ description: 'For HTTPS: a token that may read the repository.' }),
   caCertificate: t.string({ description: 'For HTTPS: the certificates of your own CA, as PEM.' }),
   hostKeys: t.stringList({
     description:
       'Required for SSH: the public keys of the git server, or lines of known_hosts. See scanHostKeys.',
+  }),
+  deployKeyType: t.field({
+    type: DeployKeyTypeEnum,
+    description:
+      'For SSH. At first ED25519, or RSA for Azure DevOps Services. A key of another type is replaced.',
   }),
   variables: t.field({
     type: [StackVariableInput],

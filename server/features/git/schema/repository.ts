@@ -88,7 +88,7 @@ export const RepositoryRef = builder.objectRef<Repository>('Repository').impleme
         repositories.getStored(id)?.hostKeys.map((key) => ({ key })) ?? [],
     }),
     webhookUrl: t.string({
-      description: 'A webhook of GitHub, GitLab or Gitea to this URL causes a fetch.',
+      description: 'A webhook of GitHub, GitLab, Gitea or Bitbucket to this URL causes a fetch.',
       resolve: ({ id }, _, { consoleUrl }) => `${consoleUrl()}${gitWebhookPath}${id}`,
     }),
   }),

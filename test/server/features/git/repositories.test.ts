@@ -71,6 +71,19 @@ describe('repositories', () => {
     expect((await update('private', { branch: '' })).payload.repository.head.id).toBe(origin.firstCommit);
   });
 
+  it('send a token of Bitbucket with the user name of its kind, unless one is saved', async () => {
+    for (const [name, credentials, username] of [
+      ['api-token', 'x-bitbucket-api-token-auth:ATATT3x', null],
+      ['access-token', 'x-token-auth:ATCTT3x', null],
+      ['own-name', 'zoe:ATATT3x', 'zoe'],
+    ] as const) {
+      const { url } = await createOrigin(name, credentials);
+      expect(
+        (await fixture.add(name, url, { username, password: credentials.split(':')[1] })).failure,
+      ).toBeNull();
+    }
+  });
+
   it('send their token to no other host, neither after a change of the URL nor on a redirect', async () => {
     const { add, update, show } = fixture;
     const otherServer = await startGitServer();
@@ -141,7 +154,7 @@ describe('repositories', () => {
     });
   });
 
-  it('fetch on a webhook of GitHub, GitLab or Gitea, only with the current secret', async () => {
+  it('fetch on a webhook of GitHub, GitLab, Gitea or Bitbucket, only with the current secret', async () => {
     const { add, update, waitForHead } = fixture;
     const origin = await createOrigin('hooked');
     const { repository, webhookSecret } = (await add('hooked', origin.url)).payload;
@@ -152,6 +165,7 @@ describe('repositories', () => {
         { 'X-Hub-Signature-256': `sha256=${signature}` },
         { 'X-Gitlab-Token': secret },
         { 'X-Gitea-Signature': signature },
+        { 'X-Hub-Signature': `sha256=${signature}` },
       ];
     };
     const post = async (headers: Record<string, string>, url: string = repository.webhookUrl) =>

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { createCache } from '../../../../server/features/git/repository/cache.ts';
 import { maxFileBytes } from '../../../../server/features/git/repository/commit.ts';
 import { createRemote } from '../../../../server/features/git/repository/remote.ts';
+import { createLog } from '../../../../server/platform/log.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { type GitServer, startGitServer } from '../../../support/git/http-server.ts';
 
@@ -27,7 +28,7 @@ describe('the cache of a repository', () => {
     const origin = await server.createRepository(name);
     const clock = createClock();
     const gitDir = join(folder, name);
-    const remote = createRemote({ folder, timeoutSeconds: 120, clock });
+    const remote = createRemote({ folder, timeoutSeconds: 120, clock, log: createLog({ level: 'silent' }) });
     const cache = createCache({ gitDir, remote, maxMib: 1, clock });
     onTestFinished(cache.close);
     const connection = {
@@ -37,7 +38,8 @@ describe('the cache of a repository', () => {
       hostKeys: [],
       caCertificate: null,
     };
-    const fetch = (ref = 'refs/heads/main') => cache.fetch({ ...connection, url: origin.url }, ref, signal);
+    const fetch = (ref = 'refs/heads/main', url = origin.url) =>
+      cache.fetch({ ...connection, url }, ref, signal);
     return { origin, cache, gitDir, fetch };
   };
 
@@ -98,6 +100,17 @@ describe('the cache of a repository', () => {
       'old',
       'new',
     ]);
+  });
+
+  it('takes the object format of the repository, also when that changes', async () => {
+    const { origin, fetch } = await setUp('sha1');
+    const converted = await server.createRepository('sha256', { objectFormat: 'sha256' });
+    const [shortId, longId] = [await origin.commit({ file: '1' }), await converted.commit({ file: '256' })];
+    const reader = await fetch('HEAD', converted.url);
+    expect([reader.commit.id, String(await reader.readFile('file'))]).toEqual([longId, '256']);
+    expect((await fetch()).commit.id).toBe(shortId);
+    expect((await fetch(longId, converted.url)).commit.id).toBe(longId);
+    await expect(fetch(shortId, converted.url)).rejects.toMatchObject({ kind: 'REF_MISSING' });
   });
 
   it('limits the size of one commit, not of the history', async () => {

@@ -1,5 +1,5 @@
 // Repositories and the server around them: a git server that hangs, a proxy, a restore, and a machine without git.
-import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { reservePort } from '../../../../lab/processes.ts';
@@ -118,6 +118,30 @@ describe('repositories and their server', () => {
     expect((await add()).payload.repository.head.id).toBe(id);
     expect(/p(@|%40)ssword/.test(await fixture.readStoredText())).toBe(false);
     await fixture.perform('removeRepository', { repository: 'proxied' });
+  });
+
+  it('work with a git that cannot pin addresses, and warn of it once', async () => {
+    const { system, add, perform } = fixture;
+    const tls = createTestCa(system.dir);
+    const secure = await startGitServer({ tls });
+    onTestFinished(secure.close);
+    const origin = await secure.createRepository('named');
+    const id = await origin.commit({ file: '1' });
+    const listWarnings = async (version: string): Promise<string[]> => {
+      const folder = mkdtempSync(join(system.dir, 'git-'));
+      const script = `[ "$1" != --version ] || exec echo git version ${version}\nPATH=\${PATH#*:} exec git "$@"`;
+      writeFileSync(join(folder, 'git'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+      await restart({ PATH: `${folder}:${process.env.PATH}` });
+      const added = await add('named', origin.url.replace('127.0.0.1', 'localhost'), {
+        caCertificate: tls.ca,
+      });
+      expect(added.payload.repository.head.id).toBe(id);
+      await perform('removeRepository', { repository: 'named' });
+      return readFileSync(system.server.logPath, 'utf8').match(/^.*install git 2\.37 or newer.*$/gm) ?? [];
+    };
+    expect(await listWarnings('2.37.0')).toEqual([]);
+    expect(await listWarnings('2.34.1')).toEqual([expect.stringContaining('2.34.1')]);
+    await restart();
   });
 
   it('need git, while everything else works without it', async () => {
