@@ -18,12 +18,12 @@ ENTRYPOINT ["node", "/usr/local/lib/skep/agent.cjs"]
 FROM ${BASE} AS server
 # Stacks that follow git need these. Everything else works without them, so another BASE may leave them out.
 RUN if command -v apt-get > /dev/null; then \
-    apt-get update && apt-get install --yes --no-install-recommends ca-certificates git openssh-client \
+    apt-get update && apt-get install --yes --no-install-recommends ca-certificates git openssh-client tini \
     && rm -rf /var/lib/apt/lists/*; \
   fi
 # Unpacks into the folder `package`.
 ADD dist/npm/skep-server-*.tgz /opt/skep/
-COPY packages/docker/healthy.cjs /opt/skep/healthy.cjs
+COPY packages/docker/healthy.cjs packages/docker/start-server.sh /opt/skep/
 # Under its name: docker exec skep skep-server backup --to -
 RUN mkdir -p /var/lib/skep /usr/local/bin && chown node:node /var/lib/skep && chmod 700 /var/lib/skep \
   && ln -s /opt/skep/package/server.cjs /usr/local/bin/skep-server
@@ -33,4 +33,4 @@ USER node
 EXPOSE 4000
 # The first start of a new version copies and migrates the database before it listens: a swarm would kill it as unhealthy.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=15m --retries=3 CMD ["node", "/opt/skep/healthy.cjs"]
-ENTRYPOINT ["node", "/opt/skep/package/server.cjs"]
+ENTRYPOINT ["sh", "/opt/skep/start-server.sh"]
