@@ -71,8 +71,8 @@ unpack() {
   ' "$root" >> "$log" 2>&1
 }
 
-# Usage: fetch_packages PACKAGE... Unpacks them and their dependencies into $root. $work is removed at exit.
-fetch_packages() {
+# Prepares private_apt. $work is removed at exit.
+start_apt() {
   rm -rf "$work"
   keys=$(mktemp -d -p /tmp)
   trap 'rm -rf "$work" "$keys"' EXIT
@@ -81,6 +81,11 @@ fetch_packages() {
   configure_apt
   private_apt update || fail_with_log "the package list of Debian $suite could not be downloaded and verified" \
     'Check the network, or set SKEP_DEBIAN_MIRROR to the URL of a Debian mirror.'
+}
+
+# Usage: fetch_packages PACKAGE... Unpacks them and their dependencies into $root.
+fetch_packages() {
+  start_apt
   private_apt install --yes --download-only "$@" ||
     fail_with_log "the packages of Debian $suite could not be downloaded" 'Check the network and the free disk space.'
   unpack || fail_with_log 'the packages could not be unpacked' 'Check the free disk space.'

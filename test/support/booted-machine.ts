@@ -95,10 +95,11 @@ export type BootedMachine = {
 /**
  * Boots a systemd machine.
  * @param mounts local directories that must be visible inside it.
+ * @param root the root directory of the system.
  */
 export const bootMachine = async (
   host: LabHost,
-  { group, mounts }: { group: string; mounts: readonly string[] },
+  { group, mounts, root = systemRoot }: { group: string; mounts: readonly string[]; root?: string },
 ): Promise<BootedMachine> => {
   // This is on disk, because the temporary directory of the tests is in memory.
   const folder = mkdtempSync('/var/tmp/skep-booted-');
@@ -119,7 +120,7 @@ export const bootMachine = async (
         `--net=${host.netns}`,
       ],
       ...['sh', '-c', bootScript, 'boot', join(folder, 'machine'), group, dirname(host.socketPath), 'booted'],
-      ...[systemRoot, workDir, ...mounts],
+      ...[root, workDir, ...mounts],
     ],
     { detached: true, stdio: ['ignore', 'pipe', 'pipe'] },
   );

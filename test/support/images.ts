@@ -1,5 +1,5 @@
 // Builds Skep's images on lab engines, which cannot pull. It uses the project's Dockerfile with a local base
-// image made of the running Node, its shared libraries and busybox.
+// image made of the running Node and either busybox or a minimal Debian.
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,
@@ -43,6 +43,13 @@ const createBaseRoot = (rootDir: string): void => {
   writeFileSync(join(rootDir, 'etc/group'), 'root:x:0:\nnode:x:1000:\n');
 };
 
+/** Adds to a Debian what Node's own image adds: Node and a user `node`. */
+const createDebianBaseRoot = (rootDir: string, debianRoot: string): void => {
+  execFileSync('cp', ['--archive', debianRoot, rootDir]);
+  copyFileSync(process.execPath, join(rootDir, 'usr/local/bin/node'));
+  execFileSync('chroot', [rootDir, '/usr/sbin/useradd', '--uid', '1000', 'node']);
+};
+
 const tar = (folder: string, file: string): void => {
   const { status, stderr } = spawnSync('tar', ['-C', folder, '--owner=0', '--group=0', '-cf', file, '.'], {
     encoding: 'utf8',
@@ -71,11 +78,15 @@ export type ImageBuildContext = {
   remove(): void;
 };
 
-/** Packs Skep, and creates the base image and the build context. Skep must be built first. */
-export const createImageBuildContext = (): ImageBuildContext => {
+/**
+ * Packs Skep, and creates the base image and the build context. Skep must be built first.
+ * @param debianRoot from `prepareMinimalDebian`. Without it, the base has no apt, so the image gets no git.
+ */
+export const createImageBuildContext = (debianRoot?: string): ImageBuildContext => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-images-'));
   const [base, checkout] = [join(folder, 'base.tar'), join(folder, 'checkout')];
-  createBaseRoot(join(folder, 'base'));
+  if (debianRoot) createDebianBaseRoot(join(folder, 'base'), debianRoot);
+  else createBaseRoot(join(folder, 'base'));
   tar(join(folder, 'base'), base);
   execFileSync(process.execPath, [join(root, 'scripts/pack.mjs'), '--to', join(checkout, 'dist/npm')], {
     stdio: 'pipe',

@@ -1,7 +1,11 @@
 // Detects git repositories that cannot be fetched.
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { GitSource } from '../git/follow/source.ts';
-import { accountMissingStep, describeFetchErrorKind, type FetchErrorKind } from '../git/repository/fetch-error.ts';
+import {
+  accountMissingStep,
+  describeFetchErrorKind,
+  type FetchErrorKind,
+} from '../git/repository/fetch-error.ts';
 import { requiresRsaKey } from '../git/repository/providers.ts';
 import { getDeployKeyType } from '../git/repository/ssh-keys.ts';
 import type { StoredRepository } from '../git/repository/store.ts';

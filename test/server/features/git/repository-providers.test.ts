@@ -27,7 +27,7 @@ it('keeps an Ed25519 key for Azure DevOps until it is rotated, and then creates 
     (await applyUpdate(stored, z.object(updateFields).parse(input))).secrets?.deployKey?.publicKey;
   expect(await getKey({ branch: 'next' })).toBe(deployKey.publicKey);
   expect(await getKey({ rotateDeployKey: true })).toMatch(/^ssh-rsa /);
-  expect(detectOverdueFetches([stored], 0)).toMatchObject([
+  expect(detectOverdueFetches([stored], [], 0)).toMatchObject([
     { next: { command: 'skep repo update infra --deploy-key-type rsa' } },
   ]);
 });
