@@ -42,7 +42,7 @@ import {
 } from '../features/maintenance/control.ts';
 import type { MaintenanceDeps } from '../features/maintenance/deps.ts';
 import { rollMaintenanceAction } from '../features/maintenance/roll.ts';
-import { withKeptCopy } from '../features/move/accept-kept-copy.ts';
+import { withRetainedCopy } from '../features/move/accept-retained-copy.ts';
 import { withMoveGuard } from '../features/move/activation-guard.ts';
 import type { MoveDeps } from '../features/move/deps.ts';
 import { finishMoveAction } from '../features/move/finish.ts';
@@ -269,7 +269,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     withDriftWarning(deps, scaleServiceAction(deps)),
     withPause(deps, rollbackServiceAction(deps), 'a service was rolled back'),
     withDriftWarning(deps, removeServiceAction(deps)),
-    withKeptCopy(deps, acceptDataMoveAction(deps)),
+    withRetainedCopy(deps, acceptDataMoveAction(deps)),
     withCopyCheck(deps, moveServiceAction(deps)),
     finishMoveAction(deps),
     pinServiceAction(deps),

@@ -531,7 +531,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         },
       },
       {
-        test: 'test/server/features/move/kept-copies.long.test.ts',
+        test: 'test/server/features/move/retained-copies.long.test.ts',
         name: 'does not switch if a container has used the source since it was copied',
         broken: {
           file: 'server/features/move/copy-data.ts',
@@ -540,7 +540,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         },
       },
       {
-        test: 'test/server/features/move/kept-copies.long.test.ts',
+        test: 'test/server/features/move/retained-copies.long.test.ts',
         name: 'keeps the copy while the source is dead, and starts the service on it when it is accepted',
         broken: {
           file: 'server/features/move/confirm-source.ts',

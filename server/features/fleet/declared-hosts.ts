@@ -26,7 +26,7 @@ export const matchesPattern = (pattern: string, text: string): boolean => {
   return text.length - last.length >= offset && text.endsWith(last);
 };
 
-/** An install line that joins may leak, and whoever has it chooses the names and engine labels of its hosts. */
+/** An install line that joins may leak, and its holder controls the names and engine labels of its hosts. */
 const hasTrustedName = ({ autoJoin }: Host): boolean => !autoJoin || autoJoin.isNamedByUser === true;
 
 const maySelect = (entry: NodeEntry, host: Host): boolean => {

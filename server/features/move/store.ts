@@ -26,7 +26,7 @@ export type MoveRecord = PlannedMove & {
   verifiedCopies: readonly { name: string; digest: string }[];
   /** Why the source's agent has not confirmed that the source still has the data. `CHANGED` is final. */
   sourceDoubt: 'UNREACHABLE' | 'CHANGED' | null;
-  /** Whether a person has accepted a copy that Skep had kept. They may have replaced it by hand. */
+  /** Whether a person has accepted a copy that Skep had retained. They may have replaced it by hand. */
   isAccepted: boolean;
   /** The hosts on which containers may still keep a prune from removing the volumes. */
   holderHostIds: readonly string[];

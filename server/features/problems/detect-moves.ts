@@ -62,7 +62,7 @@ const suggestRemovingCopy = ({ target, volumes }: MoveRecord, condition: string)
     volumes.map(({ name }) => formatRemovalOnHost([name])).join('; '),
   );
 
-const describeKeptCopy = (move: MoveRecord, name: string): Description => {
+const describeRetainedCopy = (move: MoveRecord, name: string): Description => {
   const { source, target, sourceDoubt } = move;
   const isVerified = isCopyVerified(move);
   const copy = isVerified ? `is complete up to the stop of ${name}` : 'may be incomplete';
@@ -108,7 +108,7 @@ const describePartialCopy = (move: MoveRecord, name: string): Description => {
         formatRemovalOnHost(names),
       ),
     };
-  if (move.sourceDoubt !== null) return describeKeptCopy(move, name);
+  if (move.sourceDoubt !== null) return describeRetainedCopy(move, name);
   return {
     severity: 'WARNING',
     what,

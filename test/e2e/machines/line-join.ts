@@ -16,7 +16,7 @@ import { requireNone } from './violation.ts';
 
 const timeoutMs = 120_000;
 
-/** While there is a copy, nobody can tell whether a service waits for a node. */
+/** While a node is copied, the model cannot predict whether a service waits for a node. */
 export const canPredictJoin = (model: Model): boolean =>
   listCopiedNodes(model.state).length === 0 && !findHeldForData(model);
 

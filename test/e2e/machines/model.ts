@@ -44,7 +44,7 @@ export type Machine = Member &
     /** The host's name in Skep. */
     name: string;
     hostname: string;
-    /** A machine that is `CUT` off runs, but nobody can tell. `ERASED` is final. */
+    /** A machine that is `CUT` off runs, but is unreachable. `ERASED` is final. */
     power: 'ON' | 'OFF' | 'CUT' | 'ERASED';
     wasManagerWhenOff: boolean;
     /** Whether a service has ever run on it, and so has left a volume. */

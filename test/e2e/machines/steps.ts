@@ -340,7 +340,7 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       );
       const copy = pick(random, listFree(model));
       if (!original || !copy || listCopiedNodes(model.state).length > 0) return undefined;
-      // Nobody could tell when a line must end that hold.
+      // The model could not predict when a line must end that hold.
       if (findHeldForData(model)) return undefined;
       return {
         description: `${original.machine.name} onto ${copy.name}`,

@@ -64,7 +64,7 @@ it('does not change a node that appeared after the failed join of the host that 
   await report({});
   const { id } = await until(
     () => commands.find(({ body }) => body.kind === 'JoinSwarm'),
-    'it is told to join',
+    'the agent receives JoinSwarm',
   );
   await report({ localState: 'PENDING' });
   const failure = { code: 'JOIN_PENDING', message: 'not yet' };

@@ -81,7 +81,7 @@ it('does not change a node that a host only says it has become', async () => {
   await agent.request('report', { ...createFakeReport({ id: 'engine-1' }), allow: ['JoinSwarm'] });
   const command = await until(
     () => commands.find(({ body }) => body.kind === 'JoinSwarm'),
-    'it is told to join',
+    'the agent receives JoinSwarm',
   );
   await agent.request('complete', { command: command.id, outcome: 'DONE', result: { nodeId } });
 

@@ -99,7 +99,11 @@ it('removes the node of a machine that died in its join, and joins the machine w
   engine.fault({ match: 'POST /swarm/join', times: 1, kind: 'hold' });
   const machine = await fixture.enrol(secret, {}, host);
   const sql = `SELECT 1 FROM "Command" WHERE "kind" = 'JoinSwarm'`;
-  await until(async () => (await queryDatabase(system.dir, sql)).length > 0, 'it is told to join', 60_000);
+  await until(
+    async () => (await queryDatabase(system.dir, sql)).length > 0,
+    'the JoinSwarm command is stored',
+    60_000,
+  );
   machine.proxy.refuse(true);
   machine.proxy.reset();
   engine.clearFaults();

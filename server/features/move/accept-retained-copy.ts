@@ -1,4 +1,4 @@
-// Lets acceptDataMove complete a failed move whose copy Skep has kept, for example because the source has died.
+// Lets acceptDataMove complete a failed move whose copy Skep has retained, for example because the source has died.
 import type { AnyAction, Run, ValidationResult } from '../../operations/action.ts';
 import type { Guard } from '../../operations/operation.ts';
 import { mergeGuards } from '../../operations/validation.ts';
@@ -18,7 +18,7 @@ import { inspectVolumes } from './transfer/volume-commands.ts';
 type AcceptAction = ReturnType<typeof acceptDataMoveAction>;
 type Plan = Parameters<AcceptAction['execute']>[1] & { moveId?: string };
 
-const isKept = (move: MoveRecord): boolean =>
+const hasRetainedCopy = (move: MoveRecord): boolean =>
   move.phase === 'REVERTING' && hasPartialCopy(move) && !move.isRestored;
 
 /** Whether a later move has taken the data off the source. The ids of operations sort by time. */
@@ -61,8 +61,8 @@ const listGuards = async (deps: MoveDeps, move: MoveRecord): Promise<Guard[]> =>
 };
 
 /** The copy is compared with its source as one that was made by hand, and finish.ts writes the pin. */
-const validateKeptCopy = async (deps: MoveDeps, move: MoveRecord | null): Promise<ValidationResult> => {
-  if (!move || !isKept(move))
+const validateRetainedCopy = async (deps: MoveDeps, move: MoveRecord | null): Promise<ValidationResult> => {
+  if (!move || !hasRetainedCopy(move))
     throw new Failure(
       'CHANGED_BY_OTHERS',
       'the move that made this copy has ended meanwhile',
@@ -75,7 +75,7 @@ const validateKeptCopy = async (deps: MoveDeps, move: MoveRecord | null): Promis
   return { guards: mergeGuards([...(await listGuards(deps, move)), ...guards]) };
 };
 
-const acceptKeptCopy = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
+const acceptRetainedCopy = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
   if (move.phase !== 'SWITCHED') {
     // This writes the labels again from which the replicas are restored.
     if (move.lostVolumes.length > 0) await stopServices(deps, run, move);
@@ -86,14 +86,14 @@ const acceptKeptCopy = async (deps: MoveDeps, run: Run, move: MoveRecord): Promi
 };
 
 /** Wraps acceptDataMove. The inventory cannot plan this case, because it forgets a source that has vanished. */
-export const withKeptCopy = (deps: MoveDeps, action: AcceptAction): AnyAction => {
+export const withRetainedCopy = (deps: MoveDeps, action: AcceptAction): AnyAction => {
   const resolve: AcceptAction['resolve'] = async (input, requester) => {
-    const kept = deps.moves.list().filter(isKept);
-    if (!input.to || kept.length === 0) return action.resolve(input, requester);
+    const retained = deps.moves.list().filter(hasRetainedCopy);
+    if (!input.to || retained.length === 0) return action.resolve(input, requester);
     const resolved = await action.resolve({ ...input, to: null, from: null }, requester);
     const { clusterId, serviceId } = resolved.plan;
     const { id: nodeId } = deps.find.one(input.to, clusterId, requester).node;
-    const move = kept.find(
+    const move = retained.find(
       ({ target, services }) => target.nodeId === nodeId && services.some(({ id }) => id === serviceId),
     );
     if (!move) return action.resolve(input, requester);
@@ -103,12 +103,12 @@ export const withKeptCopy = (deps: MoveDeps, action: AcceptAction): AnyAction =>
   };
   const validate: NonNullable<AcceptAction['validate']> = async (plan: Plan, operation, transient) =>
     plan.moveId
-      ? validateKeptCopy(deps, deps.moves.find(plan.moveId))
+      ? validateRetainedCopy(deps, deps.moves.find(plan.moveId))
       : action.validate?.(plan, operation, transient);
   const execute: AcceptAction['execute'] = (run, plan: Plan, transient) => {
     if (!plan.moveId) return action.execute(run, plan, transient);
     const move = deps.moves.find(plan.moveId);
-    return run.forEachTarget(async () => (move ? acceptKeptCopy(deps, run, move) : undefined));
+    return run.forEachTarget(async () => (move ? acceptRetainedCopy(deps, run, move) : undefined));
   };
   return { ...action, resolve, validate, execute } as AnyAction;
 };
