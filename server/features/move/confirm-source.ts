@@ -13,28 +13,42 @@ export const toStartKey = ({ id, startedAt }: VolumeContainer): string => `${id}
 export const hasRunSinceStop = ({ knownStarts }: MoveRecord, container: VolumeContainer): boolean =>
   container.isRunning || (container.startedAt !== null && !knownStarts.includes(toStartKey(container)));
 
-/** Whether a volume that had data when the move was planned has none now. */
-const isEmptied = async (deps: MoveDeps, { source, volumes }: MoveRecord, name: string): Promise<boolean> => {
-  if (!volumes.some((volume) => volume.name === name && volume.bytes > 0)) return false;
-  const result = await inspectVolumes(deps, source.hostId, { volumes: [name], withSizes: true });
-  return result.volumes[0]?.bytes === 0;
+/**
+ * Whether a volume that had data when the move was planned has lost its holder and is empty. Docker creates such a
+ * volume in place of a pruned one.
+ */
+export const isReplaced = (
+  { operationId, volumes }: MoveRecord,
+  { name, heldBy, bytes }: Pick<VolumeDetails, 'name' | 'heldBy' | 'bytes'>,
+): boolean =>
+  bytes === 0 &&
+  !heldBy.includes(operationId) &&
+  volumes.some((planned) => planned.name === name && planned.bytes > 0);
+
+/** Sizes make the engine walk all volumes of the host, so they are read only if they can reveal a replaced volume. */
+const inspectSource = async (deps: MoveDeps, move: MoveRecord): Promise<readonly VolumeDetails[]> => {
+  const { source, isStopped, pending } = move;
+  const names = move.volumes.map(({ name }) => name);
+  const { volumes } = await inspectVolumes(deps, source.hostId, { volumes: names });
+  const mayBeReplaced = volumes.some((volume) => isReplaced(move, { ...volume, bytes: 0 }));
+  if (!mayBeReplaced || !isStopped || !pending.includes('SERVICES')) return volumes;
+  return (await inspectVolumes(deps, source.hostId, { volumes: names, withSizes: true })).volumes;
 };
 
 const checkVolume = async (
   deps: MoveDeps,
   move: MoveRecord,
-  { name, heldBy, containers }: VolumeDetails,
+  volume: VolumeDetails,
   signal: AbortSignal,
 ): Promise<VolumeState> => {
-  const { operationId, source, services, pending, verifiedCopies, isCopyStarted, isStopped } = move;
-  const isHeld = heldBy.includes(operationId);
-  if (!isHeld && isStopped && pending.includes('SERVICES') && (await isEmptied(deps, move, name)))
-    return 'LOST';
+  const { operationId, source, services, pending, verifiedCopies, isCopyStarted } = move;
+  const { name, heldBy, containers } = volume;
+  if (isReplaced(move, volume)) return 'LOST';
   if (!isCopyStarted) return 'INTACT';
   const { hostId } = source;
   const copy = verifiedCopies.find((other) => other.name === name);
   const users = containers.filter((container) => hasRunSinceStop(move, container));
-  if (isHeld) {
+  if (heldBy.includes(operationId)) {
     // What the services write is newer than the copy, and so is everything after they were put back.
     const hasForeignUser = users.some(({ serviceId }) => !services.some(({ id }) => id === serviceId));
     return copy && hasForeignUser && pending.includes('SERVICES') ? 'CHANGED' : 'INTACT';
@@ -53,8 +67,8 @@ const checkVolumes = async (
   signal: AbortSignal,
 ): Promise<Partial<MoveRecord>> => {
   const states = new Map(move.volumes.map(({ name }): [string, VolumeState] => [name, 'LOST']));
-  const { volumes } = await inspectVolumes(deps, move.source.hostId, { volumes: [...states.keys()] });
-  for (const volume of volumes) states.set(volume.name, await checkVolume(deps, move, volume, signal));
+  for (const volume of await inspectSource(deps, move))
+    states.set(volume.name, await checkVolume(deps, move, volume, signal));
   const isIntact = !mustKeepCopy(move) && [...states.values()].every((state) => state === 'INTACT');
   const lostVolumes = [...states].flatMap(([name, state]) => (state === 'LOST' ? name : []));
   return {

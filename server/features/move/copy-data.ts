@@ -8,7 +8,7 @@ import { failpoint } from '../../platform/failpoints.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
 import { hasNotEnded } from '../../swarm/tasks/tasks.ts';
-import { confirmSource, hasRunSinceStop, toStartKey } from './confirm-source.ts';
+import { confirmSource, hasRunSinceStop, isReplaced, toStartKey } from './confirm-source.ts';
 import type { MoveDeps } from './deps.ts';
 import { assertHeld, findBrokenHold, setPaused, stopServices } from './hold.ts';
 import type { MoveNode } from './plan.ts';
@@ -94,11 +94,16 @@ const watchHold = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<vo
   }
 };
 
-/** Docker creates an empty volume in place of a pruned one, and its copy would pass every other check. */
-const assertNotReplaced = async (deps: MoveDeps, move: MoveRecord, volume: string): Promise<void> => {
+/** The copy of a replaced volume would pass every other check. @param bytes the size that was copied. */
+const assertNotReplaced = async (
+  deps: MoveDeps,
+  move: MoveRecord,
+  volume: string,
+  bytes: number,
+): Promise<void> => {
   const { operationId, source } = move;
   const [found] = (await inspectVolumes(deps, source.hostId, { volumes: [volume] })).volumes;
-  if (found?.heldBy.includes(operationId)) return;
+  if (!isReplaced(move, { name: volume, heldBy: found?.heldBy ?? [], bytes })) return;
   await deps.moves.update(operationId, { lostVolumes: [volume] });
   throw new Failure('NOT_FOUND', `volume ${volume} on ${source.hostname} was replaced with an empty one`);
 };
@@ -112,7 +117,7 @@ const copyVolumes = async (
   const { operationId, source, target, volumes } = move;
   const createOnProgress = createCopyReporter(run, volumes);
   const verifiedCopies: MoveRecord['verifiedCopies'][number][] = [];
-  for (const { name: volume, bytes: plannedBytes } of volumes) {
+  for (const { name: volume } of volumes) {
     const options = { sourceHostId: source.hostId, targetHostId: target.hostId, volume, operationId, signal };
     const { digest, bytes } = await run.step(
       'copy',
@@ -120,7 +125,7 @@ const copyVolumes = async (
       (updateStep) => copyVolume(deps, { ...options, onProgress: createOnProgress(volume, updateStep) }),
       (summary) => `copied and checked ${volume}: ${formatBytes(summary.bytes, 3)}`,
     );
-    if (bytes === 0 && plannedBytes > 0) await assertNotReplaced(deps, move, volume);
+    if (bytes === 0) await assertNotReplaced(deps, move, volume, bytes);
     verifiedCopies.push({ name: volume, digest });
     await deps.moves.update(operationId, { verifiedCopies: [...verifiedCopies] });
     await failpoint('move.volumeCopied');
