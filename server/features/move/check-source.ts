@@ -1,21 +1,13 @@
 // Decides which data of a group has to be copied, and refuses what Skep cannot copy.
 import type { VolumeDetails } from '../../../protocol/results/volumes.ts';
-import { sh } from '../../../shared/shell-quote.ts';
 import { assertAllowsVolumes } from '../../hosts/agents/volume-access.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import {
-  disposableLabel,
-  findLocalData,
-  formatAnonymousData,
-  formatLocalData,
-  type HostResources,
-  isSelectedByLabel,
-} from '../../swarm/nodes/impact/local-data.ts';
+import { findLocalData, formatLocalData, type HostResources } from '../../swarm/nodes/impact/local-data.ts';
 import { listManualCopySteps } from '../../swarm/services/inventory/manual-copy.ts';
+import { assertNoAnonymousData, findAnonymousData, toAnonymousVolumes } from './anonymous-data.ts';
 import type { MoveDeps } from './deps.ts';
 import type { ClusterView, Group, Member } from './find-group.ts';
 import type { PlannedMove } from './plan.ts';
@@ -31,12 +23,6 @@ export type Source = {
   missingVolumes: readonly string[];
 };
 
-const suggestDisposing = ({ name }: Member, mount: string): NextStep =>
-  nextStep(
-    `If ${name} needs none of this data, mark it as disposable`,
-    sh`skep service update --label-add ${`${disposableLabel}=${mount}`} ${name}`,
-  );
-
 const requireHost = ({ hosts }: MoveDeps, { name }: Member, node: NodeObservation): Host => {
   const host = hosts.findByMember(node.id);
   if (host?.status === 'CONNECTED' && node.status.state === 'READY') return host;
@@ -48,52 +34,11 @@ const requireHost = ({ hosts }: MoveDeps, { name }: Member, node: NodeObservatio
   );
 };
 
-/** Scaling to 0 would delete an anonymous volume together with its task. */
-const refuseAnonymousData = (
-  [requested]: Group,
-  member: Member,
-  data: Parameters<typeof formatAnonymousData>[0],
-): Failure =>
-  createNotMovable(
-    requested,
-    member,
-    `has data in an ${formatAnonymousData(data)}, which Docker deletes when it stops`,
-    nextStep('Copy the data to a named volume on that node, and mount it at the same path'),
-    ...(data.path === null ? [] : [suggestDisposing(member, data.path)]),
-  );
-
-/** For refusals whose advice replaces the tasks. That needs no agent that allows `volumes`, so the inventory decides. */
-export const assertNoAnonymousData = async (
-  { dataTracker }: MoveDeps,
-  { clusterId }: ClusterView,
-  group: Group,
-  nodes: readonly NodeObservation[],
-): Promise<void> => {
-  const records = await dataTracker.readAnonymousData(clusterId, nodes);
-  for (const member of group) {
-    const record = records.get(member.id)?.find(({ isExempt }) => !isExempt);
-    if (record) throw refuseAnonymousData(group, member, record);
-  }
-};
-
-/** Returns the anonymous volumes of the group's tasks that are not disposable. */
-const listAnonymousVolumes = (volumes: readonly VolumeDetails[], group: Group) =>
-  volumes.flatMap(({ name, bytes, containers }) =>
-    containers.flatMap(({ serviceId, path }) => {
-      const member = group.find(({ id }) => id === serviceId);
-      if (!member) return [];
-      const isNamed = member.read.service.mounts.some(({ source }) => source === name);
-      const label = member.read.service.labels.find(({ key }) => key === disposableLabel)?.value;
-      return isNamed || isSelectedByLabel(label, { Target: path })
-        ? []
-        : [{ member, source: name, path, bytes }];
-    }),
-  );
-
 /** Measures only if a size is unknown, or if a task may have filled an anonymous volume since. */
 const inspectSource = async (
   deps: MoveDeps,
   hostId: string,
+  node: NodeObservation,
   group: Group,
   names: readonly string[],
   measured: PlannedMove['volumes'],
@@ -101,15 +46,16 @@ const inspectSource = async (
   const query = { volumes: names, serviceIds: group.map(({ id }) => id) };
   const split = (found: Awaited<ReturnType<typeof inspectVolumes>>) => ({
     hasUsernsRemap: found.hasUsernsRemap,
-    anonymous: listAnonymousVolumes(
-      found.volumes.filter(({ name }) => !names.includes(name)),
+    anonymous: toAnonymousVolumes(
       group,
+      node,
+      found.volumes.filter(({ name }) => !names.includes(name)),
     ),
     volumes: found.volumes.filter(({ name }) => names.includes(name)),
   });
   const listed = split(await inspectVolumes(deps, hostId, query));
   const sizes = new Map(measured.map(({ name, bytes }) => [name, bytes]));
-  if (listed.anonymous.length > 0 || listed.volumes.some(({ name }) => !sizes.has(name)))
+  if (findAnonymousData(group, listed.anonymous) || listed.volumes.some(({ name }) => !sizes.has(name)))
     return split(await inspectVolumes(deps, hostId, { ...query, withSizes: true }));
   return {
     ...listed,
@@ -146,7 +92,7 @@ export const checkSource = async (
   const distinct = [...new Map(data.map((item) => [item.source, item])).values()];
   const folder = data.find(({ kind }) => kind === 'BIND');
   if (folder) {
-    await assertNoAnonymousData(deps, view, group, [node]);
+    assertNoAnonymousData(group, await deps.dataTracker.readAnonymousData(view.clusterId, [node]));
     const folders = data.filter(({ kind, member }) => kind === 'BIND' && member === folder.member);
     throw createNotMovable(
       requested,
@@ -163,15 +109,8 @@ export const checkSource = async (
   const host = requireHost(deps, requested, node);
   assertAllowsVolumes([host]);
   const names = distinct.map(({ source }) => source);
-  const found = await inspectSource(deps, host.id, group, names, measuredVolumes);
-  const anonymous = found.anonymous.find(({ bytes }) => bytes !== 0);
-  if (anonymous)
-    throw refuseAnonymousData(group, anonymous.member, {
-      ...anonymous,
-      kind: 'VOLUME',
-      nodeId: node.id,
-      hostname: node.hostname,
-    });
+  const found = await inspectSource(deps, host.id, node, group, names, measuredVolumes);
+  assertNoAnonymousData(group, found.anonymous);
   if (found.hasUsernsRemap && names.length > 0)
     throw createNotMovable(
       requested,

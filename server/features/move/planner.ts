@@ -7,8 +7,9 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
 import { toPinAccessRequest } from '../../swarm/services/pins/write-spec.ts';
+import { assertNoAnonymousData } from './anonymous-data.ts';
 import { assertIdle, assertMovable } from './check-services.ts';
-import { assertNoAnonymousData, checkSource } from './check-source.ts';
+import { checkSource } from './check-source.ts';
 import { checkTarget, type Load, listPlacedTasks, proposeTarget } from './choose-target.ts';
 import type { MoveDeps } from './deps.ts';
 import { type ClusterView, findGroup, listVolumeNames, type Member, readMember } from './find-group.ts';
@@ -70,7 +71,7 @@ const planMove = async (
   assertMovable(deps, view, requested, requested);
   if (!requested.spec.mounts.some(({ holdsData }) => holdsData)) {
     const used = nodes.filter(({ id }) => requested.nodeIds.includes(id));
-    await assertNoAnonymousData(deps, view, [requested], used);
+    assertNoAnonymousData([requested], await deps.dataTracker.readAnonymousData(clusterId, used));
   }
   const node = findSourceNode(view, requested, requestedNode);
   const readResources = async (members: readonly Member[]) => {
