@@ -109,6 +109,7 @@ export const createApp = async ({
     seal: createSeal(identity.derive('registries')),
     versionSeal: createSeal(identity.derive('versions')),
     openOperations: () => operations.listOpen(),
+    getOutOfService: (action) => operations.findAction(action)?.outOfService,
     isTakeover: storage.isTakeover,
     backfill: auditLog.backfill,
     clock,

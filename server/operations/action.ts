@@ -163,6 +163,16 @@ type Validation<Plan, Transient> =
       ): Promise<ValidationWithEffect>;
     };
 
+/** How an action takes its target nodes, or the nodes of its target hosts, out of service. */
+export type OutOfService = {
+  /** It waits until the nodes are empty, so another drain could move tasks onto them. */
+  isDrain?: true;
+  /** It processes one node at a time, over hours. Nodes that it has not started on are still in service. */
+  isSequential?: true;
+  /** It drains or demotes a node only to remove it, so those changes are not settings of the node. */
+  isDecommission?: true;
+};
+
 /**
  * A change that callers can request. `resolve` turns references into ids; if it throws a Failure, the
  * operation is recorded as refused. `validate` checks the change against freshly read state. `execute` makes
@@ -204,6 +214,8 @@ export type Action<Input, Plan, Secret = void, Transient extends object = object
    * own changes.
    */
   writesServerData?: true;
+  /** Set this if the action can take nodes out of service. Other operations then do not count on those nodes. */
+  outOfService?: OutOfService;
   /**
    * Returns whether to cancel an open operation that holds one of this action's locks. By default, the action
    * waits for all of them.

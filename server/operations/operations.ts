@@ -348,6 +348,8 @@ export const createOperations = ({
       const found = await store.findByKey(actorId, action, idempotencyKey);
       return found && (runner.findActive(found.id) ?? found);
     },
+    /** Stored records can name an action that no longer exists. */
+    findAction: (name: string): AnyAction | undefined => byName.get(name),
     /** Returns the current state of the open operations, in order of arrival. */
     listOpen: (): readonly Operation[] => runner.listOpen(),
     /** Resolves when the open operations of a request have ended. They hold its input in memory until then. */

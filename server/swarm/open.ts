@@ -5,6 +5,7 @@ import type { AuditDeps } from '../audit/deps.ts';
 import { createReconnects } from '../hosts/agents/reconnects.ts';
 import type { Host } from '../hosts/host.ts';
 import { createIsOwnHost } from '../hosts/own-host.ts';
+import type { OutOfService } from '../operations/action.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { Seal } from '../platform/seal.ts';
 import { createApprovalStore } from './approvals/store.ts';
@@ -63,6 +64,7 @@ export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
  * @param seal encrypts registry credentials.
  * @param versionSeal encrypts versions and the last known services.
  * @param openOperations returns all unfinished operations in order of arrival.
+ * @param getOutOfService returns what the named action declares.
  * @param isTakeover whether this server was a standby before it became active.
  */
 export const openSwarm = async ({
@@ -75,6 +77,7 @@ export const openSwarm = async ({
   seal,
   versionSeal,
   openOperations,
+  getOutOfService,
   isTakeover,
   backfill,
   db,
@@ -89,10 +92,12 @@ export const openSwarm = async ({
     seal: Seal;
     versionSeal: Seal;
     openOperations: () => readonly Operation[];
+    getOutOfService: (action: string) => OutOfService | undefined;
     isTakeover: boolean;
     backfill: AuditBackfill;
   }) => {
-  const clusters = await createClusters({ db, events, audit, hosts, clock });
+  const isDecommission = (action: string): boolean => getOutOfService(action)?.isDecommission === true;
+  const clusters = await createClusters({ db, events, audit, hosts, isDecommission, clock });
   // This comes before the watcher and the operations, so that it covers only the records of earlier versions.
   const membershipBackfill = await startMembershipBackfill({ db, clock, log });
   const reconnects = createReconnects({ hosts, isTakeover, clock });
@@ -216,6 +221,7 @@ export const openSwarm = async ({
     joinAddresses: createReadJoinAddresses({ db }),
     guards: createDrainGuards({
       open: openOperations,
+      getOutOfService,
       hosts,
       isOwnHost: createIsOwnHost({ hosts, setting: config.ownHost }),
     }),

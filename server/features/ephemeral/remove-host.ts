@@ -116,6 +116,7 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
     permission: 'node:remove',
     input: inputSchema,
     writesServerData: true,
+    outOfService: { isDecommission: true },
     resolve: async ({ host: hostId, leave, isRetry }): Promise<ResolvedAction<Plan>> => {
       const host = findHost(hosts, hostId, null);
       const clusterId = host.isEphemeral ? joinLines.findByHost(host)?.clusterId : undefined;

@@ -96,6 +96,7 @@ export const rollMaintenanceMutation = defineMutation(
 export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
   defineAction({
     ...rollMaintenanceMutation,
+    outOfService: { isDrain: true, isSequential: true },
     namedTargets: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     resolve: async (input, requester) => resolveMaintenanceNodes(deps, input, requester),
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),

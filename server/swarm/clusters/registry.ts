@@ -11,7 +11,7 @@ import type { Transaction } from '../../platform/database/database.ts';
 import type { Change, Emit } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
-import { describeRemovedNode } from './changes/removed-nodes.ts';
+import { describeRemovedNode, type IsDecommission } from './changes/removed-nodes.ts';
 import { forgetTokenRotations } from './changes/token-actors.ts';
 import { type Cluster, type ObservedNode, toClusterScalars } from './cluster.ts';
 
@@ -108,8 +108,9 @@ export const createClusters = async ({
   events,
   audit,
   hosts,
+  isDecommission,
   clock,
-}: Omit<AuditDeps, 'log'> & { hosts: Pick<Hosts, 'recordRemovedNodes'> }) => {
+}: Omit<AuditDeps, 'log'> & { hosts: Pick<Hosts, 'recordRemovedNodes'>; isDecommission: IsDecommission }) => {
   const clusters = new Map<string, Cluster>();
   const readStoredNodes = async (clusterId: string): Promise<ObservedNode[]> =>
     (await db.read.node.findMany({ where: { clusterId } })).map(({ observationJson, unexplained }) => ({
@@ -142,7 +143,7 @@ export const createClusters = async ({
     leftAt: Date | null,
   ): Promise<() => void> => {
     const removed: RemovedNode[] = [];
-    for (const node of nodes) removed.push(await describeRemovedNode(tx.$sql, node, leftAt));
+    for (const node of nodes) removed.push(await describeRemovedNode(tx.$sql, node, leftAt, isDecommission));
     return hosts.recordRemovedNodes(tx, removed);
   };
 

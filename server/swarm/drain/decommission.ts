@@ -222,6 +222,7 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
 
   return defineAction({
     ...decommissionNodesMutation,
+    outOfService: { isDrain: true, isDecommission: true },
     namedTargets: toNamedNodeTargets,
     resolve: async (
       { force, forget, deadlineSeconds, graceful, moveData, leaveData, ...nodes },

@@ -85,6 +85,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
 
   return defineAction({
     ...drainNodesMutation,
+    outOfService: { isDrain: true },
     namedTargets: toNamedNodeTargets,
     resolve: async (
       { deadlineSeconds, parallel, graceful, ...nodes },

@@ -10,6 +10,9 @@ const doneKey = 'membershipsBackfilled';
 /** A write must end within seconds. */
 const batchSize = 200;
 
+/** The earlier versions had only this action. */
+const isDecommission = (action: string): boolean => action === 'decommissionNodes';
+
 type Write = (tx: Transaction) => Promise<void> | void;
 
 const listMembershipWrites = ({ claimsByHost, nodes, removedAt }: PastData, now: Date): Write[] =>
@@ -25,7 +28,7 @@ const listMembershipWrites = ({ claimsByHost, nodes, removedAt }: PastData, now:
             [hostId, nodeId, clusterId, 0 - index, seenAt, end],
           );
           if (known && !known.isListed)
-            storeRemovedNode($sql, await describeRemovedNode($sql, known.node, end));
+            storeRemovedNode($sql, await describeRemovedNode($sql, known.node, end, isDecommission));
         },
     ),
   );
@@ -40,7 +43,7 @@ const listHostWrites = ({ hosts, records }: PastData): Write[] => {
   );
   const toWrite = (action: string, at: Date, { id, name }: AuditTarget): Write[] => {
     if (id === null) return [];
-    const retiredId = action === 'decommissionNodes' && hostIdsByLastNode.get(id);
+    const retiredId = isDecommission(action) && hostIdsByLastNode.get(id);
     if (retiredId) return [({ $sql }) => $sql.update('Host', retiredId, { retiredAt: at })];
     if (action !== 'forgetHost' || hostIds.has(id)) return [];
     const insertSql =

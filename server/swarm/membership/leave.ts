@@ -213,6 +213,7 @@ export const leaveSwarmAction = (
 
   return defineAction({
     ...leaveSwarmMutation,
+    outOfService: {},
     namedTargets: ({ hosts: requested }) => requested.map((name) => ({ kind: 'HOST', name })),
     resolve: async (requested, requester) => {
       const { found, clusterId } = findHostsOfOneCluster(hosts, requested.hosts, deps.scopeOf(requester));

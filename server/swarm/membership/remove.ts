@@ -175,6 +175,7 @@ export const removeNodesAction = (
 
   return defineAction({
     ...removeNodesMutation,
+    outOfService: {},
     namedTargets: toNamedNodeTargets,
     resolve: async ({ force, ...nodes }, requester) => {
       const resolved = resolveNodes(

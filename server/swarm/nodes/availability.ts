@@ -52,6 +52,7 @@ export const setNodeAvailabilityAction = ({
 }: NodeEffectDeps & { find: FindNodes; change: NodeUpdater; guards: DrainGuards }) =>
   defineAction({
     ...setNodeAvailabilityMutation,
+    outOfService: {},
     namedTargets: toNamedNodeTargets,
     // Operations that take nodes out of service are serialized. Otherwise each could count on the other's
     // node as the last active one.

@@ -2,6 +2,7 @@
 
 import type { IsOwnHost } from '../../hosts/own-host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
+import type { OutOfService } from '../../operations/action.ts';
 import type { Guard, Operation } from '../../operations/operation.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
@@ -39,28 +40,15 @@ export const checkLastActiveNode = (
 
 export type DrainGuards = ReturnType<typeof createDrainGuards>;
 
-/** Operations that wait until nodes are empty. */
-const drainActions: ReadonlySet<string> = new Set(['drainNodes', 'decommissionNodes', 'rollMaintenance']);
-/**
- * Actions that process their nodes one at a time, over hours. Nodes that they have not started on are not
- * counted.
- */
-const sequentialActions: ReadonlySet<string> = new Set(['rollMaintenance']);
-const nodeRemovingActions: ReadonlySet<string> = new Set([
-  ...drainActions,
-  'setNodeAvailability',
-  'removeNodes',
-  'removeEphemeralHost',
-  'leaveSwarm',
-]);
-
 /** @param open returns all open operations in order of arrival. */
 export const createDrainGuards = ({
   open,
+  getOutOfService,
   hosts,
   isOwnHost,
 }: {
   open: () => readonly Operation[];
+  getOutOfService: (action: string) => OutOfService | undefined;
   hosts: Hosts;
   isOwnHost: IsOwnHost;
 }) => {
@@ -80,21 +68,23 @@ export const createDrainGuards = ({
   };
 
   const getAffectedNodeIds = ({ action, plan, targets }: Operation): string[] => {
-    if (!nodeRemovingActions.has(action)) return [];
+    const outOfService = getOutOfService(action);
+    if (!outOfService) return [];
     const staysActive =
       plan !== null && typeof plan === 'object' && 'availability' in plan && plan.availability === 'ACTIVE';
     if (staysActive) return [];
     return targets.flatMap(({ kind, id, state }) => {
       if (id === null || state === 'SKIPPED' || state === 'FAILED') return [];
-      if (sequentialActions.has(action) && state !== 'RUNNING') return [];
+      if (outOfService.isSequential && state !== 'RUNNING') return [];
       const nodeId = kind === 'NODE' ? id : hosts.find(id)?.membership?.nodeId;
       return nodeId ? [nodeId] : [];
     });
   };
 
-  const isDraining = (other: Operation): boolean =>
-    drainActions.has(other.action) &&
-    (!sequentialActions.has(other.action) || getAffectedNodeIds(other).length > 0);
+  const isDraining = (other: Operation): boolean => {
+    const { isDrain = false, isSequential = false } = getOutOfService(other.action) ?? {};
+    return isDrain && (!isSequential || getAffectedNodeIds(other).length > 0);
+  };
 
   const leaving = (operation: Operation): ReadonlySet<string> =>
     new Set([...findLeftNodeIds(hosts), ...listEarlierOperations(operation).flatMap(getAffectedNodeIds)]);

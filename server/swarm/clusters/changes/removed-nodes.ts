@@ -6,7 +6,7 @@ import type { Change } from '../../../platform/events/event.ts';
 import type { ObservedNode } from '../cluster.ts';
 import type { NodeSetting } from './history-entry.ts';
 
-const decommissionActions: readonly (string | null)[] = ['decommissionNodes', 'removeEphemeralHost'];
+export type IsDecommission = (action: string) => boolean;
 
 /** Returns the value that a setting had before a decommission changed it, or else the current one. */
 const findValueBeforeDecommission = async <Value extends string>(
@@ -14,13 +14,13 @@ const findValueBeforeDecommission = async <Value extends string>(
   nodeId: string,
   field: NodeSetting,
   current: Value,
+  isDecommission: IsDecommission,
 ): Promise<Value> => {
   const [last] = await sql.all<{ action: string | null; changeJson: string }>(
     'SELECT "action", "changeJson" FROM "NodeChange" WHERE "nodeId" = ? AND "field" = ? ORDER BY "seq" DESC LIMIT 1',
     [nodeId, field],
   );
-  const change =
-    last && decommissionActions.includes(last.action) ? (JSON.parse(last.changeJson) as Change) : null;
+  const change = last?.action && isDecommission(last.action) ? (JSON.parse(last.changeJson) as Change) : null;
   return change?.new === current ? (change.old as Value) : current;
 };
 
@@ -29,14 +29,15 @@ export const describeRemovedNode = async (
   sql: PreparedRead,
   { id, hostId, hostname, role, availability, labels, joinedAt }: ObservedNode,
   leftAt: Date | null,
+  isDecommission: IsDecommission,
 ): Promise<RemovedNode> => {
   const settings: NodeSettings = {
     hostname,
     labels,
-    role: role === 'WORKER' ? await findValueBeforeDecommission(sql, id, 'ROLE', role) : role,
+    role: role === 'WORKER' ? await findValueBeforeDecommission(sql, id, 'ROLE', role, isDecommission) : role,
     availability:
       availability === 'DRAIN'
-        ? await findValueBeforeDecommission(sql, id, 'AVAILABILITY', availability)
+        ? await findValueBeforeDecommission(sql, id, 'AVAILABILITY', availability, isDecommission)
         : availability,
   };
   return { nodeId: id, hostId, joinedAt: parseJoinedAt(joinedAt), leftAt, settings };
