@@ -12,6 +12,7 @@ import { nextStep } from '../../platform/next-step.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import { converge } from '../../swarm/services/rollout/converge.ts';
 import { stallTimeoutMs } from '../../swarm/services/rollout/stuck.ts';
+import { assertRunsOnTarget } from './check-started.ts';
 import { copyData } from './copy-data.ts';
 import type { MoveDeps } from './deps.ts';
 import { findLossFailure } from './lost-volumes.ts';
@@ -111,16 +112,17 @@ const waitUntilConverged = async (deps: MoveDeps, run: Run, move: MoveRecord): P
   for (const target of operation.targets) {
     const { id: serviceId, kind } = target;
     if (kind !== 'SERVICE' || serviceId === null) continue;
-    await run.step('converge', serviceId, (updateStep) =>
-      converge(
+    await run.step('converge', serviceId, async (updateStep) => {
+      const read = await converge(
         deps.services,
         uncancellable,
         target,
         { ...options, serviceId },
         watchForStall(updateStep),
         reportProgress,
-      ),
-    );
+      );
+      if (read) assertRunsOnTarget(deps, move, read);
+    });
   }
 };
 
