@@ -14,6 +14,7 @@ import {
 } from 'graphql';
 import { getAtPath } from '../../shared/json.ts';
 import type { Grants } from '../access/grants.ts';
+import { stackPermissions } from '../access/permissions.ts';
 import { describeStackLimit } from '../operations/needs-permission.ts';
 import { Failure } from '../platform/failure.ts';
 
@@ -252,6 +253,15 @@ const getFieldPermission = (schema: GraphQLSchema, path: string): string => {
   return typeof permission === 'string' ? permission : 'cluster:read';
 };
 
+/** Returns the permission of a requested mutation that no grant for stacks can have. It explains more than a field's. */
+const findClusterPermission = (schema: GraphQLSchema, { operation }: Selection): string | undefined => {
+  const mutations = operation.operation === 'mutation' ? schema.getMutationType()?.getFields() : undefined;
+  return operation.selectionSet.selections
+    .map((node) => node.kind === Kind.FIELD && mutations?.[node.name.value]?.extensions.actionPermission)
+    .filter((permission) => typeof permission === 'string')
+    .find((permission) => !stackPermissions.some((allowed) => allowed === permission));
+};
+
 /**
  * Refuses an operation of a caller that has only stacks, if it selects more.
  * @throws Failure FORBIDDEN
@@ -268,6 +278,10 @@ export const checkStackFields = (schema: GraphQLSchema, selection: Selection, gr
       'FORBIDDEN',
       `a key for stacks cannot read ${field}`,
       'use a key that is not limited to stacks',
-      { title: describeStackLimit(getFieldPermission(schema, field)) },
+      {
+        title: describeStackLimit(
+          findClusterPermission(schema, selection) ?? getFieldPermission(schema, field),
+        ),
+      },
     );
 };

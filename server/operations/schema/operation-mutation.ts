@@ -65,6 +65,7 @@ const addMutation = <Response>(
     t.field({
       type: type as ObjectRef<Types, unknown>,
       description: `${description} Permission: ${permission}.`,
+      extensions: { actionPermission: permission },
       args: { input: t.arg({ type: input, required: true }) },
       resolve: async (_, args: MutationArgs, { operations, requester }: Context) => {
         const { operation, secret } = await operations.perform(

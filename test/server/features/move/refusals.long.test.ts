@@ -1,5 +1,6 @@
 // What a move refuses before anything stops, and the failures that put everything back.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { postGraphQL } from '../../../../lab/client.ts';
 import {
   readOperation,
   runIntoDeadline,
@@ -55,6 +56,17 @@ describe('moves that do not happen, on SIMULATED engines', () => {
     expect((await admin.error('moveService', input)).code).toBe('FORBIDDEN');
     const mover = await performAs({ name: 'mover', role: 'VIEWER', permissions: ['volume:move'] });
     expect((await mover('moveService', input)).state).toBe('SUCCEEDED');
+  });
+
+  it('names volume:move to a team, whose grant cannot have it', async () => {
+    const { url, adminKey } = swarm.system.server;
+    const team = { name: 'team', grants: [{ role: 'OPERATOR', stacks: ['shop'] }] };
+    const { key } = (await createPerform(url, adminKey)('createApiKey', team)).payload;
+    const query = `mutation { moveService(input: { cluster: "${swarm.cluster}", service: "shop_db" }) { move { totalBytes } } }`;
+    expect((await postGraphQL(url, key, query)).body.errors?.[0]?.extensions).toMatchObject({
+      code: 'FORBIDDEN',
+      title: expect.stringContaining('the permission volume:move for a whole cluster'),
+    });
   });
 
   it('refuses a service without data, a host folder, driver options and a foreign container', async () => {
