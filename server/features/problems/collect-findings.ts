@@ -58,6 +58,7 @@ import { addCopyFindings } from './detect-stale-data.ts';
 import type { StandbyDetector } from './detect-standby.ts';
 import { detectSyncDrift } from './detect-sync-drift.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
+import { detectTwoWriters } from './detect-two-writers.ts';
 import type { Finding, Problem } from './problem.ts';
 import { refineForEphemeralHosts } from './refine-ephemeral.ts';
 import { refineOutage } from './refine-outages.ts';
@@ -184,7 +185,10 @@ export const createFindingCollector = (
               hosts.list().flatMap(({ replaces }) => replaces.map((former) => former.id)),
             ),
           );
-      findings.push(...addCopyFindings(sources, cluster, leftBehind));
+      findings.push(
+        ...addCopyFindings(sources, cluster, leftBehind),
+        ...detectTwoWriters(sources, cluster.id),
+      );
       for (const [id, records] of dataTracker.listAnonymousData(cluster.id))
         findings.push(...detectAnonymousData(state.service(cluster.id, id), records));
       findings.push(

@@ -31,6 +31,8 @@ export const problemKinds = {
   ANONYMOUS_DATA: 'A task has data in an anonymous volume, which its replacement will not get.',
   DATA_LEFT_BEHIND: 'A task runs on another node than the one with its local volume or bind mount.',
   STALE_DATA: 'A task runs on the outdated copy of its data that a move left behind.',
+  TWO_WRITERS:
+    'Replicas that had a volume each write to the same one, since a node was decommissioned without their data.',
   PIN_DROPPED: 'A pinned service has lost its constraint, as after `docker stack deploy`.',
   PIN_MISMATCH: 'The node labels of a pin disagree with its record.',
   PIN_HOST_GONE: 'A service is pinned to a host that is no longer in the cluster.',
