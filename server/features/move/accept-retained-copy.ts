@@ -11,6 +11,7 @@ import type { acceptDataMoveAction } from '../../swarm/services/accept-move.ts';
 import type { MoveDeps } from './deps.ts';
 import { stopServices } from './hold.ts';
 import { listMoveLocks } from './move.ts';
+import { findSourceWrites } from './source-writes.ts';
 import { hasPartialCopy, isCopyVerified, type MoveRecord } from './store.ts';
 import { listMovedData, recordChanges, switchToCopy } from './switch.ts';
 import { inspectVolumes } from './transfer/volume-commands.ts';
@@ -28,7 +29,7 @@ const isSuperseded = ({ dataTracker }: MoveDeps, { operationId, source, volumes 
   );
 
 const listGuards = async (deps: MoveDeps, move: MoveRecord): Promise<Guard[]> => {
-  const { clusterId, source, target, services, volumes, knownTaskIds } = move;
+  const { clusterId, source, target, services, volumes } = move;
   const copy = `the copy of ${formatNames(volumes.map(({ name }) => name))} on ${target.hostname}`;
   if (isSuperseded(deps, move))
     return [
@@ -40,14 +41,12 @@ const listGuards = async (deps: MoveDeps, move: MoveRecord): Promise<Guard[]> =>
     ];
   const guards: Guard[] = [];
   for (const { id: serviceId, name } of services) {
-    const tasks = (await deps.services.one(clusterId, serviceId))?.tasks ?? [];
-    const isOutdated = tasks.some(
-      (task) => task.nodeId === source.nodeId && task.containerId !== null && !knownTaskIds.includes(task.id),
-    );
-    if (isCopyVerified(move) && !isOutdated) continue;
-    const risk = isOutdated
-      ? `lacks what ${name} has written on ${source.hostname} since`
-      : 'may be incomplete';
+    const writes = findSourceWrites(move, await deps.services.one(clusterId, serviceId));
+    if (isCopyVerified(move) && writes === null) continue;
+    const risk =
+      writes === 'CERTAIN' || isCopyVerified(move)
+        ? `${writes === 'CERTAIN' ? 'lacks' : 'may lack'} what ${name} has written on ${source.hostname} since`
+        : 'may be incomplete';
     guards.push(
       withMessage({
         guard: 'LOCAL_DATA',
@@ -77,10 +76,19 @@ const validateRetainedCopy = async (deps: MoveDeps, move: MoveRecord | null): Pr
 
 const acceptRetainedCopy = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
   if (move.phase !== 'SWITCHED') {
+    const names = move.volumes.map(({ name }) => name);
+    const { volumes } = await inspectVolumes(deps, move.target.hostId, { volumes: names });
+    const manualSources = volumes
+      .filter(({ copiedBy }) => copiedBy !== move.operationId)
+      .map(({ name }) => name);
     // This writes the labels again from which the replicas are restored.
     if (move.lostVolumes.length > 0) await stopServices(deps, run, move);
     const pending = [...new Set(['SERVICES' as const, ...move.pending])];
-    await switchToCopy(deps, { ...move, pending, isAccepted: true, lostVolumes: [], obstacle: null });
+    await switchToCopy(
+      deps,
+      { ...move, pending, isAccepted: true, lostVolumes: [], obstacle: null },
+      manualSources,
+    );
   }
   recordChanges(run, move);
 };

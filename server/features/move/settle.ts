@@ -25,6 +25,7 @@ import { readMovedService, setPaused, toSourcePin, writeMoveParts } from './hold
 import { keepStoppedIfLost, recordLostCopies } from './lost-volumes.ts';
 import type { MoveNode } from './plan.ts';
 import { releaseHolders } from './release-holders.ts';
+import { readIdleServices } from './source-writes.ts';
 import { hasPartialCopy, type MovePart, type MoveRecord } from './store.ts';
 import { scanStrayNodes } from './stray-data.ts';
 import { inspectVolumes, removeVolumeCopy } from './transfer/volume-commands.ts';
@@ -166,6 +167,8 @@ const putBack = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void
       const write = { clusterId, serviceId: service.id, change: pin, deadline };
       await removeTemporary(deps, run, write).catch(ignoreFailure);
     }
+    if (hasPartialCopy(move))
+      await deps.moves.update(move.operationId, { idleServices: await readIdleServices(deps, run, move) });
   }
   await failpoint('move.restarted');
   if (hasPartialCopy(move)) await run.step('remove copy', target.nodeId, () => removeCopies(deps, run, move));

@@ -9,6 +9,9 @@ export type MovePart = (typeof moveParts)[number];
 /** A task that ran on a third node, without the data, because another client started its service. */
 export type StrayTask = { serviceId: string; name: string; nodeId: string; hostname: string };
 
+/** A service that was put back but has not started: its tasks that wait, or its version if it has 0 replicas. */
+export type IdleService = { id: string; waitingTaskIds: readonly string[]; stoppedVersion: number | null };
+
 export type MoveRecord = PlannedMove & {
   operationId: string;
   phase: 'COPYING' | 'REVERTING' | 'SWITCHED';
@@ -24,6 +27,8 @@ export type MoveRecord = PlannedMove & {
   knownStarts: readonly string[];
   /** The volumes whose copy is complete and was found equal to its source. */
   verifiedCopies: readonly { name: string; digest: string }[];
+  /** Absent until the services were put back. See source-writes.ts. */
+  idleServices?: readonly IdleService[];
   /** Why the source's agent has not confirmed that the source still has the data. `CHANGED` is final. */
   sourceDoubt: 'UNREACHABLE' | 'CHANGED' | null;
   /** Whether a person has accepted a copy that Skep had retained. They may have replaced it by hand. */

@@ -10,12 +10,19 @@ export const listMovedData = ({ services }: MoveRecord): CompletedMove['data'] =
     volumes.map((name) => ({ serviceId, serviceName, kind: 'VOLUME', source: name })),
   );
 
-/** If it rejects, nothing was stored. */
-export const switchToCopy = ({ dataTracker, pins, moves }: MoveDeps, move: MoveRecord): Promise<void> => {
+/**
+ * If it rejects, nothing was stored.
+ * @param manualSources the volumes of the copy that a user has replaced by hand.
+ */
+export const switchToCopy = (
+  { dataTracker, pins, moves }: MoveDeps,
+  move: MoveRecord,
+  manualSources: readonly string[] = [],
+): Promise<void> => {
   const { clusterId, operationId, source, target, services } = move;
   const cacheUpdates: (() => void)[] = [];
   return dataTracker.recordMove(
-    { clusterId, operationId, from: source, to: target, data: listMovedData(move) },
+    { clusterId, operationId, from: source, to: target, data: listMovedData(move), manualSources },
     {
       write: async (tx) => {
         for (const { name: serviceName } of services)

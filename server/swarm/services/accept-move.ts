@@ -49,7 +49,8 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
   };
 
   const acceptCopy = async (run: Run, { clusterId, serviceId }: Plan, copy: DataCopy): Promise<void> => {
-    await deps.dataTracker.recordMove({ ...copy, clusterId, operationId: run.operation.id, isManual: true });
+    const manualSources = copy.data.map(({ source }) => source);
+    await deps.dataTracker.recordMove({ ...copy, clusterId, operationId: run.operation.id, manualSources });
     run.changed(
       serviceId,
       copy.data

@@ -8,8 +8,8 @@ export type DataLocation = Pick<DataRecord, 'nodeId' | 'hostname' | 'hostId'>;
 export type CompletedMove = {
   clusterId: string;
   operationId: string;
-  /** Whether the user made the copy. It then lacks the label of the operation. */
-  isManual?: boolean;
+  /** The volumes and folders that the user has copied. They lack the label of the operation. */
+  manualSources: readonly string[];
   from: DataLocation;
   to: DataLocation;
   /** One item for each service and each of its copied volumes or folders. `source` has no templates. */
@@ -43,22 +43,22 @@ export const isFromLaterMove = ({ copiedBy = '', stale }: Pick<DataRecord, 'copi
 /** Applying the same move again changes nothing that matters. @param records those of the cluster. */
 export const toMoveChange = (
   records: readonly DataRecord[],
-  { clusterId, operationId, isManual, from, to, data }: CompletedMove,
+  { clusterId, operationId, manualSources, from, to, data }: CompletedMove,
   now: Date,
 ): InventoryChange => {
   const sources = new Set(data.map(({ source }) => source));
   const listAt = ({ nodeId }: DataLocation): DataRecord[] =>
     records.filter((record) => record.nodeId === nodeId && sources.has(record.source));
   const [atSource, atTarget] = [listAt(from), listAt(to)];
-  const currentCopiedBy = isManual ? undefined : operationId;
-  const stale = { since: now.toISOString(), operationId, isModified: false, currentCopiedBy };
+  const getCopiedBy = (source: string): string | undefined =>
+    manualSources.includes(source) ? undefined : operationId;
   const earlierCopies = records
     .filter(isStaleCopy)
     .filter(({ nodeId }) => nodeId !== from.nodeId && nodeId !== to.nodeId)
     .filter((copy) =>
       data.some(({ source, serviceName }) => source === copy.source && serviceName === copy.serviceName),
     )
-    .map((copy) => ({ ...copy, stale: { ...copy.stale, currentCopiedBy } }));
+    .map((copy) => ({ ...copy, stale: { ...copy.stale, currentCopiedBy: getCopiedBy(copy.source) } }));
   const saved = data.flatMap(({ serviceId, serviceName, kind, source }) => {
     const previous = [...atSource, ...atTarget].find(
       (record) => record.serviceId === serviceId && record.source === source,
@@ -67,6 +67,12 @@ export const toMoveChange = (
     const fields = { clusterId, serviceId, serviceName, kind, source, slot, mount, isShared: false };
     const toRecord = ({ nodeId, hostname, hostId }: DataLocation): DataRecord =>
       createRecord({ ...fields, nodeId, hostname, hostId });
+    const stale = {
+      since: now.toISOString(),
+      operationId,
+      isModified: false,
+      currentCopiedBy: getCopiedBy(source),
+    };
     return [toRecord(to), { ...toRecord(from), role: 'STALE' as const, stale }];
   });
   // Services that were not moved along, such as removed ones, have no current data on the source either.

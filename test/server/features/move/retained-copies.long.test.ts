@@ -8,7 +8,7 @@ import { createAdminCli } from '../../../support/skep.ts';
 import { until } from '../../../support/until.ts';
 import { getSimulatedEngine, readVolume, writeVolume } from '../../../support/volumes.ts';
 import { waitForProblem, waitForProblemToEnd } from '../../../support/wait-for-problem.ts';
-import { allActive } from './fixture.ts';
+import { allActive, mountVolume } from './fixture.ts';
 import { type PausableSwarm, startPausableSwarm } from './pausable-swarm.ts';
 
 describe('the copies of a move, on SIMULATED engines', () => {
@@ -106,6 +106,69 @@ describe('the copies of a move, on SIMULATED engines', () => {
     await expectSettled();
     expect(await db.readRows(target.host)).toBeNull();
     await db.expectIntact(source.host);
+  });
+
+  const startWithSilentSource = async (name: string) => {
+    const db = await startMove(name, 'move.copied');
+    await swarm.source.agent.end();
+    await db.finish();
+    await db.waitForRow(swarm.source.host);
+    await swarm.perform('scaleService', { services: [{ service: name, replicas: 0 }] });
+    return db;
+  };
+
+  it('guards an outdated copy also after Swarm has forgotten the tasks on the source', async () => {
+    await startWithSilentSource('forgotten');
+    onTestFinished(() => swarm.source.agent.start().then(expectSettled));
+    for (const { ID } of await swarm.listServiceTasks('forgotten'))
+      swarm.system.machines.world?.forgetTask(ID);
+    const input = { service: 'forgotten', to: 'n3', dryRun: true };
+    expect((await swarm.perform('acceptDataMove', input)).failure).toMatchObject({
+      code: 'LOCAL_DATA',
+      message: expect.stringContaining('may lack what forgotten has written on n2 since'),
+    });
+  });
+
+  it('expects the label of the move only on the volumes that were not replaced by hand', async () => {
+    const { source, target } = swarm;
+    const [replaced, copied] = (await startWithSilentSource('redone')).volumes;
+    removeCopies([replaced]);
+    writeVolume(target.host, replaced, readVolume(source.host, replaced) ?? {});
+    const input = { service: 'redone', to: 'n3', override: ['LOCAL_DATA'], reason: 'copied again' };
+    expect((await swarm.perform('acceptDataMove', input)).failure).toBeNull();
+    await source.agent.start();
+    await expectSettled();
+    writeVolume(target.host, copied, {}, { labels: {} });
+    expect((await swarm.perform('removeStaleVolume', { volume: copied })).failure?.message).toContain(
+      'is not the volume that the move created',
+    );
+    expect((await swarm.perform('removeStaleVolume', { volume: replaced })).failure).toBeNull();
+  });
+
+  it('names the target whose agent is gone, and does not advise activating it', async () => {
+    const { system, target } = swarm;
+    writeVolume(target.host, 'resident', { rows: '1' });
+    await swarm.startService('resident', { container: { Mounts: [mountVolume('resident')] } }, target.host);
+    await until(
+      async () => (await system.graphql('{ service(id: "resident") { data { source } } }')).service.data[0],
+      'Skep knows the data of resident',
+    );
+    const db = await startMove('blind', 'move.copied');
+    await target.agent.end();
+    onTestFinished(() => target.agent.start().then(expectSettled));
+    await db.finish();
+    expect((await waitForProblem(system, 'MOVE_UNFINISHED')).cause).toContain('the agent of host n3');
+    const { problems } = await system.graphql('{ problems { kind alternativeStep { text } } }');
+    expect(problems).toContainEqual({
+      kind: 'MOVE_UNFINISHED',
+      alternativeStep: { text: expect.stringContaining('data stays on n3: ') },
+    });
+
+    await swarm.perform('updateService', { service: 'resident', constraints: ['node.hostname==n1'] });
+    const { nextStep } = await waitForProblem(system, 'DATA_LEFT_BEHIND', ({ what }) =>
+      what.startsWith('resident'),
+    );
+    expect(nextStep.text).toContain('Bring back the agent and Docker on n3');
   });
 
   it('removes the copy after a prune of containers, if the source still equals it', async () => {
