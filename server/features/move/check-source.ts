@@ -6,6 +6,7 @@ import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { findLocalData, formatLocalData, type HostResources } from '../../swarm/nodes/impact/local-data.ts';
+import { readFolderStates } from '../../swarm/services/inventory/check-copy.ts';
 import { listManualCopySteps } from '../../swarm/services/inventory/manual-copy.ts';
 import { assertNoAnonymousData, findAnonymousData, toAnonymousVolumes } from './anonymous-data.ts';
 import type { MoveDeps } from './deps.ts';
@@ -94,6 +95,8 @@ export const checkSource = async (
   if (folder) {
     assertNoAnonymousData(group, await deps.dataTracker.readAnonymousData(view.clusterId, [node]));
     const folders = data.filter(({ kind, member }) => kind === 'BIND' && member === folder.member);
+    const paths = distinct.filter(({ kind }) => kind === 'BIND').map(({ source }) => source);
+    const visible = target && (await readFolderStates(deps, target.id, paths));
     throw createNotMovable(
       requested,
       folder.member,
@@ -103,6 +106,7 @@ export const checkSource = async (
         data: distinct,
         sourceHostname: node.hostname,
         target: target && { hostname: target.hostname, address: target.status.address },
+        needsOverride: visible !== null && visible.size < paths.length,
       }),
     );
   }

@@ -1,13 +1,20 @@
 // Runs the examples of the page about moves.
-import { it } from 'vitest';
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { it, onTestFinished } from 'vitest';
+import { createHostRoot } from '../../server/features/usage/host-root.ts';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
 import { writeVolume } from '../../support/volumes.ts';
 
 it('docs/move.md', async () => {
+  // The recipe for a folder differs if the agents cannot see the files of their hosts, as in a container.
+  const { path } = createHostRoot();
+  for (const folder of ['usr', 'srv/files']) mkdirSync(join(path, folder), { recursive: true });
+  onTestFinished(() => rmSync(path, { recursive: true }));
   const { system, shell } = await startManualSwarm({
-    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services:privileged' }),
+    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services:privileged', SKEP_AGENT_HOST_ROOT: path }),
   });
   writeVolume(at(system.members, 1).host, 'shop_db_data', { base: 41 * 2 ** 20 });
   // A service starts on web-2 while web-3 is paused.

@@ -84,7 +84,7 @@ describe.skipIf(engines.kind !== 'real')(
       expect(await swarm.listContainers('files')).toEqual([]);
       // The agents of this swarm run in containers.
       const preview = await paste(`skep service accept-move files --to ${target.hostname} --dry-run`);
-      expect(preview.err).toContain(`cannot see whether ${folder} exists there`);
+      expect(preview.err).toContain('may not exist, because the agent there cannot see it');
       await target.exec(['sh', '-ec', `mkdir '${folder}'; echo mine > '${folder}/a'`]);
       expect((await paste(copy)).out).not.toContain('Copied');
       expect(await target.exec(['sh', '-ec', `cat '${folder}/a'; rm -r '${folder}'`])).toBe('mine\n');

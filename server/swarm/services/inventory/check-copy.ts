@@ -36,6 +36,12 @@ export const measureVolumes = async (
   return disk && new Map(disk.volumes.map(({ name, bytes }) => [name, bytes]));
 };
 
+/** Omits the folders that the agent cannot see, because it is away or runs in a container. */
+export const readFolderStates = async (deps: ResourceDeps, nodeId: string, paths: string[]) => {
+  const resources = await readNodeResources(deps, nodeId, { volumes: [], paths, images: [] });
+  return new Map(resources?.paths.map(({ path, state }) => [path, state]));
+};
+
 const describeSizeMismatch = (sourceBytes: number | null | undefined, bytes: number): string | null => {
   if (bytes === 0) return sourceBytes === 0 ? null : 'is empty';
   if (sourceBytes == null) return null;
@@ -71,10 +77,10 @@ export const checkCopy = async (deps: Deps, copy: DataCopy, isInUse: boolean): P
   const paths = items.filter(({ kind }) => kind === 'BIND').map(({ source }) => source);
   const measure = ({ nodeId }: DataLocation) =>
     paths.length < items.length ? measureVolumes(deps, deps.hosts.findByNode(nodeId)) : null;
-  const [sourceSizes, sizes, resources] = await Promise.all([
+  const [sourceSizes, sizes, folders] = await Promise.all([
     measure(from),
     measure(to),
-    readNodeResources(deps, to.nodeId, { volumes: [], paths, images: [] }),
+    readFolderStates(deps, to.nodeId, paths),
   ]);
   const [guards, warnings]: [Guard[], Warning[]] = [[], []];
   for (const item of items) {
@@ -82,22 +88,26 @@ export const checkCopy = async (deps: Deps, copy: DataCopy, isInUse: boolean): P
     const place = `the ${formatLocalData({ ...item, ...to })}`;
     const [sourceBytes, bytes] = [sourceSizes?.get(source), sizes?.get(source)];
     const isMissing =
-      kind === 'BIND'
-        ? resources?.paths.some(({ path, state }) => path === source && state === 'MISSING')
-        : sizes && bytes === undefined && sourceBytes !== 0;
-    // An agent in a container reports no folders of its host.
-    const isVisible = kind !== 'BIND' || resources?.paths.some(({ path }) => path === source);
+      kind === 'BIND' ? folders.get(source) === 'MISSING' : sizes && bytes === undefined && sourceBytes !== 0;
     if (isMissing) throw createMissingFailure(copy, item);
+    // A task that runs on the folder shows that it exists.
+    const isUnconfirmed = kind === 'BIND' && !folders.has(source) && !isInUse;
     const objection = deps.dataTracker.findStaleCopy(to.nodeId, source)
       ? 'is a stale copy from before an earlier move, unless you have replaced its content'
-      : bytes != null && !isInUse && describeSizeMismatch(sourceBytes, bytes);
+      : isUnconfirmed
+        ? 'may not exist, because the agent there cannot see it'
+        : bytes != null && !isInUse && describeSizeMismatch(sourceBytes, bytes);
     if (objection)
       guards.push(
         withMessage({
           guard: 'LOCAL_DATA',
           title: `${place} ${objection}`,
           subjects: [serviceSubject({ serviceId, name }, `would use ${place}, which ${objection}`)],
-          nextSteps: [nextStep(`Copy the data from ${from.hostname} again while ${name} is stopped`)],
+          nextSteps: [
+            isUnconfirmed
+              ? nextStep(`Check that the copy is complete. Run on ${to.hostname}`, sh`ls -la ${source}`)
+              : nextStep(`Copy the data from ${from.hostname} again while ${name} is stopped`),
+          ],
         }),
       );
     else if (sourceBytes !== 0 && (isInUse || bytes == null || sourceBytes == null))
@@ -105,9 +115,7 @@ export const checkCopy = async (deps: Deps, copy: DataCopy, isInUse: boolean): P
         withMessage({
           code: 'COPY_NOT_COMPARED',
           target: serviceId,
-          title: isVisible
-            ? `Skep cannot compare ${place} with its source`
-            : `the agent of ${to.hostname} cannot see whether ${source} exists there`,
+          title: `Skep cannot compare ${place} with its source`,
           nextSteps: [nextStep(`Check the copy before you delete the one on ${from.hostname}`)],
         }),
       );

@@ -18,6 +18,8 @@ type ManualCopy = {
   sourceHostname: string;
   /** Without a target, the commands have placeholders. */
   target: { hostname: string; address: string | null } | null;
+  /** Whether the target's agent cannot see a folder, so that only the comparison by tar confirms the copy. */
+  needsOverride?: boolean;
 };
 
 const tar = 'tar --numeric-owner --acls --xattrs --xattrs-include="*" --sparse';
@@ -38,7 +40,13 @@ const formatCopyCommand = ({ kind, source }: Mount, address: string): string => 
 };
 
 /** Returns steps that are all needed, in this order. They need GNU tar on both machines. */
-export const listManualCopySteps = ({ services, data, sourceHostname, target }: ManualCopy): NextStep[] => {
+export const listManualCopySteps = ({
+  services,
+  data,
+  sourceHostname,
+  target,
+  needsOverride,
+}: ManualCopy): NextStep[] => {
   const targetName = target?.hostname ?? 'NODE';
   const running = services.filter(({ replicas }) => replicas > 0);
   const formatScale = (isStopped: boolean): string[] =>
@@ -48,7 +56,8 @@ export const listManualCopySteps = ({ services, data, sourceHostname, target }: 
           `skep service scale ${running.map(({ name, replicas }) => sh`${`${name}=${isStopped ? 0 : replicas}`}`).join(' ')}`,
         ];
   const commands = [
-    sh`skep service accept-move ${services[0]?.name ?? 'SERVICE'} --to ${targetName}`,
+    sh`skep service accept-move ${services[0]?.name ?? 'SERVICE'} --to ${targetName}` +
+      (needsOverride ? " --override local-data --reason 'compared with tar'" : ''),
     ...services.map(({ name }) => sh`skep service pin ${name} --host ${targetName}`),
     ...formatScale(false),
   ];
