@@ -85,6 +85,11 @@ it.each([
     'its health check failed',
     'skep service logs',
   ],
+  [
+    'task: non-zero exit (143)',
+    'something other than Swarm stopped its program (SIGTERM) with exit code 143',
+    'skep service logs',
+  ],
   ['task: non-zero exit (139)', 'its program crashed (SIGSEGV) with exit code 139', 'skep service logs'],
   [
     'task: non-zero exit (255)',
