@@ -64,16 +64,32 @@ const describeIssue = (deps: Deps, source: GitSource, issue: SyncIssue): Details
   };
 };
 
+/** Swarm pauses no update for a new service, so its problem appears while the deployment still waits. */
+const findFailingNewService = ({ plan }: Operation, others: readonly Finding[]): Finding | undefined => {
+  const created = new Set((plan as DeployPlan).done.flatMap(({ id, did }) => (did === 'CREATE' ? [id] : [])));
+  const getDueMs = ({ since, graceMs }: Finding): number => (since?.getTime() ?? 0) + graceMs;
+  const symptoms = others.filter(
+    ({ kind, subject, causedBy, unavailableNodeIds }) =>
+      (kind === 'TASKS_MISSING' || kind === 'CRASH_LOOP') &&
+      created.has(subject.id) &&
+      !causedBy &&
+      !unavailableNodeIds?.length,
+  );
+  return symptoms.sort((a, b) => getDueMs(a) - getDueMs(b))[0];
+};
+
 /** Without this, the problem of a service would be sent first, and that of the sync after the deadline. */
 const describeFailingSync = (
   { stack }: GitSource,
   attempt: SyncAttempt,
   operation: Operation,
+  others: readonly Finding[],
 ): Details | null => {
   const stalledSinceMs = getStalledSinceMs(operation);
   const failure = operation.targets.find(isFailedTarget)?.failure;
   const hasFailed = failure && failure.code !== 'INTERRUPTED' && !failure.retryable;
-  if (!hasFailed && stalledSinceMs === null) return null;
+  const symptom = hasFailed ? undefined : findFailingNewService(operation, others);
+  if (!hasFailed && !symptom && stalledSinceMs === null) return null;
   const stalled = operation.steps.find(({ state, stalledSince }) => state === 'RUNNING' && stalledSince);
   return {
     severity: 'ERROR',
@@ -86,12 +102,18 @@ const describeFailingSync = (
       stepView('OPERATION', operation.id),
     ),
     graceMs: hasFailed ? 0 : stallGraceMs,
+    ...(symptom && { since: symptom.since, graceMs: symptom.graceMs, cause: symptom.what }),
   };
 };
 
-const findDetails = (deps: Deps, source: GitSource, operation: Operation | undefined): Details | null => {
+const findDetails = (
+  deps: Deps,
+  source: GitSource,
+  operation: Operation | undefined,
+  others: readonly Finding[],
+): Details | null => {
   const { attempt, inputIssue } = source.status;
-  const failing = attempt && operation && describeFailingSync(source, attempt, operation);
+  const failing = attempt && operation && describeFailingSync(source, attempt, operation, others);
   // Nobody expects a manual stack to deploy the newest commit.
   const issue = source.isManual && inputIssue ? attempt?.issue : getIssue(source.status);
   return issue && !source.pause ? describeIssue(deps, source, issue) : (failing ?? null);
@@ -119,7 +141,7 @@ export const addSyncFindings = (
   const findings = sources.flatMap((source): Finding[] => {
     const { id, clusterId, stack, status } = source;
     const operation = operations.find((open) => open.id === status.attempt?.operationId);
-    const details = findDetails(deps, source, operation);
+    const details = findDetails(deps, source, operation, others);
     if (!details) return [];
     const subject = { kind: 'STACK', id, name: stack } as const;
     const finding: Finding = { ...details, kind: 'SYNC_FAILED', clusterId, stack, subject };
