@@ -52,12 +52,7 @@ const badCommits: BadCommit[] = [
   ],
   ['a crashing command', 'rollsBack', 'exit (2)', addToApp('command: shop srve')],
   ['a failing health check', 'rollsBack', 'health check', ['127.0.0.1:8080', '127.0.0.1:8081']],
-  [
-    'a bad bind mount',
-    'rollsBack',
-    'does not exist',
-    [dataMount, '$&      - /srv/shop/data/missing:/more:ro\n'],
-  ],
+  ['a bind mount of a file onto a folder', 'rollsBack', 'mount', [':/etc/localtime:ro', ':/usr:ro']],
   [
     'a reservation that is too large',
     'waits',
@@ -183,7 +178,7 @@ describe.skipIf(engines.kind !== 'real')(
         const isResolved = (): boolean => listNewMessages().includes('problem.resolved SYNC_FAILED');
         await until(isResolved, 'the end is sent', timeoutMs);
         const outageMs = await stopClient();
-        await annotate(`longest outage: ${(outageMs / 1_000).toFixed(1)} s; ${problems}`);
+        await annotate(`longest outage: ${(outageMs / 1_000).toFixed(1)} s`);
 
         expect(await swarm.fetchPage()).toContain(`${greeting} from shop 1`);
         expect(outageMs).toBeLessThanOrEqual(maxOutageMs);
