@@ -2,9 +2,9 @@
 // then executed, which costs many times that. Each stage has its own pool, so a slow sender delays no execution.
 import type { Clock } from '../../shared/clock.ts';
 import { maxUnbudgetedBytes } from '../../shared/request-size.ts';
+import { createBytePool } from '../platform/byte-pool.ts';
 import { Failure } from '../platform/failure.ts';
 import { limitHeapGrowth } from '../platform/heap-growth.ts';
-import { createBytePool } from './byte-pool.ts';
 import { maxBodyBytes, maxValueBodyBytes } from './request-limits.ts';
 
 /** With the default `waitSeconds`, the response still arrives within the minute that proxies allow. */

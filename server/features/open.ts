@@ -44,6 +44,7 @@ import { createSilences } from './problems/silences.ts';
 import { createProblems } from './problems/watch.ts';
 import { openRebuildRecords } from './recovery/rebuild-records.ts';
 import { watchReleases } from './stacks/releases/watch-releases.ts';
+import { createRollbackBudget } from './stacks/rollback/rollback-budget.ts';
 import { diagnoseDisk } from './usage/diagnose-disk.ts';
 import { createUsageHistory } from './usage/history/history.ts';
 import { createUsage } from './usage/usage.ts';
@@ -89,6 +90,7 @@ export const openFeatures = async ({
         maintenanceHookSeconds: number;
         dataDir: string;
         driftIntervalMs: number;
+        requestBudgetMib: number;
         expectStandby: 'auto' | 'no';
         usageHistory: 'yes' | 'no';
         agentUrls: readonly string[];
@@ -279,6 +281,7 @@ export const openFeatures = async ({
     joinLines,
     getLineTrust,
     whatIf: createWhatIf(swarm),
+    rollbackBudget: createRollbackBudget({ maxBytes: config.requestBudgetMib * 1_048_576, versions, clock }),
     hooks: createMaintenanceHooks({
       addresses: config.maintenanceHooks,
       timeoutSeconds: config.maintenanceHookSeconds,

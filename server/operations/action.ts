@@ -221,6 +221,14 @@ export type Action<Input, Plan, Secret = void, Transient extends object = object
    * waits for all of them.
    */
   interrupts?(other: Operation): boolean;
+  /**
+   * Waits for a limited resource other than a lock. It is called before validation, with the locks held, but not for an
+   * operation that resumes.
+   * @param signal is aborted if the operation is cancelled. A dry run has none.
+   * @returns a function that is called when the operation ends, or null.
+   * @throws Failure to refuse the operation.
+   */
+  reserve?(plan: Plan, operation: Operation, signal?: AbortSignal): Promise<(() => void) | null>;
   /** Returns how long the operation may wait for its locks. By default, that is as long as its request waits. */
   getQueueTimeoutMs?(plan: Plan): number | undefined;
   /**

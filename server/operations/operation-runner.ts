@@ -32,6 +32,9 @@ export type RunOptions = {
   transient: object;
 };
 
+/** Checks that the targets are still those that the actor was authorized for. @returns the refusal, or null. */
+export type RecheckTargets = (action: AnyAction, operation: Operation) => Promise<Failure | null>;
+
 export type OperationRunner = ReturnType<typeof createOperationRunner>;
 
 /**
@@ -58,6 +61,7 @@ const toSpanAttributes = ({ id, clusterId }: Operation, { resumed }: RunOptions)
 export const createOperationRunner = ({
   store,
   principals,
+  recheckTargets,
   mergeObservedChanges,
   trace,
   clock,
@@ -65,6 +69,7 @@ export const createOperationRunner = ({
 }: {
   store: OperationStore;
   principals: OperationPrincipals;
+  recheckTargets: RecheckTargets;
   mergeObservedChanges: ReturnType<typeof createMergeObservedChanges>;
   trace: Trace;
   clock: Clock;
@@ -105,14 +110,14 @@ export const createOperationRunner = ({
     };
   };
 
-  const findRefusal = (
+  const findRefusal = async (
     action: AnyAction,
     operation: Operation,
     transient: object,
   ): Promise<Failure | null> =>
     findForbiddenPlace(principals, operation.actor, action.permission, operation)
-      ? Promise.resolve(permissionLost())
-      : validateOperation(trace, action, operation, transient);
+      ? permissionLost()
+      : ((await recheckTargets(action, operation)) ?? validateOperation(trace, action, operation, transient));
 
   /**
    * Cancels the earlier operations that this action interrupts.
@@ -230,6 +235,7 @@ export const createOperationRunner = ({
   ): Promise<unknown> => {
     const { operation, queueAbort } = active;
     let release = (): void => undefined;
+    let releaseReserved: (() => void) | null | undefined;
     try {
       const { secret, outcome } = await (async () => {
         if (!action.onlyCommands) await active.recorded;
@@ -244,6 +250,8 @@ export const createOperationRunner = ({
           queueAbort.signal,
         );
         release = await acquired.finally(stop);
+        if (action.reserve && !options.resumed)
+          releaseReserved = await action.reserve(operation.plan, operation, queueAbort.signal);
         await failpoint('operation.lockTaken');
         return validateAndExecute(action, active, options);
       })().catch((error: unknown) => {
@@ -255,6 +263,7 @@ export const createOperationRunner = ({
       await close(outcome);
       return secret;
     } finally {
+      releaseReserved?.();
       release();
       locks.release(operation.locks, operation.id);
       activeOperations.delete(operation.id);

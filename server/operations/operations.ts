@@ -20,10 +20,15 @@ import { needsPermission, notFoundForStackGrants, refuseAt } from './needs-permi
 import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
 import type { Cancellation, Operation } from './operation.ts';
 import { findClusterRefusal, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
-import { createOperationRunner, type OperationRunner, type RunOptions } from './operation-runner.ts';
+import {
+  createOperationRunner,
+  type OperationRunner,
+  type RecheckTargets,
+  type RunOptions,
+} from './operation-runner.ts';
 import { type FindTarget, findDeniedTargets, findRefusedTargets } from './refused-targets.ts';
 import { createOperationStore } from './store.ts';
-import { validateOperation } from './validation.ts';
+import { validateDryRun } from './validation.ts';
 
 /**
  * The response to a mutation: the current state of the operation, and a secret that is returned only this
@@ -51,6 +56,7 @@ export const createOperations = ({
   onRecorded = () => undefined,
   onEnd = () => undefined,
   getLimits = () => null,
+  recheckTargets = async () => null,
   findObservedChanges = async () => [],
   findTarget = async () => undefined,
   inputHashKey = null,
@@ -70,6 +76,7 @@ export const createOperations = ({
   onEnd?: (operation: Operation) => void;
   /** Returns the check for a requester's limits other than clusters, or null if there are none. */
   getLimits?: (requester: Requester, action: AnyAction) => CheckLimits | null;
+  recheckTargets?: RecheckTargets;
   findObservedChanges?: FindObservedChanges;
   findTarget?: FindTarget;
   /**
@@ -90,6 +97,7 @@ export const createOperations = ({
   const runner: OperationRunner = createOperationRunner({
     store,
     principals,
+    recheckTargets,
     mergeObservedChanges: createMergeObservedChanges(findObservedChanges, log),
     trace,
     clock,
@@ -300,7 +308,7 @@ export const createOperations = ({
       const transient = resolved?.transient ?? {};
       if (!common.dryRun)
         return recordAndStart(resolved ? action : null, operation, { waitMs, secrets, transient });
-      const refusal = resolved ? await validateOperation(trace, action, operation, transient) : null;
+      const refusal = resolved ? await validateDryRun(trace, action, operation, transient) : null;
       if (refusal) Object.assign(operation, toRefusedFields(refusal));
       else if (resolved) Object.assign(operation, { state: 'SUCCEEDED', endedAt: clock.now() });
       return { operation, secret: null };

@@ -1,5 +1,5 @@
 // Validates an operation and checks its guards.
-import { Failure } from '../platform/failure.ts';
+import { catchFailure, Failure } from '../platform/failure.ts';
 import { mergeFindings } from '../platform/finding.ts';
 import { formatNames } from '../platform/format-names.ts';
 import type { Trace } from '../platform/trace.ts';
@@ -58,6 +58,18 @@ export const validateOperation = (
       return error;
     }
   });
+
+/** Like `validateOperation`, for an operation that ends with its validation. */
+export const validateDryRun = async (
+  trace: Trace,
+  action: AnyAction,
+  operation: Operation,
+  transient: object,
+): Promise<Failure | null> => {
+  const release = await action.reserve?.(operation.plan, operation).catch(catchFailure);
+  if (release instanceof Failure) return release;
+  return validateOperation(trace, action, operation, transient).finally(() => release?.());
+};
 
 /** Each service has a line of its own, so their titles are not repeated one after another. */
 const mergeGroup = (guard: GuardName, group: readonly Guard[]): Guard => {

@@ -72,6 +72,7 @@ import { deployStackAction } from '../features/stacks/deploy.ts';
 import type { StacksDeps } from '../features/stacks/plan/checks.ts';
 import { removeStackAction } from '../features/stacks/remove.ts';
 import { rollbackStackAction } from '../features/stacks/rollback/roll-back.ts';
+import type { RollbackBudget } from '../features/stacks/rollback/rollback-budget.ts';
 import type { ParseStack } from '../features/stacks/source.ts';
 import type { UndoDeps } from '../features/undo/plan.ts';
 import { undoOperationAction } from '../features/undo/undo.ts';
@@ -184,6 +185,7 @@ export type ActionDeps = AccountDeps &
     engineOutages: MaintenanceDeps['engineOutages'];
     tasksOf: WorkloadReader['ofNode'];
     parseStack: ParseStack;
+    rollbackBudget: RollbackBudget;
     planFleet: ApplyFleetDeps['planFleet'];
     declarations: ApplyFleetDeps['declarations'];
   };

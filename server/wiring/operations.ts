@@ -4,7 +4,7 @@ import type { Clock } from '../../shared/clock.ts';
 import type { Access } from '../access/open.ts';
 import { rehash } from '../features/key-rotation/hash-keys.ts';
 import type { Features } from '../features/open.ts';
-import { createStackLimits } from '../features/stacks/stack-limits.ts';
+import { createStackLimits, createStackRecheck } from '../features/stacks/stack-limits.ts';
 import { getHostClusterId } from '../hosts/host.ts';
 import type { Hosts } from '../hosts/registry.ts';
 import { createOperations, type Operations } from '../operations/operations.ts';
@@ -55,7 +55,7 @@ export const wireOperations = ({
   const { clusters, managers, services } = swarm;
   // Circular dependency: some actions look up or start other operations.
   const getOperations = (): Operations => operations;
-  const getLimits = createStackLimits({
+  const limitDeps = {
     principals,
     scopeOf: access.scopeOf,
     versions: swarm.versions,
@@ -63,7 +63,8 @@ export const wireOperations = ({
     clusters,
     managers,
     commands,
-  });
+  };
+  const getLimits = createStackLimits(limitDeps);
   const actions = createActions({
     ...access,
     ...agents,
@@ -92,6 +93,7 @@ export const wireOperations = ({
   const operations: Operations = createOperations({
     actions,
     getLimits,
+    recheckTargets: createStackRecheck(limitDeps),
     db,
     events,
     audit,

@@ -25,6 +25,8 @@ type StackOperationPlan = HostAccessGrants & {
   deadlineSeconds: number;
   /** The version to which an undo returns. Null if there is none, and absent in plans of earlier releases. */
   fromVersion?: number | null;
+  /** When a deployment with `queue`, or a large rollback, got its turn. The deadline of its rollout counts from then. */
+  turnAt?: string;
 };
 
 export type DeployPlan = StackOperationPlan & {
@@ -33,8 +35,8 @@ export type DeployPlan = StackOperationPlan & {
   rollbackOnFailure: boolean;
   /** Absent in plans of earlier releases. */
   queue?: boolean;
-  /** When a deployment with `queue` got its turn. The deadline of its rollout counts from then. */
-  turnAt?: string;
+  /** Its version cannot become good, because it only scales a release to 0 that Skep has not seen run. */
+  stopsUnprovenRelease?: boolean;
   /**
    * The objects that already match the files, so that nothing is sent. After a restart, this distinguishes
    * them from those that were not sent yet.

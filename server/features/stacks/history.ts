@@ -3,6 +3,7 @@
 import type { Json } from '../../../shared/json.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
+import type { FileCache } from '../../swarm/versions/files.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import {
   emptyContent,
@@ -32,12 +33,13 @@ export const readStackHistory = async (
 ): Promise<StackHistory> => {
   const subject = { clusterId, kind: 'STACK' as const, name };
   const cache = new Map<number, Promise<VersionContent | null>>();
+  const fileCache: FileCache = new Map();
   return {
     subject,
     versions: await store.list(subject),
     read: async (version) => {
       if (!version) return null;
-      const content = cache.get(version.number) ?? store.readContent(version).catch(ignoreFailure);
+      const content = cache.get(version.number) ?? store.readContent(version, fileCache).catch(ignoreFailure);
       cache.set(version.number, content);
       return content;
     },

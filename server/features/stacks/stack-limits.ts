@@ -1,7 +1,8 @@
 // Enforces what a caller that is limited to stacks may change. Every object that the input names is authorized before
-// the action reads it, and every target afterwards. Unknown actions and kinds of objects are refused.
+// the action reads it, and every target afterwards and again after queueing. Unknown actions and kinds of objects are
+// refused.
 
-import { isInStackScope } from '../../../shared/grants.ts';
+import { isInStackScope, type StackScope } from '../../../shared/grants.ts';
 import { getAtPath } from '../../../shared/json.ts';
 import { includesPermission } from '../../access/grants.ts';
 import type { Principals } from '../../access/principals.ts';
@@ -9,16 +10,22 @@ import type { Requester } from '../../audit/actor.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import type { AnyAction } from '../../operations/action.ts';
 import { describeStackLimit, notFoundOrHidden, refuseAt } from '../../operations/needs-permission.ts';
-import type { Target } from '../../operations/operation.ts';
+import type { Operation, Target } from '../../operations/operation.ts';
+import type { RecheckTargets } from '../../operations/operation-runner.ts';
 import type { CheckLimits } from '../../operations/operations.ts';
-import { Failure } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
 import { findStackOfRemovedService } from '../../swarm/services/pins/resolve.ts';
 import { toServiceSubject } from '../../swarm/versions/service-state.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import { canBeForeignName } from './plan/network-names.ts';
 import { findUnsafeField } from './safe-update-fields.ts';
-import { createStackObjectReader, type StackObjectDeps, type StackObjectReader } from './stack-objects.ts';
+import {
+  createStackObjectReader,
+  type StackObject,
+  type StackObjectDeps,
+  type StackObjectReader,
+} from './stack-objects.ts';
 import { createForeignPrefixTest } from './stack-scope.ts';
 
 type Deps = StackObjectDeps & {
@@ -101,6 +108,11 @@ const checkHostname = async (
     );
 };
 
+const checkPreviousStack = (stacks: StackScope, { name, previousStack }: StackObject): void => {
+  if (previousStack !== undefined && !isInStackScope(stacks, previousStack))
+    throw forbiddenForStackKey(`roll ${name} back to before it was in its stack`);
+};
+
 /** Returns the check for one request. */
 const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
   const { actor } = requester;
@@ -171,13 +183,7 @@ const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
           ? { stack: await findStackOfRemovedService(deps.versions, clusterId, name) }
           : undefined;
       assertInScope(found ?? removed ?? (pinned?.stack ? pinned : undefined));
-      if (
-        isRollback &&
-        fields.to === null &&
-        found?.previousStack !== undefined &&
-        !isInStackScope(stacks, found.previousStack)
-      )
-        throw forbiddenForStackKey(`roll ${found.name} back to before it was in its stack`);
+      if (isRollback && fields.to === null && found) checkPreviousStack(stacks, found);
     }
     if (action.name !== 'updateService') return;
     await checkHostname(
@@ -198,4 +204,40 @@ export const createStackLimits =
       .some((grant) => grant.stacks !== null && includesPermission(grant, permission));
     if (!hasStackGrant) return null;
     return selfAuthorizingPermissions.has(permission) ? async () => undefined : createCheck(deps, requester);
+  };
+
+const checkTargetStacks = async (
+  deps: Deps,
+  action: AnyAction,
+  clusterId: string,
+  { actor, targets, stacks, plan }: Operation,
+): Promise<void> => {
+  const objects = createStackObjectReader(deps, clusterId);
+  const isDefaultRollback = action.name === 'rollbackService' && getAtPath(plan, 'to') == null;
+  for (const { kind, id, name } of targets) {
+    // A removed service may have been created again. The action reports a target that is gone.
+    const found = id !== null || kind === 'SERVICE' ? await objects.find(kind, id ?? name) : undefined;
+    if (!found) continue;
+    if (!stacks.includes(found.stack))
+      throw deps.principals.authorize(actor, 'cluster:read', { cluster: clusterId, stack: found.stack })
+        ? new Failure('CHANGED_BY_OTHERS', `the stack of ${name} changed while this was queued`, 'try again')
+        : notFoundOrHidden();
+    if (isDefaultRollback)
+      checkPreviousStack(deps.principals.getStackScope(actor, action.permission, clusterId), found);
+  }
+};
+
+/**
+ * A label decides the stack of an object, and can change while an operation waits for its locks. The actions on a whole
+ * stack need no such check, because they list its objects again.
+ */
+export const createStackRecheck =
+  (deps: Deps): RecheckTargets =>
+  async (action, operation) => {
+    const { actor, clusterId, stacks } = operation;
+    const isObjectAction = objectActions.has(action.name) || teamObjectActions.has(action.name);
+    // An object of no stack has required the permissions for the whole cluster.
+    if (!isObjectAction || clusterId === null || stacks.includes(null)) return null;
+    if (deps.principals.getGrants(actor).every((grant) => grant.stacks === null)) return null;
+    return (await checkTargetStacks(deps, action, clusterId, operation).catch(catchFailure)) ?? null;
   };

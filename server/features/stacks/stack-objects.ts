@@ -8,7 +8,7 @@ import { getStackLabel } from './stack-state.ts';
 
 export type StackObjectDeps = ManagerDeps & { services: Pick<ReadServices, 'all'> };
 
-type StackObject = {
+export type StackObject = {
   id: string;
   name: string;
   stack: string | null;

@@ -20,6 +20,9 @@ type StoredContent = Omit<VersionContent, 'configs' | 'source'> & {
 /** `json` is the content without its large files, which `files` has by digest. */
 export type SplitContent = { json: string; files: ReadonlyMap<string, string> };
 
+/** The files that were read, by digest. Versions that are read with the same cache share one copy of each file. */
+export type FileCache = Map<string | undefined, string>;
+
 export const toSealContext = ({ clusterId, kind, name }: VersionSubject, digest: string): string =>
   `file ${clusterId} ${kind} ${name} ${digest}`;
 
@@ -96,9 +99,12 @@ export const createVersionFiles = (db: Database, seal: Seal) => {
       await tx.versionFile.deleteMany({ where: toSubject(from) });
     },
     /** Returns null if a file cannot be read, because its version was deleted meanwhile. */
-    join: async (subject: VersionSubject, json: string): Promise<VersionContent | null> => {
+    join: async (
+      subject: VersionSubject,
+      json: string,
+      files: FileCache = new Map(),
+    ): Promise<VersionContent | null> => {
       const { configs, source, ...rest }: StoredContent = JSON.parse(json);
-      const files = new Map<string | undefined, string>();
       for (const { file: digest } of [...configs, ...(source?.attachments ?? [])]) {
         if (digest === undefined || files.has(digest)) continue;
         const row = await db.read.versionFile.findFirst({ where: { ...toSubject(subject), digest } });

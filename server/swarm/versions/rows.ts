@@ -58,6 +58,25 @@ export const readVersions = async (
   return versions;
 };
 
+/** Returns the size in bytes of the largest version with its files, without loading any. */
+export const measureLargestVersion = async (
+  sql: Database['sql'],
+  { clusterId, kind, name }: VersionSubject,
+): Promise<number> => {
+  const readSizes = <SizeRow>(table: string, column: string) =>
+    sql.all<SizeRow & { size: number }>(
+      `SELECT "${column}", octet_length("contentSealed") AS "size" FROM "${table}" WHERE "clusterId" = ? AND "kind" = ? AND "name" = ?`,
+      [clusterId, kind, name],
+    );
+  const files = await readSizes<{ digest: string }>('VersionFile', 'digest');
+  const fileSizes = new Map(files.map(({ digest, size }) => [digest, size]));
+  const sizes = (await readSizes<{ filesJson: string }>('Version', 'filesJson')).map(({ filesJson, size }) =>
+    (JSON.parse(filesJson) as string[]).reduce((sum, digest) => sum + (fileSizes.get(digest) ?? 0), size),
+  );
+  // The ciphertext is stored in base64.
+  return Math.ceil(Math.max(0, ...sizes) * 0.75);
+};
+
 /** SQLite limits the depth of a condition. */
 const stacksPerQuery = 100;
 

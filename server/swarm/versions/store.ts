@@ -7,11 +7,12 @@ import type { Platform } from '../../platform/platform.ts';
 import type { Seal } from '../../platform/seal.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { getSpecImage } from './content.ts';
-import { createVersionFiles, deleteUnusedFiles, type SplitContent } from './files.ts';
+import { createVersionFiles, deleteUnusedFiles, type FileCache, type SplitContent } from './files.ts';
 import {
   contentColumns,
   fromRow,
   listExpiredNumbers,
+  measureLargestVersion,
   readLatestStackVersions,
   readVersions,
   toSubject,
@@ -95,13 +96,13 @@ export const createVersionStore = async ({
 
   const list = (subject: VersionSubject): Promise<Version[]> => readVersions(db.read, toSubject(subject));
 
-  const findContent = async (version: VersionKey): Promise<VersionContent | null> => {
+  const findContent = async (version: VersionKey, fileCache?: FileCache): Promise<VersionContent | null> => {
     const row = await db.read.version.findFirst({
       where: { ...toSubject(version), number: version.number },
       select: { contentSealed: true },
     });
     const text = row && seal.decrypt(row.contentSealed, toSealContext(version));
-    return text ? files.join(version, text) : null;
+    return text ? files.join(version, text, fileCache) : null;
   };
 
   const append = async (
@@ -196,14 +197,15 @@ export const createVersionStore = async ({
     isEnabled,
     /** Returns the versions without their content, newest first. */
     list,
+    measureLargest: (subject: VersionSubject): Promise<number> => measureLargestVersion(db.sql, subject),
     readLatestOfStacks: (clusterId: string): Promise<Map<string, Version[]>> =>
       readLatestStackVersions(db.read, clusterId),
     /**
      * Decrypts a version. It checks no permission and writes no audit record.
      * @throws Failure NOT_FOUND if the version was deleted, or was encrypted with another server key.
      */
-    readContent: async (version: VersionKey): Promise<VersionContent> => {
-      const content = await findContent(version);
+    readContent: async (version: VersionKey, fileCache?: FileCache): Promise<VersionContent> => {
+      const content = await findContent(version, fileCache);
       if (content) return content;
       throw new Failure(
         'NOT_FOUND',

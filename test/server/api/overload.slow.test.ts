@@ -84,6 +84,38 @@ it('counts an operation until it ends, while skep retries and small requests are
   expect(await plan()).toMatchObject({ status: 200, codes: [] });
 });
 
+it('lets a rollback of large versions wait for another one, but no small rollback or deployment', async () => {
+  const deploy = async (input: object) =>
+    expect(await perform('deployStack', { ...input, detach: true })).toMatchObject({ state: 'SUCCEEDED' });
+  const createSmallInput = (user: string) => ({
+    ...createInput('small'),
+    files: [
+      { name: 'stack.yml', content: `services: {web: {image: bb:1, user: ${user}, deploy: {replicas: 0}}}` },
+    ],
+  });
+  const rollBack = (stack: string, input: object = { waitSeconds: 0 }) =>
+    perform('rollbackStack', { cluster, stack, to: 1, deadlineSeconds: 86_400, ...input });
+  const readState = async (id: string): Promise<string> =>
+    (await system.graphql('query($id: ID!) { operation(id: $id) { state } }', { id })).operation.state;
+  await deploy(createInput('first', unschedulable));
+  await deploy(createInput('first'));
+  await deploy(createInput('second'));
+  await deploy(createInput('second', 'replicas: 0, labels: {a: b}'));
+
+  const first = await rollBack('first');
+  await until(async () => (await readState(first.id)) === 'RUNNING', 'the first rollback runs');
+  const second = await rollBack('second');
+  await deploy(createInput('third'));
+  await deploy(createSmallInput('a'));
+  await deploy(createSmallInput('b'));
+  expect(await rollBack('small', {})).toMatchObject({ state: 'SUCCEEDED' });
+  expect(await rollBack('second', { dryRun: true })).toMatchObject({ state: 'SUCCEEDED' });
+  expect(await readState(second.id)).toBe('QUEUED');
+
+  await perform('cancelOperation', { id: first.id });
+  await until(async () => (await readState(second.id)) === 'SUCCEEDED', 'the second rollback has ended');
+});
+
 it('counts a stalled body without a length against its sender only, until it disconnects', async () => {
   const input = { name: 'other', role: 'ADMIN', permissions: ['config:write'] };
   const { key } = (await perform('createApiKey', input)).payload;

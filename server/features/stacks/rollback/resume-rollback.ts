@@ -54,6 +54,10 @@ export const resumeRollback = async (
       await planBaseline(deps, history, planned.current, drift, options),
     );
   }
-  const deadline = computeDeadline(run.clock, operation.startedAt, plan.deadlineSeconds);
+  const deadline = computeDeadline(
+    run.clock,
+    new Date(plan.turnAt ?? operation.startedAt),
+    plan.deadlineSeconds,
+  );
   return executeRollback({ deps, run, plan, targets, deadline }, planned, target, sent.length);
 };

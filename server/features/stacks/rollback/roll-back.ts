@@ -38,6 +38,7 @@ import { executeRollback } from './execute-rollback.ts';
 import { describeTarget, type RollbackTarget } from './plan-rollback.ts';
 import { warnOfSkippedReleases } from './previous-specs.ts';
 import { resumeRollback } from './resume-rollback.ts';
+import type { RollbackBudget } from './rollback-budget.ts';
 import { createRefusal } from './rollback-target.ts';
 
 const inputSchema = z.object({
@@ -89,7 +90,7 @@ const assertRepeatable = (
 export const rollbackStackMutation = defineMutation('rollbackStack', 'service:write', inputSchema);
 
 export const rollbackStackAction = (
-  unlimitedDeps: RollbackDeps & QueueDeps & LocalDataDeps,
+  unlimitedDeps: RollbackDeps & QueueDeps & LocalDataDeps & { rollbackBudget: RollbackBudget },
 ): Action<Input, RollbackPlan, void, RollbackTransient> => ({
   ...rollbackStackMutation,
   secrets: ['credentials'],
@@ -119,6 +120,11 @@ export const rollbackStackAction = (
     };
   },
   interrupts: isStuck(unlimitedDeps),
+  reserve: async (plan, operation, signal) => {
+    const release = await unlimitedDeps.rollbackBudget.reserve(plan, operation, signal);
+    if (release) plan.turnAt = unlimitedDeps.clock.now().toISOString();
+    return release;
+  },
   isReachable: ({ clusterId }) => canQueryManager(unlimitedDeps, clusterId),
   validate: async (plan, operation, transient) => {
     const deps = withConcurrencyLimits(unlimitedDeps);
@@ -197,7 +203,7 @@ export const rollbackStackAction = (
     const deps = withConcurrencyLimits(unlimitedDeps);
     const { targets, startedAt } = run.operation;
     await run.acquireLocks(getServiceLockKeys(targets), serviceLockTimeoutMs);
-    const deadline = computeDeadline(run.clock, startedAt, plan.deadlineSeconds);
+    const deadline = computeDeadline(run.clock, new Date(plan.turnAt ?? startedAt), plan.deadlineSeconds);
     const options = { deps, run, plan, targets, deadline };
     if (!validated) updateReport(run, { version: await resumeRollback(deps, run, plan) });
     else if (validated.baseline) {

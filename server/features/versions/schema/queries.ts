@@ -58,7 +58,7 @@ const readContents = async (
     },
     input: { versions: numbers, revealsConfigs },
   });
-  const contents = await Promise.all(found.map(versions.readContent));
+  const contents = await Promise.all(found.map((version) => versions.readContent(version)));
   return revealsConfigs ? contents : contents.map(hideConfigContents);
 };
 
