@@ -1,6 +1,7 @@
 // The temporary constraints and replicas that Skep adds to a service while it moves tasks. Each is recorded in a
 // service label that is written and removed together with it, so the record cannot disagree with the spec, even
 // after a crash, a restored backup or Docker's own rollback. Service labels do not restart tasks.
+import { removeDeferredRollback } from './deferred-rollback.ts';
 import { isObject, type Json } from './json.ts';
 import type { ServiceSpec } from './service-spec.ts';
 
@@ -158,7 +159,7 @@ export const removeTemporaryChange = (spec: ServiceSpec, change: TemporaryChange
 
 /** Returns the spec as its user wrote it, for comparisons, versions and exports. */
 export const stripTemporaryChanges = (spec: ServiceSpec): ServiceSpec =>
-  listTemporaryChanges(spec.Labels).reduce(removeTemporaryChange, spec);
+  listTemporaryChanges(spec.Labels).reduce(removeTemporaryChange, removeDeferredRollback(spec));
 
 /**
  * Returns `next` with the temporary changes of `current` and no others. A new replica count ends a temporary

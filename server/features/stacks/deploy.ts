@@ -23,7 +23,12 @@ import { indexByName } from './by-name.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
 import type { DeployPlan } from './deployment.ts';
 import { getCallerRights, type StacksDeps, toStackFileWarnings } from './plan/checks.ts';
-import { type DeploymentPlan, planDeployment, toDeploymentContent } from './plan/plan-deployment.ts';
+import {
+  type DeploymentPlan,
+  planDeployment,
+  stopsUnprovenRelease,
+  toDeploymentContent,
+} from './plan/plan-deployment.ts';
 import { predictStackEffect } from './plan/stack-effect.ts';
 import { changesService, isServiceStep, isWriting } from './plan/step.ts';
 import { findPlanRefusal, listPlanWarnings } from './plan/validate-plan.ts';
@@ -200,6 +205,7 @@ export const deployStackAction = (
         .filter((step) => isServiceStep(step) && isWriting(step) && !changesService(step))
         .map(({ name }) => name);
       plan.prunedLast = plan.detach ? [] : listPrunedLast(steps);
+      if (await stopsUnprovenRelease(planned)) plan.stopsUnprovenRelease = true;
       plan.fromVersion = planned.baseline.restore.number;
       operation.report = createReport(operation, steps);
       return {

@@ -16,6 +16,8 @@ import { Failure } from '../../platform/failure.ts';
 import { expectObjects } from '../clusters/changes/object-expectations.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { emptyRegistryAuth, getCredentialNeeds, resolveRegistryAuth } from '../registries/credentials.ts';
+import { withDeferredRollback } from './apply-deferred-rollback.ts';
+import { deferRollback } from './defer-rollback.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
 import { diffEnvValues, diffNetworkNames } from './descriptive-changes.ts';
 import { keepTemporaryChanges } from './keep-temporary.ts';
@@ -25,6 +27,7 @@ import { getPullContext } from './pin-image.ts';
 import { keepPin } from './pins/keep-pin.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
+import { resumeUpdate } from './resume-update.ts';
 import { authorizeRollback } from './rollback/authorize-rollback.ts';
 import { converge, type RolloutGroup } from './rollout/converge.ts';
 import { isPaused } from './rollout/rollout-status.ts';
@@ -118,7 +121,11 @@ export const changeService = async (
     requested.kind === 'UpdateService'
       ? keepTemporaryChanges(keepPin(requested, before.stored.spec), before.stored.spec)
       : requested;
-  const body = write.kind === 'RollBackService' ? write : forceIfPortsWouldStay(before, write);
+  const forced = write.kind === 'RollBackService' ? write : forceIfPortsWouldStay(before, write);
+  const body =
+    forced.kind === 'RollBackService' || request.detach
+      ? forced
+      : deferRollback(deps, clusterId, before, forced);
   // Rollbacks are authorized here because a restore after a failed deployment has no earlier check. After a
   // restart, the rollback may already have been executed.
   const hasStarted =
@@ -153,28 +160,8 @@ export const changeService = async (
     for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: serviceId });
     return !changed;
   });
-  // With `renewAuth`, the agent writes the spec although nothing differs.
-  const rewrite = {
-    kind: 'UpdateService',
-    service: serviceId,
-    change: {},
-    env: null,
-    forceUpdate: false,
-    mayPrivileged: false,
-    renewAuth: true,
-  } as const;
-  const resend = (attempt: number, updateStep: UpdateStep) =>
-    changeThroughManager(
-      deps,
-      run,
-      clusterId,
-      {
-        step: `${step}:resume:${attempt}`,
-        body: rewrite,
-        expectations: expectObjects(clusterId, rewrite, []),
-      },
-      updateStep,
-    );
+  const resend = (attempt: number, read: ServiceRead, updateStep: UpdateStep) =>
+    resumeUpdate(deps, run, { clusterId, read, step: `${step}:resume:${attempt}` }, updateStep);
   request.onWritten?.();
   const recordChanges = ({ service }: ServiceRead): void =>
     run.changed(serviceId, [
@@ -188,8 +175,8 @@ export const changeService = async (
         : []),
     ]);
   let written: ServiceRead | undefined;
-  const observed = await run
-    .step('converge', serviceId, (updateStep) =>
+  const awaitTasks = (onRead: (read: ServiceRead) => void) =>
+    run.step('converge', serviceId, (updateStep) =>
       converge(
         deps.services,
         run,
@@ -206,23 +193,26 @@ export const changeService = async (
           detach: request.detach ?? false,
           // Another write replaces Docker's previous spec, so a rollback then depends on stored versions.
           resend:
-            !unchanged && deps.versions.isEnabled ? (attempt) => resend(attempt, updateStep) : undefined,
+            !unchanged && deps.versions.isEnabled
+              ? (attempt, read) => resend(attempt, read, updateStep)
+              : undefined,
           wasPaused: isPaused(before.service),
           group: request.group,
           onRead: (read) => {
             written ??= read;
+            onRead(read);
           },
         },
         updateStep,
         progress,
       ),
-    )
-    .catch((error: unknown) => {
-      // A resumed operation may first see the service after Docker has rolled it back.
-      if (request.recordsFailedChange && written && !run.resumed && !run.signal.aborted)
-        recordChanges(written);
-      throw error;
-    });
+    );
+  const rollout = { clusterId, deadlineSeconds, mayRollBack: !unchanged };
+  const observed = await withDeferredRollback(deps, run, rollout, awaitTasks).catch((error: unknown) => {
+    // A resumed operation may first see the service after Docker has rolled it back.
+    if (request.recordsFailedChange && written && !run.resumed && !run.signal.aborted) recordChanges(written);
+    throw error;
+  });
   if (observed) recordChanges(observed);
 };
 

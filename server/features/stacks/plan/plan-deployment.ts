@@ -22,7 +22,8 @@ import {
   readStackHistory,
   type StackHistory,
 } from '../history.ts';
-import { isSameRelease } from '../releases/release.ts';
+import { hasNoReplicas, isSameRelease } from '../releases/release.ts';
+import { hasUnprovenRelease } from '../releases/unproven.ts';
 import { type Baseline, planBaseline } from '../rollback/baseline.ts';
 import { findDefaultTarget } from '../rollback/rollback-target.ts';
 import type { LoadedSource } from '../source.ts';
@@ -71,6 +72,20 @@ const isRelease = ({ steps, current }: StackPlan): boolean => {
   return steps
     .filter(changesService)
     .some(({ name, desired }) => !isSameRelease(live.get(name)?.spec, desired ?? undefined, networkName));
+};
+
+/** Whether the deployment is no release itself, and leaves one at 0 replicas that Skep has not seen run. */
+export const stopsUnprovenRelease = async (plan: DeploymentPlan): Promise<boolean> => {
+  const { history, steps, current, baseline } = plan;
+  if (baseline.observed?.outcome === 'SUCCEEDED') return false;
+  const live = indexByName(current.services);
+  const stopped = steps.flatMap(({ kind, name, desired }) =>
+    kind === 'SERVICE' && desired && hasNoReplicas(desired)
+      ? [{ name, spec: desired, previous: live.get(name)?.spec ?? null }]
+      : [],
+  );
+  if (stopped.length === 0 || isRelease(plan)) return false;
+  return hasUnprovenRelease(history, stopped, baseline.kinds, createNetworkNameResolver(current));
 };
 
 /** Returns the stored version to which a default rollback returns after this deployment, if there is one. */

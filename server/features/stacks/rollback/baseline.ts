@@ -18,6 +18,7 @@ import { withConfigData } from '../config-data.ts';
 import { type Drift, findLastGood, type StackHistory } from '../history.ts';
 import type { StacksDeps } from '../plan/checks.ts';
 import { diffServiceSpec } from '../plan/compare.ts';
+import { hasUnprovenRelease } from '../releases/unproven.ts';
 import { createNetworkNameResolver, isJobSpec, type StackState } from '../stack-state.ts';
 import { toCurrentContent } from '../version-content.ts';
 import { readCurrentKinds } from './restored-kinds.ts';
@@ -84,7 +85,9 @@ export const planBaseline = async (
     verify && isOverwritten && !isPartial
       ? await Promise.all(unverified.map(({ id }) => deps.services.one(clusterId, id).catch(ignoreFailure)))
       : null;
-  const isRunning = reads?.every((read) => read !== null && hasConverged(deps.clock, read)) ?? false;
+  const isRunning =
+    (reads?.every((read) => read !== null && hasConverged(deps.clock, read)) ?? false) &&
+    !(await hasUnprovenRelease(history, unverified, kinds, createNetworkNameResolver(current)));
   const isBroken = reads?.some((read) => read !== null && isFailing(read)) ?? false;
   // A version that failed keeps its outcome. If it runs by now, the running state is a version of its own.
   const isStored = drift.isNewest && (!isRunning || newest?.outcome === 'UNVERIFIED');

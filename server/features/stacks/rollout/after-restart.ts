@@ -22,10 +22,10 @@ import { rollBackFailedDeployment } from '../rollback/rollback-on-failure.ts';
 import { createNetworkNameResolver, readStackState, type StackState } from '../stack-state.ts';
 import { toResolvedContent } from '../version-content.ts';
 import { createEarlyVerdicts } from './early-verdict.ts';
-import { getDeployDeadline } from './execute-deployment.ts';
-import { awaitTasks, createTaskProgress, isFailedTarget, toVersionOutcome } from './execute-steps.ts';
+import { getDeployDeadline, toDeploymentOutcome } from './execute-deployment.ts';
+import { awaitTasks, createTaskProgress, isFailedTarget } from './execute-steps.ts';
 import { pruneLast } from './prune.ts';
-import { failIfReplaced } from './replaced-services.ts';
+import { failIfReplaced, failIfStopped } from './replaced-services.ts';
 
 /** Finds a target's last command by the step name that `sendDeployCommand` assigns. */
 const findLastCommand = (
@@ -49,7 +49,7 @@ const getObjectId = ({ kind, args, result }: PreviousCommand): string => {
 /** Others may have deployed while the server was down. */
 const failReplacedTargets = async (
   deps: StacksDeps,
-  { clusterId, stack, done, kept }: DeployPlan,
+  { clusterId, stack, done, kept, detach }: DeployPlan,
   targets: readonly Target[],
   content: VersionContent,
 ): Promise<void> => {
@@ -57,10 +57,13 @@ const failReplacedTargets = async (
   if (!current) return;
   const [stored, live] = [indexByName(content.services), indexByName(current.services)];
   const applied = indexByName([...done, ...kept].filter(({ kind }) => kind === 'SERVICE'));
+  const written = indexByName(done);
   const networkName = createNetworkNameResolver(current);
   for (const target of targets.filter(({ name, state }) => state === 'SUCCEEDED' || applied.has(name))) {
     const [desired, deployed] = [stored.get(target.name), live.get(target.name)];
-    if (desired && deployed) failIfReplaced(target, desired.spec, deployed, networkName);
+    if (!desired || !deployed) continue;
+    failIfReplaced(target, desired.spec, deployed, networkName);
+    if (!detach && written.has(target.name)) failIfStopped(target, desired.spec, deployed);
   }
 };
 
@@ -145,7 +148,7 @@ export const resumeAfterRestart = async (
   );
   if (version?.outcome === 'IN_PROGRESS') {
     const resolved = deployed ? toResolvedContent(deployed, targets, new Map()) : undefined;
-    await deps.versions.finish(version, toVersionOutcome(targets, plan.detach), resolved);
+    await deps.versions.finish(version, toDeploymentOutcome(targets, plan), resolved);
     updateReport(run, { version: version.number });
   }
   // The server may have stopped before it saved the earlier state.

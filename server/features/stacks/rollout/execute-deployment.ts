@@ -1,10 +1,12 @@
 // Executes a planned deployment and records it as a version.
+
 import { isDeepStrictEqual } from 'node:util';
 import { findFailedDeployment } from '../../../../shared/failed-deployment.ts';
 import type { Json } from '../../../../shared/json.ts';
 import type { Run } from '../../../operations/action.ts';
+import type { Target } from '../../../operations/operation.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
-import type { Version, VersionContent } from '../../../swarm/versions/version.ts';
+import type { Version, VersionContent, VersionOutcome } from '../../../swarm/versions/version.ts';
 import { withConfigData } from '../config-data.ts';
 import type { DeployPlan } from '../deployment.ts';
 import { hasSameServices } from '../history.ts';
@@ -19,6 +21,9 @@ import { executeSteps, toVersionOutcome } from './execute-steps.ts';
 
 export const getDeployDeadline = (run: Run, { detach, deadlineSeconds, turnAt }: DeployPlan): Date | null =>
   detach ? null : computeDeadline(run.clock, new Date(turnAt ?? run.operation.startedAt), deadlineSeconds);
+
+export const toDeploymentOutcome = (targets: readonly Target[], plan: DeployPlan): VersionOutcome =>
+  toVersionOutcome(targets, plan.detach || Boolean(plan.stopsUnprovenRelease));
 
 /**
  * The same files again are the same version, unless that version failed, has another commit, or is the automatic
@@ -77,7 +82,7 @@ export const executeDeployment = async (
   await executeSteps(options, planned, async (context) => {
     engineSpecs = await detectConcurrentChanges(context);
   });
-  const outcome = toVersionOutcome(targets, plan.detach);
+  const outcome = toDeploymentOutcome(targets, plan);
   if (!repeated)
     await deps.versions.finish(version, outcome, toResolvedContent(content, targets, engineSpecs));
   else if (repeated.outcome === 'UNVERIFIED' && (outcome === 'SUCCEEDED' || outcome === 'FAILED'))

@@ -1,14 +1,19 @@
 // Executes the steps of a plan, for deployments and rollbacks alike. It sends exactly the writes that the
 // steps contain, and waits for the tasks.
+
 import type { ResultOf } from '../../../../protocol/results.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { skipPendingTargets } from '../../../operations/skip-targets.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { startInSlices } from '../../../platform/time-slices.ts';
+import { withDeferredRollback } from '../../../swarm/services/apply-deferred-rollback.ts';
+import { deferRollback } from '../../../swarm/services/defer-rollback.ts';
 import { assertHostPortsPublished, forceIfPortsWouldStay } from '../../../swarm/services/moved-tasks.ts';
 import { pickHostAccessGrants } from '../../../swarm/services/privileged.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
+import { resumeUpdate } from '../../../swarm/services/resume-update.ts';
 import { confirmServices } from '../../../swarm/services/rollout/confirm-services.ts';
 import {
   type ConvergeOptions,
@@ -57,7 +62,7 @@ export const awaitTasks = async (
   target: Target,
   options: Pick<
     ConvergeOptions,
-    'previousTaskIds' | 'unchanged' | 'resend' | 'wasPaused' | 'group' | 'earlyVerdict'
+    'previousTaskIds' | 'unchanged' | 'resend' | 'wasPaused' | 'group' | 'earlyVerdict' | 'replicas'
   >,
   onProgress: TaskProgressListener,
 ): Promise<void> => {
@@ -71,8 +76,11 @@ export const awaitTasks = async (
     if (isCounted) onProgress(serviceId, done, total);
   };
   try {
-    const read = await run.step('converge', serviceId, (report) =>
-      converge(deps.services, run, target, expected, report, reportProgress),
+    const rollout = { ...plan, mayRollBack: !options.unchanged };
+    const read = await withDeferredRollback(deps, run, rollout, (onRead) =>
+      run.step('converge', serviceId, (report) =>
+        converge(deps.services, run, target, { ...expected, onRead }, report, reportProgress),
+      ),
     );
     if (read && restoreAttempt === undefined) assertHostPortsPublished(read);
   } catch (error) {
@@ -103,7 +111,7 @@ const sendService = async (
   target: Target,
   { spec: planned, needs, approvedAccess, data: _, ...credentials }: StepWrite,
   before: ServiceRead | null,
-  stepSuffix = '',
+  isAwaitedUpdate: boolean,
 ): Promise<ResultOf<'CreateService' | 'ReplaceService'>> => {
   const send = (suffix: string) => {
     const { spec, env } = splitEnv(
@@ -119,21 +127,18 @@ const sendService = async (
         suffix,
       );
     const body = { kind: 'ReplaceService', service: target.id, spec, ...fields } as const;
-    return sendDeployCommand(
-      context,
-      target,
-      before ? forceIfPortsWouldStay(before, body) : body,
-      needs,
-      suffix,
-    );
+    const forced = before ? forceIfPortsWouldStay(before, body) : body;
+    const { deps, plan } = context;
+    const write = before && isAwaitedUpdate ? deferRollback(deps, plan.clusterId, before, forced) : forced;
+    return sendDeployCommand(context, target, write, needs, suffix);
   };
   try {
-    return await send(stepSuffix);
+    return await send('');
   } catch (error) {
     if (error instanceof Failure && error.code === 'SERVICE_NOT_FOUND')
       throw removedDuringDeployment(target.name);
     if (!(await recreateMissingNetwork(context, error))) throw error;
-    return send(`${stepSuffix}:again`);
+    return send(':again');
   }
 };
 
@@ -176,6 +181,9 @@ type SharedRollout = {
   getEarlyVerdict: (step: StackStep) => EarlyVerdict | undefined;
 };
 
+const getReplicas = ({ Mode }: ServiceSpec): number | undefined =>
+  Mode?.Replicated ? (Mode.Replicated.Replicas ?? 1) : undefined;
+
 const executeServiceStep = async (
   context: ExecutionContext,
   step: StackStep,
@@ -187,7 +195,7 @@ const executeServiceStep = async (
   const needsTasks = deadline !== null || step.changes.some(({ path }) => path.startsWith('EndpointSpec'));
   const before = id !== null && write && needsTasks ? await deps.services.one(plan.clusterId, id) : null;
   if (write) {
-    const result = await sendService(context, target, write, before);
+    const result = await sendService(context, target, write, before, deadline !== null && does === 'UPDATE');
     if ('id' in result) {
       target.id = result.id;
       for (const message of result.warnings) run.warn({ code: 'ENGINE_WARNING', message, target: result.id });
@@ -201,7 +209,8 @@ const executeServiceStep = async (
     write && (wasPaused || deps.versions.isEnabled)
       ? async (attempt, read) => {
           if (!wasPaused) await saveBeforeWrite(deps, run, plan.clusterId, read);
-          await sendService(context, target, write, null, `:resume:${attempt}`);
+          const name = `resume:${read.service.id}:${read.service.version}:${attempt}`;
+          await resumeUpdate(deps, run, { clusterId: plan.clusterId, read, step: name });
         }
       : undefined;
   const options = {
@@ -211,6 +220,7 @@ const executeServiceStep = async (
     wasPaused,
     group,
     earlyVerdict: getEarlyVerdict(step),
+    replicas: write ? getReplicas(write.spec) : undefined,
   };
   await awaitTasks(context, target, options, onProgress);
 };

@@ -1,8 +1,10 @@
 // Fails the services of a deployment that others replaced while Skep was not polling them.
+import { isDeepStrictEqual } from 'node:util';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { toFailureInfo } from '../../../platform/failure.ts';
 import { createReplacedFailure, listReplacedFields } from '../../../swarm/services/rollout/replacement.ts';
+import { hasNoReplicas, isScheduledSpec } from '../releases/release.ts';
 import type { DeployedService } from '../stack-state.ts';
 
 /** Every engine stores these as they are sent. It may drop or complete other fields. */
@@ -24,7 +26,9 @@ export const failIfReplaced = (
   { spec, previous, updateState }: DeployedService,
   networkName: (target: string) => string,
 ): void => {
-  const isRolledBack = target.state === 'FAILED' && updateState?.startsWith('rollback');
+  // The write that resumes a paused rollback clears its state.
+  const wasResumed = target.failure?.code === 'ROLLED_BACK' && isDeepStrictEqual(previous, spec);
+  const isRolledBack = target.state === 'FAILED' && (updateState?.startsWith('rollback') || wasResumed);
   if (isRolledBack || isReplacedTarget(target) || target.state === 'SKIPPED') return;
   const wasStoredExactly =
     previous !== null && listReplacedFields(desired, previous, networkName).length === 0;
@@ -32,4 +36,10 @@ export const failIfReplaced = (
     (field) => wasStoredExactly || verbatimFields.has(field),
   );
   if (fields.length > 0) failAsReplaced(target, fields);
+};
+
+/** For a service whose tasks Skep could not watch: without replicas, it converges whatever its release does. */
+export const failIfStopped = (target: Target, desired: ServiceSpec, { spec }: DeployedService): void => {
+  const isStopped = hasNoReplicas(spec) && !hasNoReplicas(desired) && !isScheduledSpec(desired);
+  if (isStopped && target.state === 'SUCCEEDED') failAsReplaced(target, ['Replicas']);
 };

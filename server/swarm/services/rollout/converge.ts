@@ -8,7 +8,7 @@ import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
 import { createResumedWarning } from './rejected-start.ts';
-import { createReplacementDetector, type ReplacementOptions } from './replacement.ts';
+import { createReplacementDetector, findStoppedFailure, type ReplacementOptions } from './replacement.ts';
 import { createNotConvergedFailure, type RolloutEvidence } from './rollout-failure.ts';
 import {
   getRolloutStatus,
@@ -162,7 +162,7 @@ export const converge = async (
     if (options.detach) return read;
     firstRead ??= read;
     detectReplacement ??= createReplacementDetector(firstRead, options);
-    const replacement = detectReplacement(read);
+    const replacement = detectReplacement(read) ?? findStoppedFailure(firstRead, read, options);
     if (replacement) throw replacement;
     last = evaluate(read, canResume(read));
     reportProgress(last, unchanged ? null : getUpdateState(read.service));

@@ -18,6 +18,8 @@ export type ReplacementOptions = {
   firstRead?: ServiceRead;
   /** The spec before the write. A change such as scaling leaves its release as it is, and others may replace that. */
   previousSpec?: ServiceSpec | undefined;
+  /** The replica count that was written. The default is that of the first read. */
+  replicas?: number | undefined;
 };
 
 /** `docker service update` sorts several lists, even if it only forces a restart. */
@@ -82,4 +84,25 @@ export const createReplacementDetector = (
         )
       : null;
   };
+};
+
+/**
+ * Fails a release that others scaled to 0 before it had converged. The service would converge at once, because it has
+ * no tasks left that could fail. The replacement detector covers one-time services.
+ */
+export const findStoppedFailure = (
+  first: ServiceRead,
+  { service }: ServiceRead,
+  { previousSpec, replicas, lateCrashes }: ReplacementOptions & VerdictOptions,
+): Failure | null => {
+  const desired = replicas ?? first.service.replicas;
+  const hasConvergedBefore = lateCrashes?.length === 0;
+  if (service.replicas !== 0 || !desired || hasConvergedBefore) return null;
+  const isRelease = !previousSpec || listReplacedFields(previousSpec, first.stored.spec).length > 0;
+  if (!isRelease || getServiceKind(first).kind === 'once') return null;
+  return new Failure(
+    'CHANGED_BY_OTHERS',
+    `${service.name} was scaled to 0 before its tasks had stayed up, so it is unknown whether they work`,
+    `start it again: skep service scale ${service.name}=${desired}`,
+  );
 };

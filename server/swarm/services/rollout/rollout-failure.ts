@@ -118,6 +118,9 @@ export const createRunFailure = (evidence: RolloutEvidence): Failure =>
     `the last run of ${evidence.read.service.name} failed, and the next one is after the deadline`,
   );
 
+export const createNewRunFailure = (evidence: RolloutEvidence): Failure =>
+  createFailure(evidence, 'NOT_CONVERGED', `a new run of ${evidence.read.service.name} failed`);
+
 /** For a failure that an earlier change left behind. An automatic rollback replaces hints, so the message has the command. */
 export const withRerunAdvice = ({ code, message, hint, details }: Failure, name: string): Failure =>
   new Failure(

@@ -60,6 +60,14 @@ export const haveRunsSucceeded = ({ read, startedIds }: ObservedRuns): boolean =
   return runs.some(hasCompleted) && !runs.some(hasCrashed) && getServiceKind(read).kind !== 'server';
 };
 
+/** Whether the change has started failing runs in more slots than the update policy tolerates. */
+export const exceedsFailureRatio = ({ read, startedIds }: ObservedRuns): boolean => {
+  const failed = listCurrentSlots(read).filter((tasks) =>
+    tasks.some((task) => startedIds.has(task.id) && hasCrashed(task)),
+  );
+  return failed.length > (read.service.updateConfig?.maxFailureRatio ?? 0) * getRolloutStatus(read).desired;
+};
+
 /**
  * Whether every slot runs the current spec or has finished its run. A periodic service may also wait for a run that
  * the change did not cause: its history may be gone, or a run may have failed for other reasons.

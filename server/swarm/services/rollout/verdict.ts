@@ -1,6 +1,8 @@
 // The definition of success for every change of a service: a server's tasks have stayed up for the monitor time,
 // and the runs that the change started have completed.
+
 import type { Clock } from '../../../../shared/clock.ts';
+import { hasDeferredRollback } from '../../../../shared/deferred-rollback.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Failure } from '../../../platform/failure.ts';
@@ -13,6 +15,7 @@ import { findCrashLoopLifetimesMs, hasDied } from './crash-loop.ts';
 import { getRecovery, type Recovery } from './rejected-start.ts';
 import {
   createJobFailure,
+  createNewRunFailure,
   createNotConvergedFailure,
   createRepeatedCrashFailure,
   createRunFailure,
@@ -32,6 +35,7 @@ import {
   lacksImage,
 } from './rollout-status.ts';
 import {
+  exceedsFailureRatio,
   getRunWaitMs,
   haveRunsSucceeded,
   isSettled,
@@ -180,6 +184,8 @@ export const createRolloutEvaluator = (
         unchanged ? withEarlierFailures(evidence) : evidence,
         rollbackReason ?? service.updateStatus?.message ?? '',
       );
+    if (hasDeferredRollback(read.stored.spec) && exceedsFailureRatio(evidence))
+      return createNewRunFailure(evidence);
     if (lateCrashes.length > 0 && hasCrashedAgain(read)) return createRepeatedCrashFailure(evidence);
     const hasRunFailed = !isUpdating(service) && isNextRunTooLate(evidence);
     // After a return to an earlier spec, a slot that the update has not reached has only ended tasks of that spec.

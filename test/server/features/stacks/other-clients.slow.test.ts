@@ -1,5 +1,6 @@
 // Another client writes to a service while Skep waits for a change.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
 import { enginesForConcurrentTests, enginesLabel } from '../../../support/engines.ts';
 import {
   crashingService,
@@ -120,6 +121,81 @@ describe.concurrent(`a change beside another client, on ${enginesLabel}`, () => 
     await waitForRollout('abort_migrate', '2');
     await scale('abort_migrate', 0);
     expect((await deployment).failure?.message).toContain('abort_migrate was scaled to 0');
+  });
+
+  it('fails if a new release is scaled to 0 before it has stayed up, and leaves it stopped', async () => {
+    await lab.deploy('stopped', { web: service('1') });
+    const deployment = lab.tryDeploy('stopped', { web: slow('2') }, withRollback);
+    await waitForRollout('stopped_web', '2');
+    await scale('stopped_web', 0);
+    expect(listFailures(await deployment)).toEqual(['stopped_web CHANGED_BY_OTHERS']);
+    expect(await lab.listVersions('stopped')).toEqual(['1 DEPLOY SUCCEEDED', '2 DEPLOY FAILED']);
+    expect((await lab.inspect('stopped_web')).Spec.Mode.Replicated.Replicas).toBe(0);
+  });
+
+  it.skipIf(enginesForConcurrentTests.kind === 'real')(
+    'keeps a new label and replica count when it resumes a paused update',
+    async () => {
+      const { world } = lab.system.machines;
+      const engine = at(world?.engines() ?? [], 0);
+      await lab.deploy('resumed', { web: service('1') });
+      const { ID } = await lab.inspect('resumed_web');
+      world?.rejectNextTasks('resumed_web', [
+        'node is missing network attachments, ip addresses may be exhausted',
+      ]);
+      const deployment = lab.tryDeploy('resumed', {
+        web: service('2', { deploy: { update_config: { monitor: '30s' } } }),
+      });
+      await until(
+        async () => (await lab.inspect('resumed_web')).UpdateStatus?.State === 'paused',
+        'the rejected task has paused the update',
+      );
+      engine.fault({ match: `POST /services/${ID}/update`, kind: 'hold', times: 1 });
+      await until(() => engine.faultsLeft() === 0, 'Skep resumes the update');
+      await lab.changeWithDocker('resumed_web', (spec) => {
+        spec.Labels.owner = 'ops';
+        spec.Mode.Replicated.Replicas = 2;
+      });
+      engine.clearFaults();
+      const operation = await deployment;
+      expect(operation).toMatchObject({ failure: null, state: 'SUCCEEDED' });
+      expect((await lab.inspect('resumed_web')).Spec).toMatchObject({
+        Labels: { owner: 'ops' },
+        Mode: { Replicated: { Replicas: 2 } },
+      });
+      expect(listWarningCodes(operation)).toEqual(['UPDATE_RESUMED', 'CHANGED_BY_OTHERS']);
+    },
+  );
+
+  it('refuses the queued changes of a team whose service has moved to another stack', async () => {
+    await lab.deploy('ours', { web: service('1') });
+    const team = { name: 'team', role: 'OPERATOR', stacks: ['ours'] };
+    const { key } = (await lab.perform('createApiKey', team)).payload;
+    const input = { cluster: lab.cluster, service: 'ours_web' };
+    const restart = { forceUpdate: true, updateConfig: { monitorSeconds: 3_000 }, deadlineSeconds: 3_600 };
+    const blocker = await lab.perform('updateService', { ...input, ...restart, waitSeconds: 0 });
+    await until(
+      async () => (await lab.inspect('ours_web')).UpdateStatus?.State === 'updating',
+      'the restart holds the lock',
+    );
+    const queued = [
+      lab.perform('updateService', { ...input, setEnv: [{ name: 'V', value: '2' }], detach: true }, key),
+      lab.perform('removeService', input, key),
+    ];
+    const query = '{ operations(filter: { open: true }, first: 50) { edges { node { actor { name } } } } }';
+    await until(
+      async () => JSON.stringify(await lab.system.graphql(query)).match(/"team"/g)?.length === 2,
+      'both changes are queued',
+    );
+    await lab.changeWithDocker('ours_web', ({ Labels }) => {
+      Labels['com.docker.stack.namespace'] = 'theirs';
+    });
+    await lab.perform('cancelOperation', { id: blocker.id });
+    for (const operation of await Promise.all(queued)) {
+      expect(operation).toMatchObject({ state: 'REFUSED', failure: { code: 'NOT_FOUND' } });
+      expect(JSON.stringify(operation)).not.toContain('theirs');
+    }
+    expect(await readRelease('ours_web')).toBe('1');
   });
 
   it('succeeds despite scaling and a scheduled run, and warns that the run failed', async () => {

@@ -217,6 +217,43 @@ describe.concurrent(`the target of a rollback, on ${enginesLabel}`, () => {
     expect(await lab.listReleases('loop_web')).toEqual(['1']);
   });
 
+  it.each(['skep', 'docker', 'file'])('is not a failed release that was scaled to 0 by %s', async (way) => {
+    const stack = `zero${way}`;
+    const name = `${stack}_web`;
+    await lab.deploy(stack, { web: service('1') });
+    expect((await lab.tryDeploy(stack, { web: crashingService('2') })).state).toBe('FAILED');
+    const services = [{ service: name, replicas: 0 }];
+    if (way === 'skep') await lab.perform('scaleService', { cluster: lab.cluster, services });
+    else if (way === 'docker') await scaleWithDocker(name, 0);
+    else await lab.deploy(stack, { web: crashingService('2', { replicas: 0 }) });
+    await lab.deploy(stack, { web: service('3') });
+    expect(await lab.rollBack(stack)).toMatchObject(succeeded);
+    expect(await lab.listReleases(name)).toEqual(['1']);
+  });
+
+  it('is not an outside release of a service that was stopped', async () => {
+    await lab.deploy('parked', { web: service('1') });
+    await scaleWithDocker('parked_web', 0);
+    await until(async () => (await lab.listReleases('parked_web')).length === 0, 'it has stopped');
+    await lab.changeWithDocker('parked_web', ({ TaskTemplate }) => {
+      TaskTemplate.ContainerSpec.Env = ['V=untried'];
+    });
+    await lab.deploy('parked', { web: service('2') });
+    expect(await lab.rollBack('parked')).toMatchObject(succeeded);
+    expect(await lab.listReleases('parked_web')).toEqual(['1']);
+  });
+
+  it('is a release whose file keeps a service at 0 replicas', async () => {
+    const deploy = (release: string) =>
+      lab.deploy('spare', { web: service(release), spare: service(release, { deploy: { replicas: 0 } }) });
+    await deploy('1');
+    await deploy('2');
+    await releaseWithDocker('spare_web', 'outside');
+    await deploy('3');
+    expect(await lab.rollBack('spare')).toMatchObject(succeeded);
+    expect(await lab.listReleases('spare_web')).toEqual(['outside']);
+  });
+
   it('is still a release that ran for minutes before it began to crash', async () => {
     const web = service('2', { deploy: { restart_policy: { delay: '1s' } } });
     await lab.deploy('outage', { web: service('1') });

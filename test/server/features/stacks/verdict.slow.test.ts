@@ -225,6 +225,45 @@ describe.concurrent(`the verdict on a change, on ${enginesLabel}`, () => {
     },
   );
 
+  it('updates a periodic service with failure_action rollback, and rolls back a failed run', async () => {
+    const name = 'guarded_clean';
+    const update_config = { monitor: '5s', failure_action: 'rollback' };
+    const deploy = (release: string, script = 'exit 0') =>
+      lab.tryDeploy('guarded', {
+        clean: scripted(release, script, { ...hourly, replicas: 2, update_config }),
+      });
+    const update = (fields: object) => perform('updateService', { service: name, ...fields });
+    const clean = { ...succeeded, warnings: [] };
+    const rolledBack = {
+      state: 'FAILED',
+      targets: expect.arrayContaining([
+        expect.objectContaining({ name, failure: expect.objectContaining({ code: 'ROLLED_BACK' }) }),
+      ]),
+      failure: { message: expect.stringMatching(/guarded_clean was rolled back.*exit \(1\)/) },
+    };
+    const changes = [
+      ['1', succeeded, () => deploy('1')],
+      ['2', clean, () => deploy('2')],
+      ['2', rolledBack, () => deploy('3', 'exit 1')],
+      ['4', succeeded, () => update({ setEnv: [{ name: 'V', value: '4' }] })],
+      ['2', succeeded, () => perform('rollbackService', { service: name })],
+      ['2', rolledBack, () => update({ command: ['sh', '-c', 'exit 1'] })],
+    ] as const;
+    for (const [index, [release, outcome, apply]] of changes.entries()) {
+      const change = `change ${index}`;
+      expect(await apply(), change).toMatchObject(outcome);
+      const { Labels, UpdateConfig } = (await lab.inspect(name)).Spec;
+      expect(UpdateConfig.FailureAction, change).toBe('rollback');
+      expect(Object.keys(Labels).join(), change).not.toContain('skep.');
+      const waiting = (await lab.listTasks(name)).filter(({ DesiredState }) => DesiredState !== 'shutdown');
+      expect(
+        waiting.map(({ Spec: { ContainerSpec } }) => `${ContainerSpec.Env[0]} ${ContainerSpec.Command[2]}`),
+        change,
+      ).toEqual(Array(2).fill(`V=${release} exit 0`));
+      if (index === 1) expect(await listReleasesIn('complete', name)).toEqual(['1', '1', '2', '2']);
+    }
+  }, 300_000);
+
   it('fails for a failed periodic run without waiting for the next one, also when repeated', async () => {
     for (const _ of [1, 2]) {
       const { failure } = await lab.tryDeploy(
