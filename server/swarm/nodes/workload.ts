@@ -12,7 +12,6 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import type { ReadJobTasks } from '../services/read-job-tasks.ts';
 import type { ExplainKills } from '../tasks/out-of-memory.ts';
 import { parseTasks, type Task } from '../tasks/tasks.ts';
 import type { ClusterModel } from './impact/cluster-model.ts';
@@ -29,6 +28,13 @@ export type Service = WorkloadService;
 export type Workload = ResultOf<'ReadWorkload'>;
 /** The running containers of a host that belong to no task: their count and some of their names. */
 export type StandaloneContainers = Pick<ResultOf<'ReadContainers'>, 'running' | 'standalone' | 'names'>;
+
+/** @throws Failure from `queryManager`; also NOT_ALLOWED for agents that may not read services. */
+export type ReadJobTasks = (
+  clusterId: string,
+  jobIds: readonly string[],
+  timeoutMs: number,
+) => Promise<ImpactTask[]>;
 
 export type WorkloadReader = ReturnType<typeof createWorkloadReader>;
 

@@ -1,16 +1,9 @@
 // Reads the unfinished tasks of jobs. They hold their reservations, but their desired state is not running.
-import type { ImpactTask } from '../nodes/impact/state.ts';
+import type { ReadJobTasks } from '../nodes/workload.ts';
 import { isActiveJobTask } from '../tasks/tasks.ts';
 import type { ReadChanges } from './read-changes.ts';
 import type { SwarmState } from './state.ts';
 import { toPlacedTask } from './task-explainer.ts';
-
-/** @throws Failure from `queryManager`; also NOT_ALLOWED for agents that may not read services. */
-export type ReadJobTasks = (
-  clusterId: string,
-  jobIds: readonly string[],
-  timeoutMs: number,
-) => Promise<ImpactTask[]>;
 
 /** Docker keeps a finished task for each completion of a job, so the agent sends only the tasks that changed. */
 export const createReadJobTasks =
