@@ -101,6 +101,8 @@ it('lists at once every obstacle that does not depend on the missing values', as
     expect.stringContaining('./html is a relative bind mount'),
     expect.stringContaining('the variable UNSET is not set'),
     expect.stringContaining('skep network create lost'),
+    // A path with `..` can lead to the engine's data.
+    expect.stringContaining('does not allow services:engine'),
     expect.stringContaining('cannot be approved; write its device without ..'),
   ]);
   for (const [stack, problem] of [
