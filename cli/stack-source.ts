@@ -71,7 +71,7 @@ const withStackFileErrors = <T>(run: () => T): T => {
 /**
  * Adds the variables of `--variables-file` to the environment. As in Compose, a later file overrides an earlier
  * one, and the environment overrides all files.
- * @throws CliError BAD_STACK_FILE with the line number, also if a value would lose a part
+ * @throws CliError BAD_STACK_FILE with the line number
  */
 export const readVariables = (
   { composeFile = [], variablesFile = [] }: { composeFile?: string[][]; variablesFile?: string[] },
@@ -84,11 +84,9 @@ export const readVariables = (
     Object.hasOwn(env, name) ? (env[name] ?? null) : null;
   let variables = new Map<string, string>();
   for (const path of variablesFile) {
-    const parsed = withStackFileErrors(() => {
-      const result = parseVariablesFile(readSourceFile(path), getVariable, variables);
-      if (result.losses.length > 0) throw new StackFileError(result.losses);
-      return result;
-    });
+    const parsed = withStackFileErrors(() =>
+      parseVariablesFile(readSourceFile(path), getVariable, variables),
+    );
     for (const warning of parsed.warnings) warn(`Warning: ${formatDiagnostic(warning)}`);
     variables = parsed.variables;
   }

@@ -8,8 +8,6 @@ import type { SourceFile } from './yaml.ts';
 
 export type VariablesFile = {
   variables: Map<string, string>;
-  /** The values that lost a part, because it names a variable that is not set. */
-  losses: Diagnostic[];
   /** What is valid in Compose, but may not be the value that was meant. */
   warnings: Diagnostic[];
 };
@@ -68,7 +66,7 @@ export const parseVariablesFile = (
 ): VariablesFile => {
   const text = file.text.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n');
   const variables = new Map(earlier);
-  const [losses, warnings]: [Diagnostic[], Diagnostic[]] = [[], []];
+  const warnings: Diagnostic[] = [];
   let [offset, line, expandedLength] = [0, 1, 0];
   const findLineEnd = (from: number): number => {
     const end = text.indexOf('\n', from);
@@ -88,7 +86,9 @@ export const parseVariablesFile = (
       return found;
     };
     return expandReferences(value, name, findValue, () => {
-      if (losses.at(-1)?.line !== line) losses.push(toDiagnostic(name, unsetMessage));
+      const last = warnings.at(-1);
+      if (last?.line !== line || last.message !== unsetMessage)
+        warnings.push(toDiagnostic(name, unsetMessage));
     });
   };
   /** Returns the end of the value's last line. */
@@ -134,7 +134,7 @@ export const parseVariablesFile = (
     line += text.slice(offset, end).split('\n').length;
     offset = end + 1;
   }
-  return { variables, losses, warnings };
+  return { variables, warnings };
 };
 
 /**
@@ -147,7 +147,7 @@ export const parseStoredVariables = (files: readonly SourceFile[]): { name: stri
   const problems = files.flatMap((file) => {
     const parsed = parseVariablesFile(file, () => null, variables);
     variables = parsed.variables;
-    return [...parsed.losses, ...parsed.warnings];
+    return parsed.warnings;
   });
   if (problems.length > 0) throw new StackFileError(problems);
   return [...variables].map(([name, value]) => ({ name, value }));

@@ -54,11 +54,7 @@ it('refuses a variables file that would lose part of a value, and stores nothing
   const file = toStackFile({ web: service('$DB_PASS') });
   await fixture.addRepository('values', { 'db.yml': file });
   const lossy = `--variables-file ${write('lossy.env', 'OK=1\nDB_PASS=m4q$Rest9\n')}`;
-  for (const command of [
-    'repo update values',
-    'stack follow db --repo values -c db.yml --yes',
-    `stack deploy db -c ${write('db.yml', file)}`,
-  ]) {
+  for (const command of ['repo update values', 'stack follow db --repo values -c db.yml --yes']) {
     const { code, out, err } = await skep(`${command} ${lossy}`);
     expect([code, err]).toEqual([2, expect.stringMatching(/lossy.env:2: DB_PASS: .*single quotes/)]);
     expect(out + err).not.toMatch(/m4q|Rest9/);
@@ -66,6 +62,11 @@ it('refuses a variables file that would lose part of a value, and stores nothing
   const { repositories } = await fixture.system.graphql('{ repositories { variableNames } }');
   expect(repositories.flatMap(({ variableNames }: any) => variableNames)).toEqual([]);
   expect([await fixture.readSource('db'), await fixture.listServices('db')]).toEqual([undefined, []]);
+  // A released script may rely on an unset variable, and a deployment shows its values.
+  expect(await skep(`stack deploy db -c ${write('db.yml', file)} ${lossy} --dry-run`)).toMatchObject({
+    code: 0,
+    err: expect.stringMatching(/Warning: .*lossy.env:2: DB_PASS: .*single quotes/),
+  });
 
   const text = "DB_PASS='m4q$Rest9'\r\n";
   const unmarked = await skep(

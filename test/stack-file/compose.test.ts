@@ -94,12 +94,12 @@ describe('a variables file', () => {
     ['A="one\r\ntwo"\nB=3', 'one\ntwo'],
     ['B=b\nA=${B}-$SHELL_SET-${U:-d}-${B:+e}-5$', 'b-shell-d-e-5$'],
   ])('%j gives %j', (text, value) => {
-    const { variables, losses, warnings } = parse(text);
-    expect([variables.get('A'), losses, warnings]).toEqual([value, [], []]);
+    const { variables, warnings } = parse(text);
+    expect([variables.get('A'), warnings]).toEqual([value, []]);
   });
 
-  it('reports, without the value, that a $ empties a part of it', () =>
-    expect(parse('\nA=$2y$10$abc').losses).toEqual([
+  it('warns, without the value, if a $ empties a part of it', () =>
+    expect(parse('\nA=$2y$10$abc').warnings).toEqual([
       { file: '.env', line: 2, path: 'A', message: expect.not.stringContaining('abc') },
     ]));
 
