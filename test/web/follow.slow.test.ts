@@ -65,7 +65,7 @@ describe.skipIf(browserSkipReason)(`stacks that follow git in the console${brows
       TaskTemplate.ContainerSpec.Env = ['V=hotfix'];
     });
     await page.getByText('shop has services that were changed outside git').waitFor();
-    await page.getByText('shop_web (outside Skep)').waitFor();
+    await page.getByText('shop_web (Someone outside Skep)').waitFor();
     await git.getByText('Out of sync').waitFor();
     expect(await findViolations(page)).toEqual([]);
     await page.getByRole('tab', { name: 'History' }).click();
