@@ -74,6 +74,12 @@ export const createEarlyVerdicts = (
   const { clock } = run;
   /** By service that starts without trouble: until when others may still be missing it. */
   const readyAtMs = new Map<string, number>();
+  const observedNames = new Set<string>();
+  /** On a busy cluster, one service can crash repeatedly before another has been created. */
+  const hasUnobservedService = (): boolean =>
+    targets.some(
+      ({ kind, name, state }) => kind === 'SERVICE' && state === 'RUNNING' && !observedNames.has(name),
+    );
   const timeFailed = createConditionTimer(run);
   const findFailedTarget = (): Target | undefined =>
     targets.find((target) => target.state === 'FAILED' && !isReplacedTarget(target));
@@ -85,10 +91,11 @@ export const createEarlyVerdicts = (
     const timePending = createConditionTimer(run);
     const mayMissOthers = (nowMs: number): boolean =>
       !(isDisruptive && nowMs - startMs >= maxDisruptionMs) &&
-      [...readyAtMs.values()].some((atMs) => atMs > nowMs);
+      (hasUnobservedService() || [...readyAtMs.values()].some((atMs) => atMs > nowMs));
 
     const findFailure = (verdict: Verdict): Failure | null => {
       const { service, tasks } = verdict.read;
+      observedNames.add(name);
       // Docker's own rollback ends with its own failure.
       if (!isWritten || getUpdateState(service) === 'rollback_started') return null;
       const nowMs = clock.monotonicMs();
