@@ -77,6 +77,19 @@ describe('a sync that fails', { timeout: 180_000 }, () => {
     },
   );
 
+  it('is the first problem when its new service crashes', async () => {
+    const repo = await fixture.addRepository('added', { 'added.yml': webFile('1') });
+    await repo.follow({ added: { rollbackOnFailure: false } });
+    const api = crashingService('bad', { restart_policy: { delay: '25s' } });
+    await repo.push({ 'added.yml': toStackFile({ web: service('1'), api }) });
+    const problems = await until(async () => {
+      const listed = await fixture.listProblems('added');
+      return listed.length > 0 ? listed : null;
+    }, 'a problem is listed');
+    expect(problems.filter(({ causedById }) => !causedById)).toMatchObject([{ kind: 'SYNC_FAILED' }]);
+    await fixture.waitForCommit('added', await repo.push({ 'added.yml': webFile('2') }));
+  });
+
   it('is no success when Swarm rolls the update back by itself', async () => {
     const repo = await fixture.addRepository('swarm', { 'swarm.yml': webFile('1') });
     await repo.follow({ swarm: { rollbackOnFailure: false } });
