@@ -23,7 +23,7 @@ const pack = fileURLToPath(new URL('../../../scripts/pack.mjs', import.meta.url)
 const [, startServer = '', readJournal = ''] = readShellBlocks('docs/install.md', '## Server with systemd');
 const packageFolder = '/usr/local/lib/node_modules/skep-server';
 const unit = '/etc/systemd/system/skep-server.service';
-/** The unit of 0.3.0 differs only by these settings. */
+/** The units up to 0.3.0 lack these settings. */
 const useEarlierUnit = `sed -i -E '/^(ExecStartPre|BindReadOnlyPaths)=/d' ${unit}`;
 const useShippedUnit = `cp ${packageFolder}/skep-server.service ${unit}`;
 
@@ -113,6 +113,10 @@ describe.skipIf(findRealEngineBlocker() !== null || !hasSshServer)('git over SSH
       while [ -e /proc/$pid ]; do sleep 0.1; done`);
     await server.waitUntilReady();
     await machine.type('systemctl reload skep-server');
+    await until(
+      async () => (await machine.type(readJournal)).includes('the certificate was'),
+      'it has reloaded',
+    );
     await fetchNewCommit();
   });
 
