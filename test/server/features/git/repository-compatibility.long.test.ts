@@ -95,8 +95,10 @@ describe('repositories on other git servers', () => {
     await waitForHead('converted', id);
     const converted = await ssh.createRepository('sha256', { objectFormat: 'sha256' });
     const longId = await converted.commit({ file: '1' });
-    expect((await update('converted', { url: converted.url })).payload.repository.head?.id).toBe(longId);
-    expect((await update('converted', { url: origin.url })).payload.repository.head?.id).toBe(id);
+    await update('converted', { url: converted.url });
+    await waitForHead('converted', longId);
+    await update('converted', { url: origin.url });
+    await waitForHead('converted', id);
   });
 
   it('are followed, planned and synced by ids of SHA-256', async () => {
@@ -106,7 +108,8 @@ describe('repositories on other git servers', () => {
     const origin = await server.createRepository('long', { objectFormat: 'sha256' });
     const commit = (version: string) => origin.commit({ 'shop.yml': toStackFile({ web: service(version) }) });
     const first = await commit('1');
-    expect((await add('long', origin.url)).payload.repository.head?.id).toBe(first);
+    await add('long', origin.url);
+    await fixture.waitForHead('long', first);
     const stacks = [{ stack: 'shop', paths: ['shop.yml'], resolveImage: 'NEVER' }];
     expect((await perform('followStack', { repository: 'long', stacks, commit: first })).failure).toBeNull();
     const second = await commit('2');
