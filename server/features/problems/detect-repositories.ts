@@ -75,7 +75,7 @@ export const detectOverdueFetches = (
         followers: sources.flatMap(({ repositoryId, stack }) => (repositoryId === id ? stack : [])),
         stackExplanation: {
           cause: describeFetchErrorKind(kind),
-          next: nextStep('Check the repository', `skep repo show ${name}`),
+          next: nextStep('Check the repository', `skep repo show ${name}`, stepView('REPOSITORIES')),
         },
         graceMs: permanentKinds.includes(kind) ? 0 : 4 * connectionGraceMs,
       },

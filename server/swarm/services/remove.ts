@@ -31,7 +31,7 @@ const inputSchema = z.object({
   deadlineSeconds: deadlineSchema,
 });
 
-export type RemoveDeps = ServicesDeps & {
+type RemoveDeps = ServicesDeps & {
   /** Returns all tasks that the managers know on a node, including those of removed services. */
   tasksOf: (clusterId: string, nodeId: string) => Promise<Task[]>;
 };

@@ -24,7 +24,7 @@ export type Connection = {
   caCertificate: string | null;
 };
 /** The hash function of a repository's ids. */
-export type ObjectFormat = 'sha1' | 'sha256';
+type ObjectFormat = 'sha1' | 'sha256';
 export type Remote = ReturnType<typeof createRemote>;
 
 /** A caller waits for these commands, so they get less time than a fetch. */

@@ -57,9 +57,11 @@ describe.concurrent('a stack on a server that stores no versions', () => {
   });
 
   it('restores a pruned service after a failure, and later removes its successor only with an override', async () => {
-    await lab.deploy('prune', { front: service('1'), api: service('1') });
+    // A service is pruned before the verdict only if its successor needs its port.
+    const port = { ports: ['8005:80'] };
+    await lab.deploy('prune', { front: service('1', port), api: service('1') });
     const broken = {
-      edge: crashingService('2', { restart_policy: { condition: 'none' } }),
+      edge: { ...crashingService('2', { restart_policy: { condition: 'none' } }), ...port },
       api: service('1'),
     };
     await lab.tryDeploy('prune', broken, { prune: true, rollbackOnFailure: true });
