@@ -12,6 +12,7 @@ import { withEngineDefaults } from '../../../swarm/services/plan/engine-defaults
 import { flattenSpec } from '../../../swarm/services/plan/flatten-spec.ts';
 import { getSpecImage } from '../../../swarm/versions/content.ts';
 import type { DeployedService } from '../stack-state.ts';
+import { withOrderOf } from './list-order.ts';
 
 /** Placement and replica count can change without replacing tasks. */
 const requiresNewTasks = (before: Json, after: Json): boolean => {
@@ -49,18 +50,21 @@ export const withDeployedImage = (desired: ServiceSpec, current: DeployedService
   return { ...desired, TaskTemplate: { ...task, ContainerSpec, Placement } };
 };
 
+const normalizePair = (a: Json, b: Json, networkName: (target: string) => string): [Json, Json] => {
+  const first = withEngineDefaults(removePin(a), networkName);
+  return [first, withOrderOf(first, withEngineDefaults(removePin(b), networkName), networkName)];
+};
+
 /** An undefined spec stands for a service that does not exist. */
 export const isSameServiceSpec = (
   a: Json | undefined,
   b: Json | undefined,
   networkName: (target: string) => string = (target) => target,
-): boolean =>
-  a && b
-    ? isDeepStrictEqual(
-        flattenSpec(withEngineDefaults(removePin(a), networkName)),
-        flattenSpec(withEngineDefaults(removePin(b), networkName)),
-      )
-    : a === b;
+): boolean => {
+  if (!a || !b) return a === b;
+  const [first, second] = normalizePair(a, b, networkName);
+  return isDeepStrictEqual(flattenSpec(first), flattenSpec(second));
+};
 
 export type SpecDiff = { changes: Change[]; restartsTasks: boolean };
 
@@ -70,10 +74,7 @@ export const diffServiceSpec = (
   desired: Json,
   networkName: (target: string) => string,
 ): SpecDiff => {
-  const [before, after] = [
-    withEngineDefaults(removePin(current.spec), networkName),
-    withEngineDefaults(removePin(desired), networkName),
-  ];
+  const [before, after] = normalizePair(current.spec, desired, networkName);
   // The paths are flattened, so redaction needs a prefix that names the part of the spec.
   const changes = diffValues(flattenSpec(before), flattenSpec(after)).map((change) => ({
     ...redactFields({ ...change, path: `ContainerSpec.${change.path}` }),

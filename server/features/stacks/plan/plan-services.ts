@@ -32,6 +32,7 @@ import {
 } from '../stack-state.ts';
 import type { StacksDeps } from './checks.ts';
 import { diffServiceSpec, withDeployedImage } from './compare.ts';
+import { withOrderOf } from './list-order.ts';
 import { planCredentials } from './plan-credentials.ts';
 import { createRemoveStep, createStep, type StackStep, type StepReason, type StepWrite } from './step.ts';
 
@@ -103,6 +104,19 @@ export const planServices = async (
   );
   const lastGood = current.services.some(hasUnfinishedUpdate) ? await options.readLastGoodServices?.() : null;
 
+  /** Swarm would replace tasks only because a list has another order, which the comparison does not predict. */
+  const withOrderOfTasks = (desired: Json, found: DeployedService): Json => {
+    const earlier = hasUnfinishedUpdate(found)
+      ? [found.previous, lastGood?.services.get(found.name)?.spec]
+      : [];
+    const candidates = [found.spec, ...earlier].flatMap((spec) =>
+      spec ? [{ spec, reordered: withOrderOf(spec, desired, networkName) }] : [],
+    );
+    if (candidates.every(({ reordered }) => reordered === desired)) return desired;
+    const kept = candidates.find((other) => !diffServiceSpec(other, desired, networkName).restartsTasks);
+    return kept?.reordered ?? desired;
+  };
+
   const toWrite = (desired: Json, found: DeployedService | null): StepWrite => {
     const registryAuth = resolveRegistryAuth(deps.registries, clusterId, {
       after: getServiceImage(desired),
@@ -113,7 +127,9 @@ export const planServices = async (
     const previousAuthImage =
       isRollback && found && lacksAuth ? findPreviousAuthImage(getSpecImage(desired), found) : undefined;
     return {
-      spec: found ? carryOverAdditions(found.engineSpec, desired) : withStoredPin(deps, clusterId, desired),
+      spec: found
+        ? carryOverAdditions(found.engineSpec, withOrderOfTasks(desired, found))
+        : withStoredPin(deps, clusterId, desired),
       ...(registryAuth !== null && { registryAuth }),
       ...(previousAuthImage !== undefined && { previousAuthImage }),
     };

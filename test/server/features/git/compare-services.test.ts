@@ -32,6 +32,23 @@ const scheduled = {
   task: { RestartPolicy: { Condition: 'none' } },
 };
 const pinned = { Placement: { Constraints: [toPinConstraint('shop_web')] } };
+const withContainer = (fields: Fields): Fields => ({
+  task: { ContainerSpec: { Image: `nginx:1.27@${first}`, ...fields } },
+});
+const toLists = (names: string[]): Fields => ({
+  task: {
+    ...withContainer({
+      Mounts: names.map((name) => ({ Type: 'volume', Source: name, Target: `/${name}` })),
+      Ulimits: names.map((Name) => ({ Name, Soft: 1, Hard: 1 })),
+      Groups: names,
+      CapabilityAdd: names,
+      DNSConfig: { Options: names },
+    }).task,
+    Networks: names.map((Target) => ({ Target })),
+    Placement: { Constraints: names.map((name) => `node.labels.${name}==1`) },
+  },
+});
+const withNameservers = (...Nameservers: string[]): Fields => withContainer({ DNSConfig: { Nameservers } });
 const withDigest = { written: `nginx:1.27@${first}` };
 
 it.each<[string, Fields, ServiceSpec, string | undefined]>([
@@ -50,6 +67,14 @@ it.each<[string, Fields, ServiceSpec, string | undefined]>([
   ],
   ['the stop during a move', { replicas: 2 }, withTemporary({ kind: 'STOP', replicas: 2 }), undefined],
   ['a forced restart', {}, toSpec({ task: { ForceUpdate: 3 } }), undefined],
+  ['lists that docker has sorted', toLists(['b', 'a']), toSpec(toLists(['a', 'b'])), undefined],
+  ['lists with another entry', toLists(['b', 'a']), toSpec(toLists(['a', 'b', 'c'])), 'CHANGED'],
+  [
+    'another order of name servers',
+    withNameservers('10.0.0.2', '10.0.0.1'),
+    toSpec(withNameservers('10.0.0.1', '10.0.0.2')),
+    'CHANGED',
+  ],
   ['a newer digest of the tag', {}, toSpec({ image: `nginx:1.27@${second}` }), undefined],
   ['a run by a scheduler', { ...scheduled, replicas: 0 }, toSpec({ ...scheduled, replicas: 1 }), undefined],
   ['scaling where git has no count', {}, toSpec({ replicas: 5 }), undefined],
