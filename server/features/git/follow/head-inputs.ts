@@ -13,6 +13,7 @@ import type { ReadyInputs } from '../inputs/inputs.ts';
 import type { CollectSource } from '../inputs/request.ts';
 import type { SourceOptions } from '../inputs/source-options.ts';
 import type { CommitReader, ParentCommit } from '../repository/commit.ts';
+import { withoutFetchDetails } from '../repository/fetch-error.ts';
 import type { Repositories } from '../repository/repository.ts';
 import { toInputStatus } from './input-status.ts';
 import { dropRequest, type GitSource, type SourceInputs, toDeployedCommit } from './source.ts';
@@ -125,10 +126,13 @@ export const createHeadInputs = (
   /** Fails only the syncs that users have requested. Automatic syncs need no failure, because the next fetch tries again. */
   const failRequests = async (repositoryId: string, error: unknown): Promise<void> => {
     if (!(error instanceof Failure)) log.error({ err: error, repositoryId }, 'followed stacks were not read');
+    const failure = toFailureInfo(
+      withoutFetchDetails(error, repositories.get(repositoryId)?.name ?? repositoryId),
+    );
     for (const { id } of listFollowers(repositoryId)) {
       entriesBySource.delete(id);
       storedHeadIds.delete(id);
-      await gitSources.updateStatus(id, (status) => dropRequest(status, toFailureInfo(error)));
+      await gitSources.updateStatus(id, (status) => dropRequest(status, failure));
     }
   };
 

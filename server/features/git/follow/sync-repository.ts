@@ -18,6 +18,7 @@ import { createPausedFailure } from './pause.ts';
 import { assertHead, waitForSyncs, withRequest } from './requests.ts';
 import type { GitSource } from './source.ts';
 import { predictSyncRisks, reportSyncRisks } from './sync-warnings.ts';
+import { rethrowVisibleError } from './visible-error.ts';
 
 const inputSchema = z.object({
   cluster: z.string().min(1).max(255),
@@ -94,7 +95,11 @@ export const syncRepositoryAction = (deps: FollowDeps & PreviewDeps) =>
       const listSources = (): GitSource[] => ids.flatMap((id) => deps.gitSources.get(id) ?? []);
       plan.isRequested ||= listSources().some(({ status }) => status.request?.operationId === operationId);
       if (!plan.isRequested) {
-        const { id: commitId } = await run.step('fetch', null, () => deps.repositories.fetch(repositoryId));
+        const { id: commitId } = await run.step('fetch', null, () =>
+          deps.repositories
+            .fetch(repositoryId)
+            .catch(rethrowVisibleError(deps, run.operation.actor, repositoryId)),
+        );
         assertHead(plan.commit, commitId);
         if (!run.cancel.aborted)
           await deps.gitSources.save(() =>

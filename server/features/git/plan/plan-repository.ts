@@ -12,6 +12,7 @@ import { formatFollowCommand } from '../follow/blockers.ts';
 import { listObstacleSteps } from '../follow/input-status.ts';
 import { type RightsDeps, toSourceActor } from '../follow/rights.ts';
 import type { GitSource } from '../follow/source.ts';
+import { rethrowVisibleError } from '../follow/visible-error.ts';
 import { collectInputs, isUnchanged } from '../inputs/collect-inputs.ts';
 import { isChangedByCommit, withoutMessage } from '../inputs/commit-changes.ts';
 import type { CollectedInputs, ReadyInputs } from '../inputs/inputs.ts';
@@ -204,13 +205,14 @@ export const planRepository = async (
   caller: Actor,
   { repository, ref, sources }: { repository: Repository; ref: string | null; sources: readonly GitSource[] },
 ): Promise<RepositoryPlan> => {
+  const rethrow = rethrowVisibleError(deps, caller, repository.id);
   // A fetch of the followed branch would start its syncs.
   const openFollowed = (): Promise<CommitReader> =>
-    deps.repositories.openRef(repository.id, repository.branch ?? 'HEAD');
+    deps.repositories.openRef(repository.id, repository.branch ?? 'HEAD').catch(rethrow);
   const knownIds = ref !== null && isShortCommitId(ref) ? await listDeployedCommitIds(deps, sources) : [];
   const branch = await (ref === null
     ? openFollowed()
-    : deps.repositories.openRef(repository.id, ref, knownIds));
+    : deps.repositories.openRef(repository.id, ref, knownIds).catch(rethrow));
   const head = ref === null ? branch : await openFollowed();
   const current = { reader: head, variables: deps.repositories.getVariables(repository.id) };
   const next = branch.commit.id === head.commit.id ? current : { ...current, reader: branch };

@@ -34,6 +34,12 @@ export class FetchError extends Failure {
   }
 }
 
+/** Leaves only the kind of a FetchError, for those who may not see the repository. */
+export const withoutFetchDetails = (error: unknown, repositoryName: string): unknown =>
+  error instanceof FetchError
+    ? new FetchError(error.kind, `cannot fetch ${repositoryName}: ${describeFetchErrorKind(error.kind)}`)
+    : error;
+
 export const notInstalled = (program: 'git' | 'ssh'): FetchError =>
   new FetchError('NOT_INSTALLED', `${program} is not installed on the Skep server`);
 
