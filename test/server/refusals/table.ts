@@ -813,7 +813,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   ],
   syncRepository: ['NOT_FOUND', 'FETCH_FAILED', 'SYNC_PAUSED'],
   pauseStack: ['NOT_FOUND', 'SYNC_IN_PROGRESS'],
-  resumeStack: ['NOT_FOUND', 'OUT_OF_SYNC'],
+  resumeStack: ['NOT_FOUND', 'OUT_OF_SYNC', 'SYNC_STARTS'],
   unfollowStack: ['NOT_FOUND', 'SOURCE_FORGOTTEN'],
   forgetCluster: ['SOURCE_FORGOTTEN'],
   approveStack: ['INVALID_ARGUMENT', 'NOT_FOUND'],

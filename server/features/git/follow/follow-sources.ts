@@ -1,4 +1,5 @@
 // Turns the input of followStack into approvals and sources.
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Warning } from '../../../operations/operation.ts';
@@ -8,6 +9,7 @@ import { type StackApprovals, validateApprovals } from '../../stacks/approvals/s
 import { collectInputs } from '../inputs/collect-inputs.ts';
 import type { SourceOptions } from '../inputs/source-options.ts';
 import type { CommitReader } from '../repository/commit.ts';
+import { formatSyncCommand } from './blockers.ts';
 import type { FollowDeps } from './deps.ts';
 import { type FollowedStackInput, mergeSourceOptions, type SensitiveInput } from './follow-input.ts';
 import { waitsForVariables } from './input-status.ts';
@@ -133,7 +135,13 @@ const toSource = (
     },
   };
   const request = { operationId: operation.id, commitId: plan.commitId ?? '', pull: false };
-  return plan.deploy ? withRequest(source, request) : source;
+  if (!plan.deploy) return source;
+  const pausedFailure = new Failure(
+    'SYNC_PAUSED',
+    `the options of ${stack} were saved, but nothing was deployed, because its syncs are paused`,
+    `resume them and deploy: ${sh`skep stack resume ${stack}`} && ${formatSyncCommand(deps, source)}`,
+  );
+  return withRequest(source, request, pausedFailure);
 };
 
 const describeSource = (deps: FollowDeps, source: GitSource | null): string | null =>

@@ -1,5 +1,6 @@
 // The actions pauseStack and resumeStack. Neither changes a service.
 import * as z from 'zod';
+import { shortenCommitId } from '../../../../shared/git-wording.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Actor, Requester } from '../../../audit/actor.ts';
 import type { GetClusterScope } from '../../../hosts/actions.ts';
@@ -7,8 +8,12 @@ import { defineAction, type Run } from '../../../operations/action.ts';
 import { defineMutation, type Mutation } from '../../../operations/mutation.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
+import { withMessage } from '../../../platform/finding.ts';
 import { findCluster } from '../../../swarm/clusters/find.ts';
+import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
+import type { SwarmState } from '../../../swarm/services/state.ts';
+import type { DeployedCommit } from '../../../swarm/versions/version.ts';
 import { stackNameSchema } from '../../stacks/source.ts';
 import type { RightsDeps } from './rights.ts';
 import { dropRequest, type GitSource } from './source.ts';
@@ -108,16 +113,38 @@ export const pauseStackAction = (deps: SourceActionDeps) =>
       });
   });
 
-export const resumeStackAction = (deps: SourceActionDeps & Pick<RightsDeps, 'repositories'>) =>
-  defineSourceAction(deps, resumeStackMutation, async (run, source) => {
-    const { id, stack, pause, repositoryId, status } = source;
-    await deps.gitSources.update(id, () => ({ pause: null }));
-    if (pause) run.changed(stack, [{ path: 'paused', old: true, new: false }]);
-    const repository = deps.repositories.get(repositoryId)?.name ?? repositoryId;
-    if (status.isOverridden && !hasNewInputs(status))
-      run.warn({
-        code: 'OUT_OF_SYNC',
-        message: `${stack} stays as it is until its files change; to deploy them now: ${sh`skep repo sync ${repository} ${stack}`}`,
-        target: stack,
-      });
-  });
+type ResumeDeps = SourceActionDeps &
+  Pick<RightsDeps, 'repositories'> & {
+    state: Pick<SwarmState, 'services'>;
+    syncMonitor: { getLastChange(id: string): DeployedCommit | null };
+  };
+
+const warnAboutDeployment = ({ state, syncMonitor }: ResumeDeps, source: GitSource): Warning[] => {
+  const { id, clusterId, stack, pause, isManual, status } = source;
+  const isDue = hasNewInputs(status) ? !isManual : !status.inputIssue && status.attempt?.retryAt != null;
+  if (!pause || !isDue) return [];
+  const commit = syncMonitor.getLastChange(id);
+  const wasRemoved = status.synced && !state.services(clusterId).some((item) => getStackName(item) === stack);
+  const what = commit ? `commit ${shortenCommitId(commit.id)}` : 'its newest commit';
+  const title = `resuming ${stack} deploys ${what} now${wasRemoved ? ', which creates the removed stack again' : ''}`;
+  return [withMessage({ code: 'SYNC_STARTS', target: stack, title })];
+};
+
+export const resumeStackAction = (deps: ResumeDeps) =>
+  defineSourceAction(
+    deps,
+    resumeStackMutation,
+    async (run, source) => {
+      const { id, stack, pause, repositoryId, status } = source;
+      await deps.gitSources.update(id, () => ({ pause: null }));
+      if (pause) run.changed(stack, [{ path: 'paused', old: true, new: false }]);
+      const repository = deps.repositories.get(repositoryId)?.name ?? repositoryId;
+      if (status.isOverridden && !hasNewInputs(status))
+        run.warn({
+          code: 'OUT_OF_SYNC',
+          message: `${stack} stays as it is until its files change; to deploy them now: ${sh`skep repo sync ${repository} ${stack}`}`,
+          target: stack,
+        });
+    },
+    { listWarnings: (source) => warnAboutDeployment(deps, source) },
+  );

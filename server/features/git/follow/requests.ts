@@ -35,8 +35,13 @@ export const assertHead = (expectedId: string | null, headId: string): void => {
     throw createHeadMovedFailure(expectedId, headId);
 };
 
-export const withRequest = (source: GitSource, request: Omit<SyncRequest, 'isPending'>): GitSource => {
-  const failure = source.pause && toFailureInfo(createPausedFailure(source.stack));
+/** @param pausedFailure ends the request if the source is paused. */
+export const withRequest = (
+  source: GitSource,
+  request: Omit<SyncRequest, 'isPending'>,
+  pausedFailure?: Failure,
+): GitSource => {
+  const failure = source.pause && toFailureInfo(pausedFailure ?? createPausedFailure(source.stack));
   return {
     ...source,
     status: { ...source.status, request: { ...request, isPending: !failure, ...(failure && { failure }) } },

@@ -4,6 +4,7 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import type { AnyAction, ValidationWithEffect } from '../../../operations/action.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { withMessage } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { changesSettings, type UpdateRequest } from '../../../swarm/services/update.ts';
 import type { DeployTransient } from '../../stacks/deploy.ts';
@@ -31,6 +32,20 @@ export const withWarnings = (
     },
   }) as AnyAction;
 
+const warnAboutRemoval = (sources: readonly GitSource[]): Warning[] =>
+  sources.map(({ stack, pause }) =>
+    withMessage({
+      code: 'SYNC_PAUSED',
+      target: stack,
+      title: `${stack} follows git, and ${pause ? 'its syncs stay paused' : 'this pauses its syncs'}`,
+      subjects: [{ kind: 'STACK', id: null, name: stack }],
+      nextSteps: [
+        nextStep('To remove it for good, also unfollow it', sh`skep stack unfollow ${stack}`),
+        nextStep('Or let a commit to its files deploy it again', sh`skep stack resume ${stack}`),
+      ],
+    }),
+  );
+
 const warnAboutPause = (sources: readonly GitSource[]): Warning[] =>
   sources
     .filter(({ pause }) => pause === null)
@@ -48,7 +63,9 @@ const warnAboutPause = (sources: readonly GitSource[]): Warning[] =>
  * @param reason is shown with the pause.
  */
 export const withPause = (deps: Deps, action: AnyAction, reason: string): AnyAction => ({
-  ...withWarnings(action, (operation) => warnAboutPause(listSources(deps, operation))),
+  ...withWarnings(action, (operation) =>
+    (action.name === 'removeStack' ? warnAboutRemoval : warnAboutPause)(listSources(deps, operation)),
+  ),
   execute: async (run, plan, transient) => {
     for (const { id } of listSources(deps, run.operation)) {
       await run.recorded;

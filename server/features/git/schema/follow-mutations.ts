@@ -58,7 +58,7 @@ operationMutation(pauseStackMutation, {
 
 operationMutation(resumeStackMutation, {
   description:
-    'Lets a paused stack deploy commits again. Warning OUT_OF_SYNC: it was rolled back, and stays so until its files change or you sync it. NOT_FOUND.',
+    'Lets a paused stack deploy commits again. Warning SYNC_STARTS names a commit that it deploys at once. Warning OUT_OF_SYNC: it was rolled back, and stays so until its files change or you sync it. NOT_FOUND.',
   fields: stackFields,
 });
 
