@@ -46,6 +46,10 @@ const formatServices = (updates: readonly RolledBackUpdate[]): string =>
 export const describeRolledBackUpdates = (updates: readonly RolledBackUpdate[]): string =>
   `The update of ${formatServices(updates)} failed; Swarm rolled it back`;
 
+/** For a version whose operation has succeeded, and so does not show the failure. */
+export const describeLateFailure = (failed: { number: number }): string =>
+  `Version ${failed.number} crashed after its deployment had ended, and was not rolled back`;
+
 /** Returns a text such as `Version 4 failed; Skep restored version 3`. */
 export const describeFailedDeployment = (
   failed: { number: number },

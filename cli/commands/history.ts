@@ -117,7 +117,7 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
         if (drifted?.differingServices && !session.quiet)
           session.err(formatDriftWarning(name, drifted, drifted.differingServices, drifted === newest));
         if (noun === 'stack')
-          printFailedDeployments(
+          await printFailedDeployments(
             session,
             (await fetchStacks(session, cluster))?.filter(
               (stack) => stack.name === name && !stack.failedDeployment,

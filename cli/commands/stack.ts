@@ -80,7 +80,7 @@ const printStacks = async (session: Session): Promise<void> => {
   if (sources.length === 0) printList(session, [...rows.values()], stackColumns);
   else printList(session, sorted, [...stackColumns, ...gitSourceColumns]);
   printSyncIssues(session, sources);
-  printFailedDeployments(
+  await printFailedDeployments(
     session,
     stacks.filter(({ name }) => !rows.get(name)?.gitSource?.issue),
   );

@@ -2,6 +2,7 @@
 import type { ReactNode } from 'react';
 import {
   describeFailedDeployment,
+  describeLateFailure,
   describeRolledBackUpdates,
   findFailedDeployment,
 } from '../../../shared/failed-deployment.ts';
@@ -36,7 +37,7 @@ export const FailedDeploymentBanner = ({
   const { data } = useLiveQuery(
     DeploymentFailureDocument,
     { id: failed?.operationId ?? '' },
-    { topics: [], pause: !failed || !hasDetails || checkPermission('operation:read') !== null },
+    { topics: [], pause: !failed || checkPermission('operation:read') !== null },
   );
   const rolledBack = useRolledBackUpdates(cluster, services).get(stack) ?? [];
   if (!failed || !latest) {
@@ -58,10 +59,11 @@ export const FailedDeploymentBanner = ({
     );
   }
   const cause = data?.operation?.targets.find(({ state }) => state === 'FAILED')?.failure?.message;
+  const isLate = latest === failed && rolledBack.length === 0 && data?.operation?.state === 'SUCCEEDED';
   return (
     <Banner
       is={isRestored ? 'warn' : 'bad'}
-      title={describeFailedDeployment(failed, latest, rolledBack)}
+      title={isLate ? describeLateFailure(failed) : describeFailedDeployment(failed, latest, rolledBack)}
       actions={
         <LinkButton
           href={getEditorPath(cluster, stack, failed.number)}
