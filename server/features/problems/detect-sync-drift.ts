@@ -27,8 +27,7 @@ export const detectSyncDrift = (deps: Deps, source: GitSource): Finding[] => {
   const [first] = warnings;
   const [next, alternative] = first?.nextSteps ?? [];
   if (pause || !first || !next) return [];
-  const missing = status.differences?.filter(({ kind }) => kind === 'MISSING') ?? [];
-  const isGone = missing.length === status.attempt?.services?.length;
+  const { isGone } = status;
   return [
     {
       kind: 'SYNC_DRIFT',

@@ -7,7 +7,7 @@ import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
 import { formatSyncCommand } from '../git/follow/blockers.ts';
 import type { GitSource, SyncAttempt, SyncIssue } from '../git/follow/source.ts';
-import { getDeploymentState, getIssue } from '../git/follow/sync-state.ts';
+import { getAttemptIssue, getDeploymentState, getIssue } from '../git/follow/sync-state.ts';
 import type { Repositories } from '../git/repository/repository.ts';
 import type { DeployPlan } from '../stacks/deployment.ts';
 import { isFailedTarget } from '../stacks/rollout/execute-steps.ts';
@@ -115,16 +115,15 @@ const findDetails = (
   const { attempt, inputIssue } = source.status;
   const failing = attempt && operation && describeFailingSync(source, attempt, operation, others);
   // Nobody expects a manual stack to deploy the newest commit.
-  const issue = source.isManual && inputIssue ? attempt?.issue : getIssue(source.status);
+  const issue = source.isManual && inputIssue ? getAttemptIssue(source.status) : getIssue(source.status);
   return issue && !source.pause ? describeIssue(deps, source, issue) : (failing ?? null);
 };
 
 /** Returns the names of the services that an open sync wrote, or that a failed one left as it wrote them. */
-const listSuspects = (
-  { status: { attempt } }: GitSource,
-  operation: Operation | undefined,
-): readonly string[] =>
-  operation ? (operation.plan as DeployPlan).done.map(({ name }) => name) : (attempt?.issue?.services ?? []);
+const listSuspects = ({ status }: GitSource, operation: Operation | undefined): readonly string[] =>
+  operation
+    ? (operation.plan as DeployPlan).done.map(({ name }) => name)
+    : (getAttemptIssue(status)?.services ?? []);
 
 /** A failing sync can seem to progress for a moment, so its problem lasts until a sync has a result. */
 export const isSyncUndecided = (source: GitSource | null): boolean =>

@@ -73,6 +73,10 @@ export const createVersionStore = async ({
 }) => {
   const isEnabled = maxVersions > 0;
   const files = createVersionFiles(db, seal);
+  const reviewListeners: ((subject: VersionSubject) => void)[] = [];
+  const notifyReviewed = (subject: VersionSubject): void => {
+    for (const listener of reviewListeners) listener(subject);
+  };
   const deleteAll = (where: { clusterId?: string }): Promise<void> =>
     db.write(async (tx) => {
       await tx.version.deleteMany({ where });
@@ -240,9 +244,12 @@ export const createVersionStore = async ({
     markFailed: async (subject: VersionSubject, versions: readonly Version[]): Promise<void> => {
       const numbers = versions.map(({ number }) => number);
       const where = { ...toSubject(subject), number: { in: numbers } };
-      if (numbers.length > 0)
-        await db.write((tx) => tx.version.updateMany({ where, data: { outcome: 'FAILED' } }));
+      if (numbers.length === 0) return;
+      await db.write((tx) => tx.version.updateMany({ where, data: { outcome: 'FAILED' } }));
+      notifyReviewed(subject);
     },
+    /** Calls the listener after a version was marked as failed, or an observed one was added. */
+    onReviewed: (listener: (subject: VersionSubject) => void): void => void reviewListeners.push(listener),
     /**
      * Saves the current state, unless it is the newest version already.
      * @param outcome SUCCEEDED also applies to a stored version that is UNVERIFIED.
@@ -266,7 +273,9 @@ export const createVersionStore = async ({
       }
       // Skep's own changes to single services of a stack are saved this way too.
       const author = { id: operation?.id ?? '', actor: { ...externalActor, name: 'unknown' }, reason: null };
-      return append(subject, author, { cause: 'OBSERVED', content, outcome, ...options });
+      const version = await append(subject, author, { cause: 'OBSERVED', content, outcome, ...options });
+      if (version) notifyReviewed(subject);
+      return version;
     },
   };
 };

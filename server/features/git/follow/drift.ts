@@ -3,7 +3,7 @@ import type { Actor } from '../../../audit/actor.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
 import type { VersionStore } from '../../../swarm/versions/store.ts';
-import type { DeployedCommit } from '../../../swarm/versions/version.ts';
+import type { DeployedCommit, Version } from '../../../swarm/versions/version.ts';
 import { findDrift, readStackHistory, truncateHistory } from '../../stacks/history.ts';
 import { readStackState } from '../../stacks/stack-state.ts';
 import type { GitSource } from './source.ts';
@@ -12,15 +12,22 @@ export type ServiceDrift = { service: string; changedBy: Actor | null; changedAt
 
 type Deps = Parameters<typeof readStackState>[0] & { db: Database; versions: VersionStore };
 
+/** A release that crashed after its deployment is a failed version, but is still what the stack runs. */
 export const findRunningCommit = async (
-  { versions }: Pick<Deps, 'versions'>,
+  { versions, db }: Pick<Deps, 'versions' | 'db'>,
   { clusterId, stack, status }: GitSource,
 ): Promise<DeployedCommit | null> => {
   if (!versions.isEnabled) return status.isOverridden ? null : (status.synced?.commit ?? null);
-  const written = (await versions.list({ clusterId, kind: 'STACK', name: stack })).find(
-    ({ cause, outcome }) => cause !== 'OBSERVED' && (outcome === 'SUCCEEDED' || outcome === 'UNVERIFIED'),
-  );
-  return written?.commit ?? null;
+  const { synced } = status;
+  const wasDeployed = async ({ outcome, operationId: id, commit }: Version): Promise<boolean> => {
+    if (outcome !== 'FAILED') return outcome === 'SUCCEEDED' || outcome === 'UNVERIFIED';
+    const operation = await db.read.operation.findFirst({ where: { id }, select: { state: true } });
+    // Operations expire before versions do.
+    return operation ? operation.state === 'SUCCEEDED' : synced !== null && commit?.id === synced.commit.id;
+  };
+  for (const version of await versions.list({ clusterId, kind: 'STACK', name: stack }))
+    if (version.cause !== 'OBSERVED' && (await wasDeployed(version))) return version.commit;
+  return null;
 };
 
 /** Returns null if there is nothing to compare with, or if the cluster cannot be read. */

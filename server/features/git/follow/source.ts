@@ -30,6 +30,9 @@ export type SyncIssue = {
   missingObjects?: ObjectName[];
 };
 
+/** The release of a sync crashed after its operation had succeeded. */
+export type LateFailure = SyncIssue & { operationId: string };
+
 /** One deployment. It is stored before it is requested, so that a restarted server finds its operation. */
 export type SyncAttempt = {
   idempotencyKey: string;
@@ -101,9 +104,12 @@ export type SyncStatus = {
   request: SyncRequest | null;
   /** The local files that are held only in memory until a sync succeeds. */
   unsentFiles: string[];
-  /** These two are written by the monitor. */
+  /** These four are written by the monitor. */
   differences?: ServiceDifference[];
   reads?: ReadStatus;
+  lateFailure?: LateFailure | null;
+  /** It was deployed before, and has no services now. Unlike `differences`, this is known while a commit fails or waits. */
+  isGone?: boolean;
   /** The committed paths that the stack mounts from its host folder: as they were when it was followed, and those that differ now. */
   mountedFiles?: { confirmed: MountedPath[]; changed: string[] } | null;
 };

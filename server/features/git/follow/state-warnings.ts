@@ -9,7 +9,7 @@ import { describeFetchErrorKind } from '../repository/fetch-error.ts';
 import type { Repositories } from '../repository/repository.ts';
 import { formatFollowCommand, formatSyncCommand } from './blockers.ts';
 import type { GitSource, ServiceDifference } from './source.ts';
-import { listDifferences } from './sync-state.ts';
+import { isComparable, listDifferences } from './sync-state.ts';
 
 type Deps = { repositories: Pick<Repositories, 'get'> };
 export type StateWarning = Warning & { title: string; nextSteps: readonly NextStep[] };
@@ -26,16 +26,35 @@ const toWarning = (
   return withMessage({ code, target: stack, title, subjects, nextSteps }, summary);
 };
 
+/** A paused stack deploys nothing. */
+const withResume = ({ stack, pause }: GitSource, command: string): string =>
+  pause ? `${sh`skep stack resume ${stack}`} && ${command}` : command;
+
+const suggestFollow = (deps: Deps, source: GitSource, text: string, ...flags: string[]): NextStep =>
+  nextStep(text, withResume(source, formatFollowCommand(deps, source, ...flags)));
+
+const suggestUnfollow = ({ stack }: GitSource): NextStep =>
+  nextStep('If the stack was removed on purpose, unfollow it', sh`skep stack unfollow ${stack}`);
+
 const suggestSync = (deps: Deps, source: GitSource, text: string): NextStep => {
   const { stack, clusterId, repositoryId, pause } = source;
   const command = formatSyncCommand(deps, source);
-  if (pause) return nextStep(text, `${sh`skep stack resume ${stack}`} && ${command}`);
+  if (pause) return nextStep(text, withResume(source, command));
   const input = { repository: repositoryId, cluster: clusterId, stacks: [stack] };
   return nextStep(text, command, { name: 'syncRepository', input });
 };
 
 const warnOfServices = (deps: Deps, source: GitSource): StateWarning[] => {
   const { stack, status, options } = source;
+  if (status.isGone && !status.isOverridden && !isComparable(status))
+    return [
+      toWarning(
+        'SERVICES_MISSING',
+        stack,
+        `${stack} has no services, and its newest commit is not deployed`,
+        [suggestSync(deps, source, 'Fix what holds up the commit, then sync'), suggestUnfollow(source)],
+      ),
+    ];
   const differences = listDifferences(status);
   const warn = (
     kind: ServiceDifference['kind'],
@@ -53,7 +72,7 @@ const warnOfServices = (deps: Deps, source: GitSource): StateWarning[] => {
     ...warn('MISSING', `${stack} lacks services that git has`, (names) => [
       suggestSync(deps, source, 'Deploy them again'),
       names.length === status.attempt?.services?.length
-        ? nextStep('If the stack was removed on purpose, unfollow it', sh`skep stack unfollow ${stack}`)
+        ? suggestUnfollow(source)
         : nextStep('If they were removed on purpose, remove them from git too'),
     ]),
     ...warn('CHANGED', `${stack} has services that were changed outside git`, keepOrRevert),
@@ -62,7 +81,7 @@ const warnOfServices = (deps: Deps, source: GitSource): StateWarning[] => {
       nextStep('To keep them, commit them'),
       options?.deploy.prune
         ? suggestSync(deps, source, 'To remove them, sync')
-        : nextStep('To remove them, now and in later syncs', formatFollowCommand(deps, source, '--prune')),
+        : suggestFollow(deps, source, 'To remove them, now and in later syncs', '--prune'),
     ]),
   ];
 };
@@ -74,11 +93,8 @@ const warnOfMountedFiles = (deps: Deps, source: GitSource): StateWarning[] => {
   const title = `a commit changed ${formatNames(paths, 3)}, but ${stack} mounts the copy on its nodes`;
   return [
     toWarning('MOUNTED_FILES_CHANGED', stack, title, [
-      nextStep('Update that copy, then confirm it', formatFollowCommand(deps, source)),
-      nextStep(
-        'Or deliver committed files as read-only configs',
-        formatFollowCommand(deps, source, '--mounts-as-configs'),
-      ),
+      suggestFollow(deps, source, 'Update that copy, then confirm it'),
+      suggestFollow(deps, source, 'Or deliver committed files as read-only configs', '--mounts-as-configs'),
     ]),
   ];
 };

@@ -1,5 +1,5 @@
 // Checks whether each followed stack still runs what its last sync deployed, and whether Skep can know that. A stack is
-// read again only after a write to one of its services. Differences are reported, and never reverted.
+// read again only after a write to one of its services, or a review of its versions. Differences are never reverted.
 import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../../../../shared/group-by.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
@@ -8,10 +8,12 @@ import { createLoop } from '../../../platform/loop.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { readNetworks } from '../../../swarm/networks/network.ts';
+import { readStackHistory } from '../../stacks/history.ts';
 import { readStackServices } from '../../stacks/stack-state.ts';
 import { compareServices } from './compare-services.ts';
 import type { HeadInputsCache } from './head-inputs.ts';
-import type { GitSource, ReadStatus, ServiceDifference } from './source.ts';
+import { findLateFailure } from './late-failure.ts';
+import type { GitSource, LateFailure, ReadStatus, ServiceDifference } from './source.ts';
 import type { GitSources } from './store.ts';
 import { isComparable } from './sync-state.ts';
 import { planHeadSpecs, readStoredSpecs, type SyncedSpecsDeps } from './synced-specs.ts';
@@ -26,6 +28,9 @@ type Comparison = {
   /** False if only the names of the services could be compared. */
   hasSpecs: boolean;
   differences: ServiceDifference[];
+  lateFailure: LateFailure | null;
+  /** How often the stack's versions had been reviewed when the comparison began. */
+  reviewCount: number;
 };
 
 const intervalMs = 5_000;
@@ -41,6 +46,8 @@ const toRevision = (services: readonly { id: string; version: number }[]): strin
 export const createSyncMonitor = (deps: SyncMonitorDeps, headInputs: HeadInputsCache) => {
   const { gitSources, repositories, clusters, services, state, clock, log } = deps;
   const comparisons = new Map<string, Comparison>();
+  const reviewCounts = new Map<string, number>();
+  const getReviewCount = ({ id }: GitSource): number => reviewCounts.get(id) ?? 0;
   const limitReads = createConcurrencyLimit(maxConcurrentReads);
   const loop = createLoop({
     intervalMs,
@@ -69,8 +76,10 @@ export const createSyncMonitor = (deps: SyncMonitorDeps, headInputs: HeadInputsC
 
   const readComparison = async (source: GitSource): Promise<Comparison> => {
     const { clusterId, stack, status } = source;
+    const reviewCount = getReviewCount(source);
+    const history = await readStackHistory(deps.versions, clusterId, stack);
     const specs =
-      (await readStoredSpecs(deps, source)) ??
+      (await readStoredSpecs(history, source)) ??
       (hasSyncedFilesAtHead(source) ? await planHeadSpecs(deps, source) : null);
     const live = await readStackServices(deps, clusterId, stack);
     // A network exists before the service that uses it, so this later read has its name.
@@ -81,6 +90,8 @@ export const createSyncMonitor = (deps: SyncMonitorDeps, headInputs: HeadInputsC
       revision: toRevision(live),
       hasSpecs: specs !== null,
       differences: await compareServices(declared, specs ?? new Map(), { services: live, networks }),
+      lateFailure: findLateFailure(deps, source, history, live),
+      reviewCount,
     };
   };
 
@@ -98,6 +109,19 @@ export const createSyncMonitor = (deps: SyncMonitorDeps, headInputs: HeadInputsC
     else comparisons.delete(source.id);
   };
 
+  const checkIsGone = (
+    { clusterId, stack, status }: GitSource,
+    differences: readonly ServiceDifference[],
+    isClusterReadable: boolean,
+  ): boolean => {
+    const declared = status.attempt?.services ?? [];
+    if (!status.synced || status.isOverridden || declared.length === 0) return false;
+    if (isComparable(status))
+      return differences.filter(({ kind }) => kind === 'MISSING').length === declared.length;
+    if (!isClusterReadable) return status.isGone ?? false;
+    return !state.services(clusterId).some((service) => getStackName(service) === stack);
+  };
+
   /** The differences that were known last stay while the cluster cannot be read. */
   const withObservations = (
     source: GitSource,
@@ -111,15 +135,22 @@ export const createSyncMonitor = (deps: SyncMonitorDeps, headInputs: HeadInputsC
       hasReadCluster: isClusterReadable && (comparison !== null || !isComparable(status)),
     };
     const differences = isComparable(status) ? (comparison?.differences ?? status.differences ?? []) : [];
-    return { ...source, status: { ...status, reads, differences } };
+    const lateFailure = comparison ? comparison.lateFailure : (status.lateFailure ?? null);
+    const isGone = checkIsGone(source, differences, isClusterReadable);
+    return { ...source, status: { ...status, reads, differences, lateFailure, isGone } };
   };
 
   const checkCluster = async (clusterId: string, sources: readonly GitSource[]): Promise<void> => {
     if (isReadable(clusterId)) {
       const cachedByStack = groupBy(state.services(clusterId), (service) => getStackName(service) ?? '');
-      const isOutdated = (source: GitSource): boolean =>
-        isComparable(source.status) &&
-        findComparison(source)?.revision !== toRevision(cachedByStack.get(source.stack) ?? []);
+      const isOutdated = (source: GitSource): boolean => {
+        if (!isComparable(source.status)) return false;
+        const comparison = findComparison(source);
+        return (
+          comparison?.reviewCount !== getReviewCount(source) ||
+          comparison.revision !== toRevision(cachedByStack.get(source.stack) ?? [])
+        );
+      };
       await Promise.all(
         sources
           .filter(isOutdated)
@@ -140,7 +171,8 @@ export const createSyncMonitor = (deps: SyncMonitorDeps, headInputs: HeadInputsC
   };
 
   const runPass = async (): Promise<void> => {
-    for (const id of comparisons.keys()) if (!gitSources.get(id)) comparisons.delete(id);
+    for (const bySource of [comparisons, reviewCounts])
+      for (const id of bySource.keys()) if (!gitSources.get(id)) bySource.delete(id);
     const sourcesByCluster = groupBy(gitSources.list(), ({ clusterId }) => clusterId);
     await Promise.all([...sourcesByCluster].map(([clusterId, sources]) => checkCluster(clusterId, sources)));
   };
@@ -157,6 +189,12 @@ export const createSyncMonitor = (deps: SyncMonitorDeps, headInputs: HeadInputsC
       repositories.onChange(loop.wake);
       clusters.onChange(loop.wake);
       state.onChange(loop.wake);
+      deps.versions.onReviewed(({ clusterId, kind, name }) => {
+        const source = kind === 'STACK' && gitSources.find(clusterId, name);
+        if (!source) return;
+        reviewCounts.set(source.id, getReviewCount(source) + 1);
+        loop.wake();
+      });
       loop.start(runPass);
     },
     stop: loop.stop,

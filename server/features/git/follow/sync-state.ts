@@ -3,8 +3,13 @@ import type { GitSource, ServiceDifference, SyncIssue, SyncStatus } from './sour
 
 export type SyncState = 'SYNCED' | 'PENDING' | 'SYNCING' | 'OUT_OF_SYNC' | 'WAITING' | 'FAILED' | 'UNKNOWN';
 
-export const getIssue = ({ inputIssue, attempt }: SyncStatus): SyncIssue | null =>
-  inputIssue ?? attempt?.issue ?? null;
+/** Returns why the last sync does not run, also if that showed only after its deployment. */
+export const getAttemptIssue = ({ attempt, lateFailure, isOverridden }: SyncStatus): SyncIssue | null =>
+  attempt?.issue ??
+  (lateFailure && lateFailure.operationId === attempt?.operationId && !isOverridden ? lateFailure : null);
+
+export const getIssue = (status: SyncStatus): SyncIssue | null =>
+  status.inputIssue ?? getAttemptIssue(status);
 
 /** Each hash is tried once. Only the last attempt counts, so that a revert deploys. */
 export const hasNewInputs = ({ inputHash, inputIssue, attempt }: SyncStatus): boolean =>
@@ -46,8 +51,10 @@ export const getSyncState = (source: GitSource): SyncState => {
   const state = getDeploymentState(source);
   if (state !== 'SYNCED') return state;
   const { reads, mountedFiles } = source.status;
-  if (!reads?.hasReadCluster || reads.fetchError !== null) return 'UNKNOWN';
+  if (!reads?.hasReadCluster) return 'UNKNOWN';
+  const hasDifferences = listDifferences(source.status).length > 0;
+  if (reads.fetchError !== null) return hasDifferences ? 'OUT_OF_SYNC' : 'UNKNOWN';
   if (!reads.hasReadBranch) return 'PENDING';
-  if (listDifferences(source.status).length > 0) return 'OUT_OF_SYNC';
+  if (hasDifferences) return 'OUT_OF_SYNC';
   return mountedFiles?.changed.length || !isComparable(source.status) ? 'UNKNOWN' : 'SYNCED';
 };

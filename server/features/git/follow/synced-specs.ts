@@ -1,6 +1,6 @@
 // Finds the specs that the last sync of a stack gave its services.
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
-import { findLastWritten, readStackHistory } from '../../stacks/history.ts';
+import { findLastWritten, type StackHistory } from '../../stacks/history.ts';
 import { readClusterState } from '../../stacks/plan/plan-stack.ts';
 import { isServiceStep } from '../../stacks/plan/step.ts';
 import { collectInputs } from '../inputs/collect-inputs.ts';
@@ -14,10 +14,9 @@ export type SyncedSpecsDeps = PreviewDeps &
 
 /** Returns null if the version has expired, or if the server stores none. */
 export const readStoredSpecs = async (
-  { versions }: Pick<PreviewDeps, 'versions'>,
-  { clusterId, stack, status }: GitSource,
+  history: StackHistory,
+  { status }: GitSource,
 ): Promise<Map<string, ServiceSpec> | null> => {
-  const history = await readStackHistory(versions, clusterId, stack);
   const version = findLastWritten(history);
   const content = version?.commit?.id === status.attempt?.commit.id ? await history.read(version) : null;
   return content && new Map(content.services.map(({ name, spec }) => [name, spec]));

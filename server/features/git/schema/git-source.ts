@@ -158,7 +158,7 @@ const GitSourceRef = builder.objectRef<GitSource>('GitSource').implement({
       type: SyncIssueRef,
       nullable: true,
       description: 'What failed or waits. It stays until a later sync has ended.',
-      resolve: ({ status }) => getIssue(status),
+      resolve: (source, _, { syncMonitor }) => getIssue(syncMonitor.observe(source).status),
     }),
     headCommit: t.field({
       type: CommitRef,
