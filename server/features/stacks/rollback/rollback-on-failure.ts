@@ -15,6 +15,7 @@ import { isServiceStep, isWriting, type StackStep } from '../plan/step.ts';
 import { findPlanRefusal } from '../plan/validate-plan.ts';
 import { updateReport } from '../report.ts';
 import { isFailedTarget, toTargets } from '../rollout/execute-steps.ts';
+import { findRemainingWriter } from '../rollout/prune.ts';
 import { isReplacedTarget } from '../rollout/replaced-services.ts';
 import { getServiceLockKeys, serviceLockTimeoutMs } from '../stack-lock.ts';
 import type { StackState } from '../stack-state.ts';
@@ -106,6 +107,12 @@ export const rollBackFailedDeployment = async (
     return warnNotRestored(
       run,
       `${stack} was not rolled back, because that would revert the release of another client`,
+    );
+  const writer = findRemainingWriter(run.operation.targets, plan.done);
+  if (writer)
+    return warnNotRestored(
+      run,
+      `${stack} was not rolled back, because tasks of ${writer.name} may still write to its data; once they have ended, deploy it again or roll it back`,
     );
   try {
     // A restarted server must find the results of the deployment, which the rollback makes unobservable.

@@ -1,5 +1,6 @@
 // Waits until the containers of removed services have ended, so that their volumes and addresses are free.
 import type { Run } from '../../../operations/action.ts';
+import type { Target } from '../../../operations/operation.ts';
 import { skipTarget } from '../../../operations/skip-targets.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
@@ -56,10 +57,9 @@ export const awaitRemovedTasks = async (
   run: Run,
   clusterId: string,
   deadline: Date,
+  targets: readonly Target[] = run.operation.targets,
 ): Promise<void> => {
-  const removed = run.operation.targets.filter(
-    ({ kind, state }) => kind === 'SERVICE' && state === 'SUCCEEDED',
-  );
+  const removed = targets.filter(({ kind, state }) => kind === 'SERVICE' && state === 'SUCCEEDED');
   if (removed.length === 0) return;
   const serviceIds = new Set(removed.map(({ id }) => id));
   const pending = await waitForRemovedTasks(deps, run, clusterId, serviceIds, deadline);

@@ -259,15 +259,15 @@ export const executeSteps = async (
   };
   for (const step of steps.filter((item) => !isServiceStep(item) && !isCleanupStep(item)))
     await runStep(step, (target) => executeObjectStep(context, step, target));
-  if (targets.some((target) => !isServiceStep(target) && isFailedTarget(target)))
-    return skipPendingTargets({ operation: { ...run.operation, targets: [...targets] } });
+  const skipRest = (): void => skipPendingTargets({ operation: { ...run.operation, targets: [...targets] } });
+  if (targets.some((target) => !isServiceStep(target) && isFailedTarget(target))) return skipRest();
   const services = steps.filter(isServiceStep);
   const listTargets = (selected: readonly StackStep[]): Target[] =>
     selected.flatMap(({ name }) => targetsByKey.get(`SERVICE ${name}`) ?? []);
   const removals = services.filter(({ does }) => does === 'REMOVE');
   const prunedLast = new Set(options.prunedLast);
   const removedFirst = removals.filter(({ name }) => !prunedLast.has(name));
-  await pruneFirst(context, listTargets(removedFirst));
+  if (!(await pruneFirst(context, listTargets(removedFirst)))) return skipRest();
   // The progress of a failed deployment must not be replaced by that of its rollback.
   const isAutomaticRollback = options.restoreAttempt !== undefined && run.operation.action === 'deployStack';
   const createEarlyVerdict = options.failsEarly ? createEarlyVerdicts(run, targets) : undefined;
