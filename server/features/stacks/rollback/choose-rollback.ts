@@ -4,9 +4,11 @@ import type { Guard, Operation, Warning } from '../../../operations/operation.ts
 import type { Database } from '../../../platform/database/database.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { serviceSubject } from '../../../platform/finding.ts';
+import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { isGoodVersion, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
 import type { RollbackPlan } from '../deployment.ts';
 import { readLastGoodServices, type StackHistory } from '../history.ts';
+import { refuseReboundVolumes } from '../plan/bound-volumes.ts';
 import { findMissingPermissions, getCallerRights, type StacksDeps } from '../plan/checks.ts';
 import type { ClusterState, StackPlan } from '../plan/plan-stack.ts';
 import { isServiceStep } from '../plan/step.ts';
@@ -124,7 +126,7 @@ export const chooseTarget = async (
   return version ? chooseVersion(deps, history, version) : choosePreviousSpecs(deps, plan, state);
 };
 
-export const planTarget = (
+export const planTarget = async (
   deps: RollbackDeps,
   operation: Operation,
   plan: RollbackPlan,
@@ -140,11 +142,18 @@ export const planTarget = (
     target.number === null
       ? listCreatedObjects(plan.done, state.objects)
       : listAddedNetworks(plan.stack, target, state.objects);
-  return planRollback(deps, history, state, target, {
+  const planned = await planRollback(deps, history, state, target, {
     ...rights,
     credentials,
     trustsReferences: rights.mayUseFormerObjects && (plan.isDefaultTarget ?? true),
     removable: added.filter((step) => findMissingPermissions([step], rights.hasPermission).length === 0),
     readLastGoodServices: () => readLastGoodServices(history, target.content),
   });
+  await refuseReboundVolumes(
+    deps,
+    requireCluster(deps.clusters, plan.clusterId),
+    planned,
+    rights.hasPermission,
+  );
+  return planned;
 };

@@ -226,6 +226,19 @@ describe('a volume that binds a host folder', () => {
       );
     expect(await deploy({ name: 'shop-notes_empty' })).toMatchObject(succeeded);
   });
+
+  it('is not reached by a rollback to a version with a plain volume of its name', async () => {
+    for (const name of ['shop-notes_plain', 'shop-notes_next'])
+      expect(await deploy({ name })).toMatchObject(succeeded);
+    lab.system.machines.world?.engines()[0]?.disk.volumes.set('shop-notes_plain', {
+      bytes: 0,
+      options: bind('/srv/notes/').driver_opts,
+      labels: { 'com.docker.stack.namespace': 'shop-notes' },
+    });
+    expect((await perform(keys.team, 'rollbackStack', { stack: 'shop-notes' })).failure?.message).toContain(
+      'the volume shop-notes_plain binds a host folder on',
+    );
+  });
 });
 
 it('lets a key from --for-stack return to the objects of its removed stack', async () => {
