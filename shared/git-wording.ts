@@ -18,13 +18,13 @@ export const formatCommit = ({
 
 const issueVerbs: Readonly<Record<string, string>> = {
   RETRYING: 'will be tried again',
-  NEEDS_APPROVAL: 'waits for an approval',
+  NEEDS_APPROVAL: 'waits for a review',
   NEEDS_INPUT: 'waits for a variable or file',
   NEEDS_OBJECT: 'waits for a network, secret or config',
-  CANNOT_RUN: 'waits, because it cannot run',
+  CANNOT_RUN: 'is waiting',
 };
 
-/** Returns a phrase such as `commit 1a2b3c4 waits for an approval`. */
+/** Returns a phrase such as `commit 1a2b3c4 waits for a review`. */
 export const describeSyncIssue = (issue: {
   kind: string;
   isRolledBack: boolean;

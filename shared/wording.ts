@@ -6,6 +6,12 @@ export const plural = (count: number, singular: string, pluralForm = `${singular
 /** Only for text that begins with a fixed word, because a name must keep its case. */
 export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
+/** Capitalizes a sentence unless its first word is one of `names`, or has a character that only a name would have. */
+export const capitalizeUnlessName = (text: string, names: readonly string[]): string => {
+  const firstWord = /^[\w./-]*/.exec(text)?.[0] ?? '';
+  return names.includes(firstWord) || /[^a-z]/.test(firstWord) ? text : capitalize(text);
+};
+
 /** Formats `RUNNING` as `running` and `NO_LEADER` as `no leader`. */
 export const formatEnum = (value: string): string => value.toLowerCase().replaceAll('_', ' ');
 

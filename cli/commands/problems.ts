@@ -1,7 +1,7 @@
 // `skep problems`: lists each problem with its cause and next step. Exits with 0 only if there is nothing
 // worse than a note.
 import type { Command } from 'commander';
-import { capitalize } from '../../shared/wording.ts';
+import { capitalizeUnlessName } from '../../shared/wording.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import {
   ClusterNamesDocument,
@@ -37,9 +37,9 @@ const formatProblems = (
   const formatStepLines = (step: Step): string[] =>
     step.command ? [`${formatStepText(step)}:`, `  ${step.command}`] : [`${formatStepText(step)}.`];
   const details = problems.map(
-    ({ cause, nextStep, alternativeStep: other, symptoms, isPlanned, silencedUntil }) =>
+    ({ cause, subject, nextStep, alternativeStep: other, symptoms, isPlanned, silencedUntil }) =>
       [
-        `${capitalize(cause)}.`,
+        `${capitalizeUnlessName(cause, [subject.name])}.`,
         ...(isPlanned ? ['This is part of a running maintenance.'] : []),
         ...(silencedUntil ? [`Silenced until ${silencedUntil}.`] : []),
         ...(symptoms.length > 0 ? ['As a result:'] : []),

@@ -102,7 +102,7 @@ it('shows what a commit waits for, and one answer on a terminal approves it', as
     { subject: 'Store uploads \u001b[2J', author: 'Pat' },
   );
   await fixture.waitForSource('blog', { state: 'WAITING' });
-  expect((await skep('stack ls')).err).toContain(`blog: commit ${commit.slice(0, 7)} waits for an approval`);
+  expect((await skep('stack ls')).err).toContain(`blog: commit ${commit.slice(0, 7)} waits for a review`);
 
   for (const [answer, code] of [
     ['n', 3],

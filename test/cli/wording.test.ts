@@ -2,6 +2,16 @@
 import { expect, it } from 'vitest';
 import { formatTargetName } from '../../cli/cli-wording.ts';
 import { translateLegacyFailure, translateLegacyText } from '../../cli/legacy-wording.ts';
+import { capitalizeUnlessName } from '../../shared/wording.ts';
+
+it.each([
+  ['no node can run it', 'No node can run it'],
+  ['gone lacks services', 'gone lacks services'],
+  ['shop_web has 0 tasks', 'shop_web has 0 tasks'],
+  ['web-1 is down', 'web-1 is down'],
+])('starts the cause "%s" with a capital only if that changes no name', (cause, expected) =>
+  expect(capitalizeUnlessName(cause, ['gone'])).toBe(expected),
+);
 
 it.each([
   'production has no service mail-redeliver',

@@ -50,7 +50,7 @@ describe.skipIf(browserSkipReason)(`stacks that follow git in the console${brows
       web: service('$TAG', { volumes: ['/srv/shop:/data', '/proc:/host/proc:ro'] }),
     });
     const commit = await repository.push({ 'apps/shop/compose.yml': file }, { subject: 'Mount <b>data</b>' });
-    await page.getByText(`Commit ${commit.slice(0, 7)} waits for an approval`).waitFor();
+    await page.getByText(`Commit ${commit.slice(0, 7)} waits for a review`).waitFor();
     expect(await git.innerText()).toContain(repository.firstCommit.slice(0, 7));
     expect(await findViolations(page)).toEqual([]);
     await page.getByRole('link', { name: 'Review' }).click();

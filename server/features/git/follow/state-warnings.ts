@@ -81,7 +81,7 @@ const warnOfServices = (deps: Deps, source: GitSource): StateWarning[] => {
       nextStep('To keep them, commit them'),
       options?.deploy.prune
         ? suggestSync(deps, source, 'To remove them, sync')
-        : suggestFollow(deps, source, 'To remove them, now and in later syncs', '--prune'),
+        : suggestFollow(deps, source, 'Remove them, now and in later syncs', '--prune'),
     ]),
   ];
 };
