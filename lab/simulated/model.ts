@@ -295,6 +295,8 @@ export type World = {
   readonly held: Set<Transition>;
   /** By service name, the errors with which its next tasks are rejected. */
   readonly rejections: Map<string, string[]>;
+  /** The images with the tag `missing` that the registry has after all. */
+  readonly pushedImages: Set<string>;
   /** Whether the scheduler chooses among equal nodes by address, and not by their random ids. */
   placesByAddress?: boolean;
   readonly log: (message: string, fields: JsonObject) => void;

@@ -1,5 +1,5 @@
 // The registries of the simulated engines. They resolve the digest of images whose name starts with `known`,
-// except for the tag `missing`.
+// except for the tag `missing` until a test pushes it.
 // It also has every tag that ends with `-alpine`, so that the manual can name real images.
 // The registry private.test accepts only the user `ci` with the password `right`.
 import { ApiError } from './api-error.ts';
@@ -25,12 +25,17 @@ const createUnreachableError = (registry: string): ApiError =>
   new ApiError(500, `Get "https://${registry}/v2/": dial tcp ${registry}: connect: connection refused`);
 
 /** GET /distribution/{name}/json. */
-export const readDistribution = (image: string, registryAuth: string): JsonObject => {
+export const readDistribution = (
+  image: string,
+  registryAuth: string,
+  pushedImages: ReadonlySet<string>,
+): JsonObject => {
   const [, registry] = /^([^/]*[.:][^/]*)\//.exec(image) ?? [];
   if (registry !== undefined && !isPrivate(image)) throw createUnreachableError(registry);
   if (!canPull(image, registryAuth) || !/^(?:private\.test\/)?known|-alpine$/.test(image))
     throw new ApiError(403, 'errors: denied: requested access to the resource is denied');
-  if (image.endsWith(':missing')) throw new ApiError(404, 'manifest unknown: manifest unknown');
+  if (image.endsWith(':missing') && !pushedImages.has(image))
+    throw new ApiError(404, 'manifest unknown: manifest unknown');
   return {
     Descriptor: { digest: `sha256:${'ab'.repeat(32)}` },
     Platforms: [{ architecture: 'amd64', os: 'linux' }],

@@ -105,6 +105,8 @@ export type SimulatedWorld = {
   hold(transition: Transition): () => void;
   /** Makes their nodes reject the next tasks of the service with this name, one for each error. */
   rejectNextTasks(service: string, errors: readonly string[]): void;
+  /** Adds an image with the tag `missing` to the registry. */
+  pushImage(image: string): void;
   /** Makes the scheduler choose among equal nodes by address, so that a run can be repeated. */
   placeByAddress(): void;
   /** Drops a task from the history, as Docker does at its retention limit. */
@@ -314,6 +316,7 @@ export const createWorld = ({
     waiters: new Set(),
     held: new Set(),
     rejections: new Map(),
+    pushedImages: new Set(),
     log,
   };
   const hosts = new Set<SimulatedEngine>();
@@ -353,6 +356,7 @@ export const createWorld = ({
     },
     now: clock.now,
     rejectNextTasks: (service, errors) => void world.rejections.set(service, [...errors]),
+    pushImage: (image) => void world.pushedImages.add(image),
     placeByAddress: () => {
       world.placesByAddress = true;
     },

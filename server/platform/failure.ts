@@ -85,7 +85,8 @@ export const failureCodes = {
   WEBHOOK_DISABLED: 'Enable the webhook first.',
   NOT_WAITING: 'The node does not wait for a go-ahead.',
   SYNC_PAUSED: 'The stack follows git, and its syncs are paused: `skep stack resume`.',
-  CANNOT_RUN: 'A sync waits, because no node fits a service or its port is taken. It continues by itself.',
+  CANNOT_RUN:
+    'A sync waits, because no node fits a service, its port is taken or its image is missing. It continues by itself.',
   // Guards
   NO_FAULT_TOLERANCE: 'Afterwards the cluster could not lose a manager.',
   LAST_ACTIVE_NODE: 'No active node would be left to run tasks.',
@@ -206,8 +207,8 @@ export type MissingAccess = {
 export type FailedTask = { id: string; serviceId: string; serviceName: string; exitCode: number | null };
 
 /**
- * Facts of a failure that other code needs, so that it does not have to read them from the message. All but the last
- * three are stored.
+ * Facts of a failure that other code needs, so that it does not have to read them from the message. Only the finding,
+ * `task` and `missingAccess` are stored.
  */
 export type FailureDetails = FindingDetails & {
   task?: FailedTask;
@@ -216,6 +217,10 @@ export type FailureDetails = FindingDetails & {
   conflictingService?: string;
   /** Another service publishes the port. */
   isPortTaken?: true;
+  /** The conflicting service belongs to the same stack, whose files no longer have it. */
+  orphanedService?: string;
+  /** The registry says that it has no such image. */
+  isImageMissing?: true;
   /** The errors in stack files, one for each line of the message. */
   stackErrors?: readonly { file: string; line: number; path: string; message: string }[];
 };

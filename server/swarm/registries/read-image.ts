@@ -69,12 +69,17 @@ export const oldImageWarning = (service: string, currentImage: string, reason: s
  * Enforces `requireDigest` for an image that was not resolved.
  * @throws Failure IMAGE_NOT_RESOLVED
  */
-export const assertHasDigest = (image: string, reason = 'the registry was not asked'): void => {
+export const assertHasDigest = (
+  image: string,
+  reason = 'the registry was not asked',
+  isMissing = false,
+): void => {
   if (!hasDigest(image))
     throw new Failure(
       'IMAGE_NOT_RESOLVED',
       `the current digest of ${image} is unknown: ${reason}`,
       'let the registry resolve the tag, or name the image with its digest',
+      isMissing ? { isImageMissing: true } : {},
     );
 };
 

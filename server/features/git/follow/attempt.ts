@@ -194,7 +194,10 @@ const openAttempt = async (
     commit: inputs.lastChange,
     services: inputs.services,
     pull: request?.isPending ? request.pull : isRetry && previous.pull,
-    isRequested: request?.isPending ? !request.waitOnDataRisk : isRetry && previous.isRequested,
+    // A user's consent outlasts a transient failure, but not a wait, during which new risks can arise.
+    isRequested: request?.isPending
+      ? !request.waitOnDataRisk
+      : isRetry && previous.isRequested && previous.retryAt !== null,
     isRepeated: isRetry && (previous.isRepeated || previous.hasBegun === true),
     retries: isRetry && previous.retryAt !== null ? previous.retries + 1 : 0,
     approvalsHash: hashApprovals(deps, source),

@@ -1,7 +1,8 @@
 // Decides whether Skep knows that the release of a sync cannot run. Such a sync waits, and stops nothing.
+import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
 import type { TaskEffect } from '../../../operations/task-effect.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, type FailureCode } from '../../../platform/failure.ts';
 import {
   type FindingDetails,
   formatSubject,
@@ -9,7 +10,7 @@ import {
   serviceSubject,
 } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
-import { type NextStep, nextStep } from '../../../platform/next-step.ts';
+import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { formatExclusionReasons, type Placement } from '../../../swarm/nodes/explain-placement.ts';
 import { toImpactService } from '../../../swarm/nodes/impact/state.ts';
 import { suggestPlacementStep } from '../../../swarm/nodes/placement-step.ts';
@@ -17,7 +18,7 @@ import { indexByName } from '../../stacks/by-name.ts';
 import type { DeployPlan } from '../../stacks/deployment.ts';
 import type { StacksDeps } from '../../stacks/plan/checks.ts';
 import { isServiceStep, type StackStep } from '../../stacks/plan/step.ts';
-import { formatSyncCommand } from './blockers.ts';
+import { formatFollowCommand, formatSyncCommand } from './blockers.ts';
 import type { RightsDeps } from './rights.ts';
 import type { GitSource } from './source.ts';
 
@@ -86,6 +87,67 @@ const createFailure = (
     nextSteps: [nextStep(`Push a fix, or ${remedy}. The sync then continues by itself`), ...steps],
   });
 
+/** Returns the services that the files no longer have, and whose ports or reservations a blocked service needs. */
+const listBlockingOrphans = (
+  { explainTask }: CannotRunDeps,
+  { clusterId }: GitSource,
+  { id, write }: StackStep,
+  orphans: readonly StackStep[],
+): readonly StackStep[] => {
+  const requirements = toImpactService(id ?? '', write?.spec ?? {});
+  const placeWithout = (removed: readonly StackStep[]): Placement =>
+    explainTask.placement(
+      clusterId,
+      requirements,
+      id,
+      null,
+      removed.map((orphan) => orphan.id),
+    );
+  const current = placeWithout([]);
+  const freesRoom = (removed: readonly StackStep[]): boolean => {
+    const { room, excluded } = placeWithout(removed);
+    return room > current.room || excluded.length < current.excluded.length;
+  };
+  if (orphans.length === 0 || !freesRoom(orphans)) return [];
+  const sufficient = orphans.filter((orphan) => freesRoom([orphan]));
+  return sufficient.length > 0 ? sufficient : orphans;
+};
+
+const createOrphanFailure = (
+  deps: CannotRunDeps,
+  source: GitSource,
+  code: FailureCode,
+  message: string,
+  orphans: readonly string[],
+  details: FindingDetails = {},
+): Failure => {
+  const names = formatNames(orphans, 3);
+  const nextSteps = [
+    nextStep(
+      `Remove ${names} and any other service that git does not have, now and in later syncs`,
+      formatFollowCommand(deps, source, '--prune'),
+    ),
+    nextStep(
+      `Or remove only ${names}${code === 'CANNOT_RUN' ? '. The sync then continues by itself' : ', and sync again'}`,
+      `skep service rm ${orphans.map(quoteForShell).join(' ')}`,
+    ),
+    nextStep('Or push a fix'),
+  ];
+  return new Failure(code, message, nextSteps.map(formatNextStep).join('\n'), { ...details, nextSteps });
+};
+
+const suggestImageSteps = (deps: CannotRunDeps, source: GitSource): NextStep[] => [
+  nextStep('Once the image is there, you can also sync at once', formatSyncCommand(deps, source)),
+  ...(source.options?.deploy.requireDigest
+    ? []
+    : [
+        nextStep(
+          'If the nodes can pull it anyway, stop asking the registry for this stack',
+          formatFollowCommand(deps, source, '--resolve-image never'),
+        ),
+      ]),
+];
+
 export const findPlacementObstacle = (
   deps: CannotRunDeps,
   source: GitSource,
@@ -96,10 +158,11 @@ export const findPlacementObstacle = (
   const blocked = analysis?.services.filter((service) => cannotRun(service, rollbackOnFailure)) ?? [];
   if (blocked.length === 0) return null;
   const planned = indexByName(steps.filter(isServiceStep));
-  const subjects = blocked.slice(0, maxDescribedServices).flatMap((service) => {
+  const described = blocked.slice(0, maxDescribedServices).flatMap((service) => {
     const step = planned.get(service.name);
-    return step ? [toSubject(deps, source, service, step)] : [];
+    return step ? [{ service, step }] : [];
   });
+  const subjects = described.map(({ service, step }) => toSubject(deps, source, service, step));
   const others = blocked.slice(maxDescribedServices).map(({ name }) => name);
   const messages = [
     ...subjects.map(formatSubject),
@@ -109,16 +172,33 @@ export const findPlacementObstacle = (
     blocked.map(({ name }) => name),
     3,
   );
+  const details = { title: `${names} cannot run`, subjects };
+  const orphans = [...planned.values()].filter(({ does, desired }) => does === 'KEEP' && desired === null);
+  const blocking = new Set(
+    described.flatMap(({ step }) => listBlockingOrphans(deps, source, step, orphans)).map(({ name }) => name),
+  );
+  if (blocking.size > 0)
+    return createOrphanFailure(deps, source, 'CANNOT_RUN', messages.join('; '), [...blocking], details);
   return createFailure(
     messages.join('; '),
     'provide a node that fits',
     [nextStep('Or deploy it anyway, although tasks will not start', formatSyncCommand(deps, source))],
-    { title: `${names} cannot run`, subjects },
+    details,
   );
 };
 
-/** Turns the refusal of a port that another service publishes into a wait. Returns any other error as it is. */
-export const toPortObstacle = (error: unknown): unknown =>
-  error instanceof Failure && error.details.isPortTaken
-    ? createFailure(error.message, 'free the port', [])
-    : error;
+/**
+ * Gives the refusal of a sync the steps that apply to a sync, and turns it into a wait if it can end without a commit.
+ * Returns any other error as it is.
+ */
+export const toSyncRefusal = (deps: CannotRunDeps, source: GitSource, error: unknown): unknown => {
+  if (!(error instanceof Failure)) return error;
+  const { code, message, details } = error;
+  if (details.isImageMissing)
+    return createFailure(message, 'push the image', suggestImageSteps(deps, source));
+  if (details.orphanedService)
+    return createOrphanFailure(deps, source, details.isPortTaken ? 'CANNOT_RUN' : code, message, [
+      details.orphanedService,
+    ]);
+  return details.isPortTaken ? createFailure(message, 'free the port', []) : error;
+};

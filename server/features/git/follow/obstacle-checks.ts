@@ -6,8 +6,12 @@ import { isObstacle } from './outcome.ts';
 import type { GitSource } from './source.ts';
 import { hasNewInputs } from './sync-state.ts';
 
-/** Registries limit their requests, so an obstacle that only a registry shows is checked less often. */
-const intervalsMs = { cluster: 30_000, registry: 600_000 };
+const intervalMs = 30_000;
+/**
+ * A pipeline often pushes an image soon after its commit, but registries limit their requests. The interval therefore
+ * grows for an obstacle that only a registry shows.
+ */
+const registryBackoff = { factor: 1.5, maxMs: 600_000 };
 
 export const waitsForObstacle = ({ pause, status }: GitSource): boolean =>
   status.attempt?.issue?.kind === 'CANNOT_RUN' && !status.attempt.isOpen && !pause && !hasNewInputs(status);
@@ -15,7 +19,10 @@ export const waitsForObstacle = ({ pause, status }: GitSource): boolean =>
 export const createObstacleChecks = (deps: AttemptDeps) => {
   const { clock, gitSources } = deps;
   /** By source id. An entry counts only for the attempt that it was made for. */
-  const nextChecks = new Map<string, { attemptKey: string | undefined; atMs: number }>();
+  const nextChecks = new Map<
+    string,
+    { attemptKey: string | undefined; atMs: number; registryIntervalMs: number }
+  >();
 
   /** A check that fails for a passing fault shows nothing, so the commit keeps waiting. */
   const isBlocked = async (source: GitSource, inputs: HeadInputs): Promise<boolean> => {
@@ -29,7 +36,11 @@ export const createObstacleChecks = (deps: AttemptDeps) => {
     const known = nextChecks.get(id);
     if (known && known.attemptKey === attempt?.idempotencyKey) return known;
     for (const other of nextChecks.keys()) if (!gitSources.get(other)) nextChecks.delete(other);
-    const next = { attemptKey: attempt?.idempotencyKey, atMs: clock.monotonicMs() + intervalsMs.cluster };
+    const next = {
+      attemptKey: attempt?.idempotencyKey,
+      atMs: clock.monotonicMs() + intervalMs,
+      registryIntervalMs: intervalMs,
+    };
     nextChecks.set(id, next);
     return next;
   };
@@ -43,11 +54,17 @@ export const createObstacleChecks = (deps: AttemptDeps) => {
     /** @returns whether the obstacle is gone. */
     check: async (source: GitSource, inputs: HeadInputs): Promise<boolean> => {
       const next = getNextCheck(source);
-      next.atMs = clock.monotonicMs() + intervalsMs.cluster;
+      next.atMs = clock.monotonicMs() + intervalMs;
       const input = { ...inputs.input, resolveImage: 'NEVER', requireDigest: false } as const;
       if (await isBlocked(source, { ...inputs, input })) return false;
-      if (!(await isBlocked(source, inputs))) return true;
-      if (next.atMs > 0) next.atMs = clock.monotonicMs() + intervalsMs.registry;
+      // The next attempt inherits `pull`, so the check must ask about the same images.
+      const pulling = { ...inputs, input: { ...inputs.input, resolveImage: 'ALWAYS' } } as const;
+      if (!(await isBlocked(source, source.status.attempt?.pull ? pulling : inputs))) return true;
+      if (next.atMs > 0) next.atMs = clock.monotonicMs() + next.registryIntervalMs;
+      next.registryIntervalMs = Math.min(
+        next.registryIntervalMs * registryBackoff.factor,
+        registryBackoff.maxMs,
+      );
       return false;
     },
   };

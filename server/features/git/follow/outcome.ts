@@ -3,7 +3,6 @@ import { computeRetryDelayMs } from '../../../../shared/retry-delay.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { Failure, type FailureCode, type FailureInfo, toFailureInfo } from '../../../platform/failure.ts';
 import type { DeployPlan } from '../../stacks/deployment.ts';
-import { isMissingImageProblem } from '../../stacks/plan/missing-images.ts';
 import { getStackReport } from '../../stacks/report.ts';
 import { isFailedTarget } from '../../stacks/rollout/execute-steps.ts';
 import type { SyncAttempt, SyncIssue, SyncStatus } from './source.ts';
@@ -17,21 +16,20 @@ const transientCodes: ReadonlySet<FailureCode> = new Set([
   'SWARM_LOCKED',
   'SYNC_PAUSED',
 ]);
-/** A pipeline often pushes an image some minutes after its commit. This many retries take about 20 minutes. */
-const maxImageRetries = 9;
+/** For a registry that does not resolve a required digest. This many retries take about 20 minutes. */
+const maxRegistryRetries = 9;
 const retryDelays = { firstMs: 2_000, maxMs: 300_000 };
 
 export type AttemptIssue = Omit<SyncIssue, 'commit' | 'since'> & Pick<SyncAttempt, 'hasBegun'>;
 
-const lacksImage = ({ code, message }: FailureInfo): boolean =>
-  code === 'IMAGE_NOT_RESOLVED' || (code === 'INVALID_ARGUMENT' && isMissingImageProblem(message));
-
 const isTransient = (failure: FailureInfo, retries: number): boolean =>
-  lacksImage(failure) ? retries < maxImageRetries : failure.retryable || transientCodes.has(failure.code);
+  failure.code === 'IMAGE_NOT_RESOLVED'
+    ? retries < maxRegistryRetries
+    : failure.retryable || transientCodes.has(failure.code);
 
 /** Whether the refusal can end without a new commit. obstacle-checks.ts finds out when. */
 export const isObstacle = (failure: FailureInfo): boolean =>
-  failure.code === 'CANNOT_RUN' || lacksImage(failure);
+  failure.code === 'CANNOT_RUN' || failure.code === 'IMAGE_NOT_RESOLVED';
 
 export const toAttemptIssue = (failure: FailureInfo, { retries }: SyncAttempt): AttemptIssue => ({
   kind: isTransient(failure, retries) ? 'RETRYING' : isObstacle(failure) ? 'CANNOT_RUN' : 'FAILED',

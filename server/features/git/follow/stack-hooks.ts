@@ -9,7 +9,7 @@ import { nextStep } from '../../../platform/next-step.ts';
 import { changesSettings, type UpdateRequest } from '../../../swarm/services/update.ts';
 import type { DeployTransient } from '../../stacks/deploy.ts';
 import type { DeployPlan } from '../../stacks/deployment.ts';
-import { type CannotRunDeps, findPlacementObstacle, toPortObstacle } from './cannot-run.ts';
+import { type CannotRunDeps, findPlacementObstacle, toSyncRefusal } from './cannot-run.ts';
 import { createPausedFailure, pauseSource } from './pause.ts';
 import type { GitSource } from './source.ts';
 import type { GitSources } from './store.ts';
@@ -113,15 +113,22 @@ export const withSyncChecks = (deps: Deps & CannotRunDeps, deployAction: AnyActi
     listSources(deps, operation).filter(({ id }) => id !== operation.actor.id);
   const checkedAction = {
     ...deployAction,
+    // A required digest is looked up here.
+    resolve: (input, requester) =>
+      deployAction.resolve(input, requester).catch((error: unknown) => {
+        const source = deps.gitSources.get(requester.actor.id);
+        throw source ? toSyncRefusal(deps, source, error) : error;
+      }),
     validate: async (plan, operation, transient) => {
       const source = deps.gitSources.get(operation.actor.id);
       if (source?.pause) throw createPausedFailure(source.stack);
       const validate = async () =>
         (await deployAction.validate?.(plan, operation, transient)) as ValidationWithEffect;
-      if (!source || isRequested(source, operation)) return validate();
+      if (!source) return validate();
       const validation = await validate().catch((error: unknown) => {
-        throw toPortObstacle(error);
+        throw toSyncRefusal(deps, source, error);
       });
+      if (isRequested(source, operation)) return validation;
       const steps = (transient as Partial<DeployTransient>).validated?.planned.steps ?? [];
       const obstacle = findPlacementObstacle(deps, source, steps, validation.effect, plan as DeployPlan);
       if (obstacle) throw obstacle;

@@ -106,7 +106,7 @@ export const withDigests = async (
       const auth = resolveRegistryAuth(deps.registries, clusterId, { after, before: null, credentials });
       const result = await lookUpImage(deps, clusterId, image, auth);
       if ('digest' in result) return void resolved.set(image, result);
-      if (requireDigest) assertHasDigest(image, result.reason);
+      if (requireDigest) assertHasDigest(image, result.reason, result.isMissing);
       if (result.isMissing) missingImages.add(image);
       unresolved.set(image, result);
     }),

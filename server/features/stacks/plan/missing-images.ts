@@ -10,10 +10,6 @@ import type { StackState } from '../stack-state.ts';
 import type { StacksDeps } from './checks.ts';
 import type { StackStep } from './step.ts';
 
-const problemStart = 'the registry has no image';
-
-export const isMissingImageProblem = (message: string): boolean => message.includes(problemStart);
-
 const getDigest = (image: string): string | undefined => image.split('@')[1];
 
 /**
@@ -45,8 +41,7 @@ export const refuseMissingImages = async (
   for (const step of affected) {
     const image = step.image ?? '';
     if (available.has(getDigest(image) ?? toFamiliarImage(image))) continue;
-    step.problems.push(
-      `${problemStart} ${image}, and Skep found it on no node; check its name and tag, or skip this check with --resolve-image never`,
-    );
+    step.isImageMissing = true;
+    step.problems.push(`the registry has no image ${image}, and Skep found it on no node`);
   }
 };

@@ -185,7 +185,10 @@ export const planStack = async (
       planned.problems.push(message);
       refusal ??= {
         step: planned,
-        failure: new Failure(failure.code, message, failure.hint, failure.details),
+        failure: new Failure(failure.code, message, failure.hint, {
+          ...failure.details,
+          ...(orphan && { orphanedService: orphan.name }),
+        }),
       };
     }
     const foreign = findForeignVolume(service);

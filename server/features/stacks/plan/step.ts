@@ -83,6 +83,8 @@ export type StackStep = StepSummary & {
   findings?: readonly Finding[];
   /** The command that approves the findings. */
   approveCommand?: string;
+  /** One of its problems is that neither the registry nor a node has its image. */
+  isImageMissing?: true;
 };
 
 export const createStep = (kind: StackStepKind, name: string, place: SourceLocation | null): StackStep => ({

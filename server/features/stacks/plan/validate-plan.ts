@@ -2,11 +2,18 @@
 
 import type { Actor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, remedy } from '../../../platform/failure.ts';
+import { nextStep, repeatStep } from '../../../platform/next-step.ts';
 import type { StacksDeps } from './checks.ts';
 import type { StackPlan } from './plan-stack.ts';
 import { withLocation } from './step.ts';
 import { findAccessRefusal } from './step-access.ts';
+
+const missingImageRemedy = remedy(
+  'check the name and tag of the image, or skip this check with resolveImage: NEVER',
+  nextStep('Check the name and tag of the image'),
+  repeatStep('If the nodes can pull it anyway, do not ask the registry', '--resolve-image never'),
+);
 
 export const findPlanRefusal = (
   deps: StacksDeps,
@@ -18,15 +25,18 @@ export const findPlanRefusal = (
   if (accessRefusal) return accessRefusal;
   if (refusal) {
     const { code, message, hint, details } = refusal.failure;
-    return new Failure(
-      code,
-      withLocation(refusal.step.place, message),
-      hint,
-      details.isPortTaken && { isPortTaken: true },
-    );
+    const { isPortTaken, orphanedService } = details;
+    return new Failure(code, withLocation(refusal.step.place, message), hint, {
+      ...(isPortTaken && { isPortTaken }),
+      ...(orphanedService && { orphanedService }),
+    });
   }
   const messages = steps.flatMap(({ place, problems }) => problems.map((text) => withLocation(place, text)));
-  return messages.length > 0 ? new Failure('INVALID_ARGUMENT', messages.join('\n')) : null;
+  if (messages.length === 0) return null;
+  const lacksOnlyImages = steps.filter(({ isImageMissing }) => isImageMissing).length === messages.length;
+  return lacksOnlyImages
+    ? new Failure('INVALID_ARGUMENT', messages.join('\n'), missingImageRemedy, { isImageMissing: true })
+    : new Failure('INVALID_ARGUMENT', messages.join('\n'));
 };
 
 export const listPlanWarnings = ({ steps, warnings }: StackPlan): Warning[] => [

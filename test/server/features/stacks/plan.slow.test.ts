@@ -107,7 +107,10 @@ describe.concurrent(`the plan of a deployment, on ${enginesLabel}`, () => {
         lab.tryDeploy('tag', { web: service('2', { image: 'known:missing' }) }, { resolveImage: 'ALWAYS' });
       expect(await deployMissing()).toMatchObject({
         state: 'REFUSED',
-        failure: { message: expect.stringContaining('the registry has no image known:missing') },
+        failure: {
+          message: expect.stringContaining('the registry has no image known:missing'),
+          hint: expect.stringContaining('resolveImage: NEVER'),
+        },
       });
       expect(await lab.listReleases('tag_web')).toEqual(['1']);
       for (const { disk } of lab.system.machines.world?.engines() ?? [])
