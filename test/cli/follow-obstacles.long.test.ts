@@ -24,7 +24,7 @@ const write = (name: string, content: string | Buffer): string => {
 };
 const bind = (device: string) => ({ driver_opts: { type: 'none', o: 'bind', device } });
 
-it('approves the folder of a volume, and lets a commit with another folder wait', async () => {
+it('approves the folder of a volume, and asks for a new name before it asks to approve another folder', async () => {
   const toFiles = (data: object) => ({
     'notes.yml': toStackFile({ db: service('1', { volumes: ['data:/data'] }) }, { volumes: { data } }),
   });
@@ -39,13 +39,19 @@ it('approves the folder of a volume, and lets a commit with another folder wait'
     ?.disk.volumes.set('notes_data', { bytes: 0, options: bind('/srv/notes').driver_opts });
 
   const id = await repository.push(toFiles(bind('/etc/notes')));
-  const { issue } = await fixture.waitForSource('notes', { state: 'WAITING', issue: { commit: { id } } });
-  expect(issue.failure.hint).toContain('--approve --root /etc/notes');
+  const { issue } = await fixture.waitForSource('notes', { state: 'FAILED', issue: { commit: { id } } });
+  expect(issue.failure.message).toMatch(/notes_data exists on .* set a new name:/);
+  expect(JSON.stringify([issue, await fixture.listProblems('notes')])).not.toContain('--root');
   expect(await follow('--root /etc/notes')).toMatchObject({
     code: 3,
     out: expect.stringMatching(/notes_data exists on .* set a new name:/),
   });
-  await repository.push(toFiles({ ...bind('/etc/notes'), name: 'notes_etc' }));
+  const renamed = await repository.push(toFiles({ ...bind('/etc/notes'), name: 'notes_etc' }));
+  const waiting = await fixture.waitForSource('notes', {
+    state: 'WAITING',
+    issue: { commit: { id: renamed } },
+  });
+  expect(waiting.issue.failure.hint).toContain('--approve --root /etc/notes');
   expect(await follow()).toMatchObject({ code: 3, err: expect.stringContaining('--root /etc/notes') });
   expect(await follow('--root /etc/notes')).toMatchObject({ code: 0 });
 });

@@ -800,6 +800,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'OVERWRITES_CHANGES',
     'ROTATION_REVERTED',
     'LOCAL_DATA',
+    'NAME_TAKEN',
   ],
   // In test/server/features/stacks/approvals.slow.test.ts.
   // features/git/follow*.test.ts

@@ -10,6 +10,7 @@ import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { ResourceDeps } from '../../../swarm/nodes/impact/read-resources.ts';
 import { indexByName } from '../by-name.ts';
 import type { StackPlan } from './plan-stack.ts';
+import { withLocation } from './step.ts';
 import { type NodeVolume, readNodeVolumes } from './volume-warnings.ts';
 
 type VolumeMount = { name: string; digest: string | null; isBound: boolean };
@@ -50,14 +51,17 @@ const findProblem = (
     : null;
 };
 
-/** Adds a problem to each service with such a volume. A stack keeps the mounts that its services have now. */
+/**
+ * Adds a problem to each service with such a volume. A stack keeps the mounts that its services have now.
+ * @returns the added problems with their lines.
+ */
 export const refuseReboundVolumes = async (
   deps: ResourceDeps,
   cluster: Cluster,
   { stack, steps, current }: StackPlan,
   hasPermission: (permission: string) => boolean,
-): Promise<void> => {
-  if (hasPermission('service:privileged') || hasPermission('service:engine')) return;
+): Promise<string[]> => {
+  if (hasPermission('service:privileged') || hasPermission('service:engine')) return [];
   const deployed = (await mapInSlices(current.services, listVolumeMounts)).flat();
   const deployedKeys = new Set(deployed.map(toKey));
   const boundKeys = new Set(deployed.filter(({ isBound }) => isBound).map(toKey));
@@ -73,12 +77,16 @@ export const refuseReboundVolumes = async (
       );
     })
   ).flat();
-  if (added.length === 0) return;
+  if (added.length === 0) return [];
   const { copies } = await readNodeVolumes(deps, cluster, [...new Set(added.map(({ mount }) => mount.name))]);
   const isBoundByStack = ({ name, optionsDigest = null, boundByStack }: NodeVolume): boolean =>
     boundByStack === stack.name || boundKeys.has(toKey({ name, digest: optionsDigest }));
+  const problems: string[] = [];
   for (const { step, mount } of added) {
     const problem = findProblem(deps, mount, copies.get(mount.name) ?? [], isBoundByStack);
-    if (problem && !step.problems.includes(problem)) step.problems.push(problem);
+    if (!problem || step.problems.includes(problem)) continue;
+    step.problems.push(problem);
+    problems.push(withLocation(step.place, problem));
   }
+  return problems;
 };

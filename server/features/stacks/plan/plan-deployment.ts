@@ -130,7 +130,8 @@ export const planDeployment = async (
   );
   const { current } = plan;
   await refuseMissingImages(deps, clusterId, plan, missingImages);
-  await refuseReboundVolumes(deps, requireCluster(deps.clusters, clusterId), plan, options.hasPermission);
+  const cluster = requireCluster(deps.clusters, clusterId);
+  const volumeProblems = await refuseReboundVolumes(deps, cluster, plan, options.hasPermission);
 
   const drift = await findDrift(history, current);
   const fileDrift = await findDriftFromFile(history, current, 'ALL', drift);
@@ -176,11 +177,12 @@ export const planDeployment = async (
   const steps = plan.steps.filter(
     (step) => !isCleanupStep(step) || !retained.has(`${step.kind} ${step.name}`),
   );
-  const volumeWarnings = await warnOfChangedVolumes(deps, requireCluster(deps.clusters, clusterId), plan);
+  const volumeWarnings = await warnOfChangedVolumes(deps, cluster, plan);
   return {
     ...plan,
     stack: { ...plan.stack, warnings: [...plan.stack.warnings, ...volumeWarnings] },
     steps,
+    volumeProblems,
     warnings,
     history,
     drift,

@@ -58,6 +58,8 @@ export type StackPlan = {
   steps: StackStep[];
   /** The first step that the cluster would reject. */
   refusal: { step: StackStep; failure: Failure } | null;
+  /** The problems of the steps that are about existing volumes with other options. No approval ends them. */
+  volumeProblems?: string[];
   /** The cluster state that the stack was compared with. */
   current: StackState;
   /** The warnings that are not about a line of the files. Those are in `stack`. */

@@ -19,8 +19,10 @@ export const findPlanRefusal = (
   deps: StacksDeps,
   actor: Actor,
   clusterId: string,
-  { stack, steps, refusal }: StackPlan,
+  { stack, steps, refusal, volumeProblems = [] }: StackPlan,
 ): Failure | null => {
+  // This comes first, because the other refusals would ask for an approval that cannot help.
+  if (volumeProblems.length > 0) return new Failure('NAME_TAKEN', volumeProblems.join('\n'));
   const accessRefusal = findAccessRefusal(deps, actor, { cluster: clusterId, stack: stack.name }, steps);
   if (accessRefusal) return accessRefusal;
   if (refusal) {

@@ -5,6 +5,7 @@ import type { Database } from '../../../platform/database/database.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { serviceSubject } from '../../../platform/finding.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
+import type { ResourceDeps } from '../../../swarm/nodes/impact/read-resources.ts';
 import { isGoodVersion, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
 import type { RollbackPlan } from '../deployment.ts';
 import { readLastGoodServices, type StackHistory } from '../history.ts';
@@ -28,7 +29,7 @@ import {
   warnOfBadVersion,
 } from './rollback-target.ts';
 
-export type RollbackDeps = StacksDeps & { db: Database };
+export type RollbackDeps = StacksDeps & ResourceDeps & { db: Database };
 type TargetChoice = { target: RollbackTarget; guards: Guard[]; warnings: Warning[] };
 
 /** A rollback saves the state that it replaces without checking it, even if that is a good release that was scaled. */
@@ -149,11 +150,7 @@ export const planTarget = async (
     removable: added.filter((step) => findMissingPermissions([step], rights.hasPermission).length === 0),
     readLastGoodServices: () => readLastGoodServices(history, target.content),
   });
-  await refuseReboundVolumes(
-    deps,
-    requireCluster(deps.clusters, plan.clusterId),
-    planned,
-    rights.hasPermission,
-  );
-  return planned;
+  const cluster = requireCluster(deps.clusters, plan.clusterId);
+  const volumeProblems = await refuseReboundVolumes(deps, cluster, planned, rights.hasPermission);
+  return { ...planned, volumeProblems };
 };

@@ -217,6 +217,7 @@ describe('a volume that binds a host folder', () => {
     expect((await deploy(bind('/srv/notes', 'bind,ro'))).failure?.message).toMatch(
       /exists on .* with other options/,
     );
+    expect((await deploy(bind('/srv/unapproved'))).failure).toMatchObject({ code: 'NAME_TAKEN', hint: null });
     await revoke('shop-notes', '/srv/notes');
     expect(await update('bb:1')).toMatchObject(forbidden);
     expect(await perform(keys.team, 'removeStack', { stack: 'shop-notes' })).toMatchObject(succeeded);
