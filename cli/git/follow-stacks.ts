@@ -43,17 +43,22 @@ const validatePlan = (
   const unnamed = needed.filter(
     (item) => item.rootReason !== null && !root.some((name) => hasName(item, name)),
   );
-  const lacksApprove = needed.length > 0 && yes && !approve && !dryRun;
+  // A hint from a dry run must also work in the command that follows it.
+  const lacksApprove = needed.length > 0 && !approve && (unnamed.length > 0 || (yes && !dryRun));
   const flags = [
     ...(lacksApprove ? ['--approve'] : []),
     ...new Set(unnamed.map(({ name }) => sh`--root ${name ?? ''}`)),
   ];
   if (flags.length === 0) return;
-  const [first] = unnamed;
+  const reasons = new Set(
+    unnamed.map(
+      ({ description, rootReason }) => `The ${description} amounts to root, because ${rootReason}.`,
+    ),
+  );
   throw refuse(
     'NEEDS_APPROVAL',
-    first
-      ? `The ${first.description} amounts to root, because ${first.rootReason}. Anyone who can push would have root on the hosts.`
+    reasons.size > 0
+      ? `${[...reasons].join(' ')} Anyone who can push would have root on the hosts.`
       : 'The listed approvals are needed, and --yes alone gives none.',
     `To accept that, add ${flags.join(' ')}`,
   );

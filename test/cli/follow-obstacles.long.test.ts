@@ -56,6 +56,41 @@ it('approves the folder of a volume, and asks for a new name before it asks to a
   expect(await follow('--root /etc/notes')).toMatchObject({ code: 0 });
 });
 
+it('gives the reason of each path that amounts to root, and flags that work', async () => {
+  const toFile = (...paths: string[]): string =>
+    toStackFile({ web: service('1', { volumes: paths.map((path, index) => `${path}:/${index}`) }) });
+  const repository = await fixture.addRepository('roots', {
+    'engine.yml': toFile('/proc', '/var/run/docker.sock', '/var/lib/docker/containers', '/var'),
+    'wider.yml': toFile('/srv/wider/data'),
+  });
+  const { planFollow } = await fixture.system.graphql(
+    `query($cluster: ID!) { planFollow(input: { cluster: $cluster, repository: "roots", stack: "engine", paths: ["engine.yml"] }) {
+          stacks { requirements { name rootReason } } } }`,
+    { cluster: fixture.cluster },
+  );
+  const [{ requirements }] = planFollow.stacks;
+  expect(Object.fromEntries(requirements.map(({ name, rootReason }: any) => [name, rootReason]))).toEqual({
+    '/proc': 'it reaches the host’s processes and their files',
+    '/var/run/docker.sock': 'it controls the engine',
+    '/var/lib/docker/containers': 'it is inside /var/lib/docker, which holds the engine’s data',
+    '/var': 'it contains /var/lib/docker, which holds the engine’s data',
+  });
+
+  const follow = 'stack follow wider --repo roots -c wider.yml';
+  expect(await skep(`${follow} --approve --yes`)).toMatchObject({ code: 0 });
+  const id = await repository.push({ 'wider.yml': toFile('/srv/wider', '/etc/wider') });
+  const { issue } = await fixture.waitForSource('wider', { state: 'WAITING', issue: { commit: { id } } });
+  const { err } = await skep(`${follow} --dry-run`);
+  for (const text of [issue.failure.message, err]) {
+    expect(text).toContain(
+      '/srv/wider (writable) amounts to root, because it contains the approved path /srv/wider/data',
+    );
+    expect(text).toContain('/etc/wider (writable) amounts to root, because it reaches system files');
+  }
+  const [, flags] = /To accept that, add (.*)/.exec(err) ?? [];
+  expect(await skep(`${follow} ${flags} --yes`)).toMatchObject({ code: 0 });
+});
+
 it('refuses a variables file that would lose part of a value, and stores nothing', async () => {
   const file = toStackFile({ web: service('$DB_PASS') });
   await fixture.addRepository('values', { 'db.yml': file });

@@ -2,7 +2,7 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { type Approval, isApproved } from './approval.ts';
-import { findRootReason } from './root-access.ts';
+import { findRootReason, type RootContext } from './root-access.ts';
 
 /** Marks the findings whose resources are all approved. Only an approval with grantees gives control of the engine. */
 export const markApproved = (findings: readonly Finding[], approvals: readonly Approval[]): Finding[] =>
@@ -14,12 +14,16 @@ export const markApproved = (findings: readonly Finding[], approvals: readonly A
   });
 
 /** Completes `skep stack approve`, which leaves out what amounts to root unless it is named. */
-export const withRootFlags = (approveCommand: string, findings: readonly Finding[]): string => {
+export const withRootFlags = (
+  approveCommand: string,
+  findings: readonly Finding[],
+  context: Omit<RootContext, 'requested'>,
+): string => {
   const requested = findings.flatMap(({ isApproved, isExempt, resources = [] }) =>
     isApproved || isExempt ? [] : resources,
   );
   const flags = requested
-    .filter((resource) => findRootReason(resource, { stack: '', approvals: [], requested }) !== null)
+    .filter((resource) => findRootReason(resource, { ...context, requested }) !== null)
     .map(({ name }) => sh`--root ${name}`);
   return flags.length > 0
     ? [approveCommand, ...new Set(flags), '--for KEY_OR_USER'].join(' ')

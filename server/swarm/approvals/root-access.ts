@@ -1,5 +1,5 @@
 // Decides which resources amount to root on a host. Approving one needs service:engine, and names who may use it.
-import { isEnginePath, isWithin, pathsOverlap } from '../../../shared/spec-policy/host-paths.ts';
+import { enginePaths, isWithin, pathsOverlap } from '../../../shared/spec-policy/host-paths.ts';
 import { type Approval, getCanonicalName, type Resource } from './approval.ts';
 
 /** These hold programs that root runs, their settings, credentials, devices or sockets. */
@@ -66,17 +66,35 @@ const canRedirect = (outer: Resource, inner: Resource): boolean => {
   return outerPath !== innerPath && isWithin(innerPath, outerPath);
 };
 
-const findPathReason = (resource: Resource, { approvals, requested }: RootContext): string | null => {
+const describeEnginePath = (path: string): string => {
+  if (path === '/proc') return 'reaches the host’s processes and their files';
+  if (isWithin(path, '/run')) return 'controls the engine';
+  return path.includes('/skep') ? 'holds the keys of Skep' : 'holds the engine’s data';
+};
+
+const findEngineReason = (path: string): string | null => {
+  const enginePath = enginePaths.find((other) => pathsOverlap(other, path));
+  if (enginePath === undefined) return null;
+  const effect = describeEnginePath(enginePath);
+  if (enginePath === path) return `it ${effect}`;
+  return `it ${isWithin(path, enginePath) ? 'is inside' : 'contains'} ${enginePath}, which ${effect}`;
+};
+
+const findPathReason = (resource: Resource, { stack, approvals, requested }: RootContext): string | null => {
   const path = getCanonicalName(resource);
-  if (isEnginePath(path)) return 'it controls the engine';
+  const engineReason = findEngineReason(path);
+  if (engineReason) return engineReason;
   if (systemFolders.some((folder) => pathsOverlap(folder, path))) return 'it reaches system files';
   if (homePattern.test(path)) return 'it reaches the login files of a user';
-  const ordinary = approvals.filter(({ grantees }) => grantees === null);
-  const outerPaths = [...approvals, ...requested].filter((other) => canRedirect(other, resource));
-  if (outerPaths.length > 0)
-    return 'it is inside a writable approved path, where a task can plant a symbolic link';
-  return ordinary.some((other) => canRedirect(resource, other))
-    ? 'it contains an approved path, which a task could replace with a symbolic link'
+  const isOwn = (approval: Approval): boolean => approval.stack === stack;
+  const outerPaths = approvals.filter((other) => canRedirect(other, resource));
+  const ownOuter = outerPaths.find(isOwn) ?? requested.find((other) => canRedirect(other, resource));
+  if (ownOuter || outerPaths.length > 0)
+    return `it is inside ${ownOuter ? `the writable path ${ownOuter.name}` : 'a writable approved path'}, where a task can plant a symbolic link`;
+  const innerPaths = approvals.filter((other) => other.grantees === null && canRedirect(resource, other));
+  const ownInner = innerPaths.find(isOwn);
+  return innerPaths.length > 0
+    ? `it contains ${ownInner ? `the approved path ${ownInner.name}` : 'an approved path'}, which a task could replace with a symbolic link`
     : null;
 };
 

@@ -55,7 +55,10 @@ export const applyServiceApprovals = (
   return {
     findings: marked,
     ...(findings.every((finding) => finding.isExempt || isInStoredSpec(finding)) && {
-      approveCommand: withRootFlags(sh`skep stack approve ${stack}`, marked),
+      approveCommand: withRootFlags(sh`skep stack approve ${stack}`, marked, {
+        stack,
+        approvals: approvals.list(clusterId),
+      }),
     }),
   };
 };

@@ -95,8 +95,11 @@ const waitForApprovals = (
     resource && rootReason ? [`--root ${quoteForShell(resource.name)}`] : [],
   );
   const descriptions = needed.map(({ description }) => description);
+  const reasons = needed.flatMap(({ description, rootReason }) =>
+    rootReason ? `the ${description} amounts to root, because ${rootReason}` : [],
+  );
   return waitForUser(
-    `${source.stack} has no approval for: ${formatNames(descriptions, 5)}`,
+    [`${source.stack} has no approval for: ${formatNames(descriptions, 5)}`, ...reasons].join('; '),
     `review and approve it${rootFlags.length > 0 ? '; anyone who can push then has root on the hosts' : ''}`,
     formatFollowCommand(deps, source, '--approve', ...new Set(rootFlags)),
   );

@@ -155,6 +155,7 @@ export const planStack = async (
   const deployed = indexByName(current.services);
   const orphans = findOrphanedServices(stack, current);
   const removedFirstIds = markEarlyRemovals(deps, clusterId, steps, current).map(({ id }) => id);
+  const rootContext = { stack: stack.name, approvals: deps.approvals.list(clusterId) };
   let refusal: StackPlan['refusal'] = null;
   const warnings: Warning[] = [];
   await mapInSlices(stack.services, async (service) => {
@@ -162,7 +163,7 @@ export const planStack = async (
     if (!planned?.write) return;
     const before = knownById.get(planned.id ?? '') ?? null;
     planned.findings = markApproved(classify(service), approvals);
-    planned.approveCommand = withRootFlags(approveCommand, planned.findings);
+    planned.approveCommand = withRootFlags(approveCommand, planned.findings, rootContext);
     const { allowances, denial } = checkStepAccess(deps, clusterId, options.hasPermission, planned);
     planned.write.needs = allowances;
     planned.write.approvedAccess = getApprovedAccess(planned.findings);

@@ -193,7 +193,9 @@ describe('a volume that binds a host folder', () => {
     await approve('shop-notes', [path('/srv/notes')]);
     expect(await deploy(bind('/srv/notes/'))).toMatchObject(succeeded);
     expect(await update('bb:2')).toMatchObject(succeeded);
-    expect(await deploy(bind('/srv/notes/inner'))).toMatchObject(forbidden);
+    const inner = await deploy(bind('/srv/notes/inner'));
+    expect(inner).toMatchObject(forbidden);
+    expect(inner.failure?.hint).toContain('--root /srv/notes/inner --for');
     expect((await deploy(bind('/srv/notes/../notes'))).failure?.message).toContain(
       'write its device without ..',
     );
