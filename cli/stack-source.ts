@@ -59,12 +59,12 @@ const createFileAccess = (paths: readonly string[], hostFolder: string | undefin
   return { folder, ...resolver };
 };
 
-const withStackFileErrors = <T>(run: () => T): T => {
+const withStackFileErrors = <T>(run: () => T, hint: string | null = null): T => {
   try {
     return run();
   } catch (error) {
     if (!(error instanceof StackFileError)) throw error;
-    throw new CliError('usage', 'BAD_STACK_FILE', error.message);
+    throw new CliError('usage', 'BAD_STACK_FILE', error.message, hint);
   }
 };
 
@@ -104,7 +104,11 @@ export const readVariables = (
 export const readStoredVariables = (
   paths: readonly string[] | undefined,
 ): { name: string; value: string }[] | undefined =>
-  paths && withStackFileErrors(() => parseStoredVariables(paths.map(readSourceFile)));
+  paths &&
+  withStackFileErrors(
+    () => parseStoredVariables(paths.map(readSourceFile)),
+    'Nothing was saved. Correct the variables file, and run the command again',
+  );
 
 const messageByErrno: Record<string, string> = {
   ENOENT: 'no such file',

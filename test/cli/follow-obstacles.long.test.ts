@@ -98,6 +98,7 @@ it('refuses a variables file that would lose part of a value, and stores nothing
   for (const command of ['repo update values', 'stack follow db --repo values -c db.yml --yes']) {
     const { code, out, err } = await skep(`${command} ${lossy}`);
     expect([code, err]).toEqual([2, expect.stringMatching(/lossy.env:2: DB_PASS: .*single quotes/)]);
+    expect(err).toMatch(/Nothing was saved.*Code: BAD_STACK_FILE/s);
     expect(out + err).not.toMatch(/m4q|Rest9/);
   }
   const { repositories } = await fixture.system.graphql('{ repositories { variableNames } }');
