@@ -135,6 +135,11 @@ it('lists at once every obstacle that does not depend on the missing values', as
       { volumes: { data: bind('data') } },
     ),
     'agent.yml': toStackFile({ web: service('$UNSET', { volumes: ['/proc:/host'] }) }),
+    'placed.yml': toStackFile({
+      web: service('$UNSET', {
+        deploy: { placement: { constraints: ['node.labels.zone==$UNSET', 'node.labels.disk==none'] } },
+      }),
+    }),
     'waits.yml': toStackFile({ web: service('$UNSET', { volumes: ['/srv/waits:/a', '$UNSET/b:/b'] }) }),
   });
   const plan = (stack: string) => skep(`stack follow ${stack} --repo rounds -c ${stack}.yml --dry-run`);
@@ -154,7 +159,12 @@ it('lists at once every obstacle that does not depend on the missing values', as
     ['agent', 'does not allow services:engine'],
   ] as const)
     expect(await plan(stack)).toMatchObject({ code: 3, out: expect.stringContaining(problem) });
+  expect(await plan('placed')).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/^Warning: placed: .*placed_web: 0 of \d+ nodes can run it: .*disk/m),
+  });
   const waits = await plan('waits');
+  expect(waits.out).not.toContain('nodes can run it');
   expect(waits.code, waits.err).toBe(0);
   expect(waits.out).toMatch(/^wait +waits +UNSET \(missing\) +host path \/srv\/waits \(writable\)\n\n/m);
 });

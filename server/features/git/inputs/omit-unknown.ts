@@ -47,6 +47,13 @@ export const createOmitter = (isUnknown: (name: string, use: VariableUse) => boo
       if (!dependsOnUnknown(value, path)) continue;
       omittedPaths.add(formatPath(path));
       if (field === 'image') service.set(field, placeholderImage);
+      // One unknown constraint must not hide the others.
+      else if ((field === 'deploy' || field === 'placement') && value instanceof Map)
+        omitInService(
+          value,
+          path,
+          overridden.map((earlier) => asMap(earlier.get(field))),
+        );
       else if (Array.isArray(value)) {
         service.set(
           field,

@@ -21,6 +21,7 @@ import { listFollowRequirements, type RequirementsQuery, toPendingApprovals } fr
 import { listKnownProblems } from './known-problems.ts';
 import { withPortConflicts } from './port-conflicts.ts';
 import {
+  emptyPreview,
   type PreviewDeps,
   type PreviewQuery,
   previewStack,
@@ -164,14 +165,15 @@ const previewCandidate = async (
     return { ...preview, status: inputs.status, requirements };
   }
   const blocked = toBlockedPreview(inputs);
-  const problems = inputs.known
+  const { problems, clusterWarnings } = inputs.known
     ? await listKnownProblems(deps, { ...query, known: inputs.known, prune })
-    : [];
+    : emptyPreview;
   const isRefused =
     problems.length > 0 || requirements.some(({ isApproved, obstacle }) => !isApproved && obstacle);
   return {
     ...blocked,
     problems: [...blocked.problems, ...problems],
+    clusterWarnings,
     status: isRefused && waitsForVariables(inputs) ? 'CANNOT_DEPLOY' : inputs.status,
     requirements,
   };

@@ -6,7 +6,7 @@ import { Failure, remedy } from '../../../platform/failure.ts';
 import { nextStep, repeatStep } from '../../../platform/next-step.ts';
 import type { StacksDeps } from './checks.ts';
 import type { StackPlan } from './plan-stack.ts';
-import { withLocation } from './step.ts';
+import { type StepSummary, withLocation } from './step.ts';
 import { findAccessRefusal } from './step-access.ts';
 
 const missingImageRemedy = remedy(
@@ -41,9 +41,12 @@ export const findPlanRefusal = (
     : new Failure('INVALID_ARGUMENT', messages.join('\n'));
 };
 
-export const listPlanWarnings = ({ steps, warnings }: StackPlan): Warning[] => [
-  ...steps.flatMap(({ name, place, waits }) =>
+export const warnOfWaitingTasks = (steps: readonly StepSummary[]): Warning[] =>
+  steps.flatMap(({ name, place, waits }) =>
     waits ? [{ code: 'NO_NODE_FITS', message: withLocation(place, `${name}: ${waits}`), target: null }] : [],
-  ),
+  );
+
+export const listPlanWarnings = ({ steps, warnings }: StackPlan): Warning[] => [
+  ...warnOfWaitingTasks(steps),
   ...warnings,
 ];
