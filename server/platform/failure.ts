@@ -221,6 +221,8 @@ export type FailureDetails = FindingDetails & {
   orphanedService?: string;
   /** The registry says that it has no such image. */
   isImageMissing?: true;
+  /** A retry cannot help, although the code is a retryable one. */
+  isPermanent?: boolean;
   /** The errors in stack files, one for each line of the message. */
   stackErrors?: readonly { file: string; line: number; path: string; message: string }[];
 };
@@ -301,7 +303,7 @@ export const toFailureInfo = (error: unknown): FailureInfo =>
         code: error.code,
         message: redactText(error.message),
         hint: error.hint,
-        retryable: retryableCodes.has(error.code),
+        retryable: retryableCodes.has(error.code) && !error.details.isPermanent,
         ...redact(pickFindingDetails(error.details)),
         ...(error.details.task && { task: error.details.task }),
         ...(error.details.missingAccess && { missingAccess: error.details.missingAccess }),

@@ -22,7 +22,7 @@ import {
 import { repositoryRemoved } from './poller.ts';
 import type { RepositoryService } from './repositories.ts';
 import { getRepositoryLock } from './repository.ts';
-import { saveRepository } from './save-repository.ts';
+import { predictSave, saveRepository } from './save-repository.ts';
 import { initialStatus, type StoredRepository, toRepository } from './store.ts';
 
 export type RepositoryDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
@@ -121,7 +121,7 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
         locks: [`repository-name:${clusterId}:${name.toLowerCase()}`, getRepositoryLock(id)],
       };
     },
-    validate: async (plan) => {
+    validate: async (plan, { dryRun }) => {
       if (
         repositories.list(plan.clusterId).some(({ name }) => name.toLowerCase() === plan.name.toLowerCase())
       )
@@ -131,7 +131,9 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
           'TOO_MANY',
           `there are already ${maxRepositories} repositories, which is the limit`,
         );
-      await createRepository(plan);
+      const after = await createRepository(plan);
+      const { skipCheck } = unsealUpdate(deps, plan);
+      if (dryRun) await predictSave(repositories, { before: null, after, skipCheck });
       return undefined;
     },
     execute: (run, plan) =>
@@ -190,7 +192,10 @@ export const updateRepositoryAction = (
           requester: toRequester(operation),
         });
       const changesContent = fields.some((field) => contentFields.has(field));
-      return { warnings: changesContent ? await predictEffects(operation, { before, after }) : [] };
+      const saved = operation.dryRun
+        ? await predictSave(deps.repositories, { before, after, skipCheck: update.skipCheck })
+        : after;
+      return { warnings: changesContent ? await predictEffects(operation, { before, after: saved }) : [] };
     },
     execute: (run, plan) =>
       runSingleTarget(run, async () => {

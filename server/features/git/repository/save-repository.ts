@@ -4,12 +4,16 @@ import type { Run } from '../../../operations/action.ts';
 import { catchFailure, Failure, type Remedy, remedy } from '../../../platform/failure.ts';
 import { repeatStep } from '../../../platform/next-step.ts';
 import { listChanges } from './apply-update.ts';
-import { accountMissingStep, FetchError } from './fetch-error.ts';
+import { accountMissingStep, FetchError, type FetchErrorKind } from './fetch-error.ts';
 import type { RepositoryService } from './repositories.ts';
 import { type StoredRepository, toConnection } from './store.ts';
 
 /** The webhook secret is null unless it is new. */
 export type SavedRepository = { id: string; webhookSecret: string | null };
+
+type PendingSave = { before: StoredRepository | null; after: StoredRepository; skipCheck: boolean };
+
+const transientKinds: ReadonlySet<FetchErrorKind> = new Set(['UNREACHABLE', 'TIMEOUT', 'OTHER']);
 
 /** The response has the only copy of the webhook secret, so it does not wait for a slow download. */
 const maxFetchWaitMs = 15_000;
@@ -65,33 +69,55 @@ const getCheckHint = ({ kind }: FetchError): string | Remedy => {
   );
 };
 
+const needsCheck = ({ before, after, skipCheck }: PendingSave): boolean =>
+  !skipCheck &&
+  !(before?.branch === after.branch && isDeepStrictEqual(toConnection(before), toConnection(after)));
+
+const addsDeployKey = ({ before, after: { secrets } }: PendingSave): boolean =>
+  secrets?.deployKey != null && secrets.deployKey !== before?.secrets?.deployKey;
+
+const checkSettings = (
+  repositories: RepositoryService,
+  pending: PendingSave,
+  outcome: string,
+): Promise<StoredRepository> => {
+  const { before, after } = pending;
+  return checkWithSuffix(repositories, after, before?.url !== after.url).catch((error: unknown) => {
+    if (!(error instanceof FetchError)) throw error;
+    // The git server learns a new deploy key only after this operation has returned it.
+    if (addsDeployKey(pending) && error.kind === 'ACCESS_DENIED') return after;
+    throw new Failure('FETCH_FAILED', `${after.name} ${outcome}: ${error.message}`, getCheckHint(error), {
+      isPermanent: !transientKinds.has(error.kind),
+    });
+  });
+};
+
+/**
+ * Runs the check of `saveRepository` for a dry run.
+ * @returns the repository as it would be saved.
+ * @throws Failure FETCH_FAILED
+ */
+export const predictSave = async (
+  repositories: RepositoryService,
+  pending: PendingSave,
+): Promise<StoredRepository> =>
+  needsCheck(pending) ? checkSettings(repositories, pending, 'would not be saved') : pending.after;
+
 /** @throws Failure FETCH_FAILED if new settings cannot read the branch. Nothing is saved then. */
 export const saveRepository = async (
   repositories: RepositoryService,
   run: Run,
-  {
-    before,
-    after,
-    skipCheck,
-  }: { before: StoredRepository | null; after: StoredRepository; skipCheck: boolean },
+  pending: PendingSave,
 ): Promise<SavedRepository> => {
+  const { before, after } = pending;
   const { id, name, secrets } = after;
-  const isSameAccess =
-    before?.branch === after.branch && isDeepStrictEqual(toConnection(before), toConnection(after));
-  const hasNewKey = secrets?.deployKey != null && secrets.deployKey !== before?.secrets?.deployKey;
-  let checked = after;
-  if (!skipCheck && !isSameAccess)
-    checked = await run.step('check', name, () =>
-      checkWithSuffix(repositories, after, before?.url !== after.url).catch((error: unknown) => {
-        if (!(error instanceof FetchError)) throw error;
-        // The git server learns a new deploy key only after this operation has returned it.
-        if (hasNewKey && error.kind === 'ACCESS_DENIED') return after;
-        throw new Failure('FETCH_FAILED', `${name} was not saved: ${error.message}`, getCheckHint(error));
-      }),
-    );
+  const [isChecked, hasNewKey] = [needsCheck(pending), addsDeployKey(pending)];
+  const checked = isChecked
+    ? await run.step('check', name, () => checkSettings(repositories, pending, 'was not saved'))
+    : after;
   await repositories.save(checked);
   run.changed(id, listChanges(before, checked));
-  if (isSameAccess || skipCheck || hasNewKey) repositories.fetchInBackground(id);
+  if (!isChecked || hasNewKey) repositories.fetchInBackground(id);
   else await fetchOrWarn(repositories, run, id, name);
   if (hasNewKey)
     run.warn({

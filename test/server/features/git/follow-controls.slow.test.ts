@@ -126,7 +126,7 @@ describe('the controls of followed stacks', () => {
       { branch: 'main' },
     ])
       expect((await update(input)).warnings).toEqual([]);
-    const missing = await update({ branch: 'typo' });
+    const missing = await update({ branch: 'typo', skipCheck: true });
     expect(listWarningCodes(missing)).toEqual(['PREVIEW_INCOMPLETE', 'STACKS_AFFECTED']);
     expect(missing.warnings[0].message).toContain('the branch typo does not exist');
 
