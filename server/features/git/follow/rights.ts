@@ -7,7 +7,7 @@ import { needsPermission } from '../../../operations/needs-permission.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { uuidv7 } from '../../../platform/ids.ts';
-import { describeResource, mayUseApproval } from '../../../swarm/approvals/approval.ts';
+import { type Approval, describeResource, mayUseApproval } from '../../../swarm/approvals/approval.ts';
 import type { ApprovalStore } from '../../../swarm/approvals/store.ts';
 import { writePermissions } from '../../stacks/plan/checks.ts';
 import type { Repositories, RepositoryChange } from '../repository/repository.ts';
@@ -47,6 +47,26 @@ export const toSourcePrincipal = (
 export const toSourceActor = (deps: Pick<RightsDeps, 'repositories'>, source: SourceIdentity): Actor =>
   toActor(toSourcePrincipal(deps, source));
 
+/** Returns what the source can do and the actor cannot. `root` is the approval for which it needs service:engine. */
+export const findMissingSourceRights = (
+  deps: RightsDeps,
+  actor: Actor,
+  source: GitSource,
+): { permissions: Permission[]; root: Approval | undefined } => {
+  const { clusterId, stack } = source;
+  const lacks = (name: Permission): boolean =>
+    !deps.principals.authorize(actor, name, { cluster: clusterId, stack });
+  const root = lacks('service:engine')
+    ? deps.approvals
+        .listUsable(toSourceActor(deps, source), clusterId, stack)
+        .find((approval) => !mayUseApproval(actor, approval))
+    : undefined;
+  return {
+    permissions: [...source.permissions.filter(lacks), ...(root ? (['service:engine'] as const) : [])],
+    root,
+  };
+};
+
 /**
  * @param activity starts the message.
  * @throws Failure FORBIDDEN if the source can deploy anything that the actor cannot.
@@ -58,22 +78,13 @@ export const assertHasSourceRights = (
   activity: string,
 ): void => {
   const { clusterId, stack } = source;
-  const place = { cluster: clusterId, stack };
-  const subject = `${activity} decides what the stack ${stack} deploys, and so`;
-  const missing = source.permissions.filter((name) => !deps.principals.authorize(actor, name, place));
-  if (missing.length > 0) throw needsPermission(deps, actor, place, subject, ...missing);
-  if (deps.principals.authorize(actor, 'service:engine', place)) return;
-  const root = deps.approvals
-    .listUsable(toSourceActor(deps, source), clusterId, stack)
-    .find((approval) => !mayUseApproval(actor, approval));
-  if (root)
-    throw needsPermission(
-      deps,
-      actor,
-      place,
-      `${stack} may use the ${describeResource(root)}, which amounts to root. ${activity}`,
-      'service:engine',
-    );
+  const { permissions, root } = findMissingSourceRights(deps, actor, source);
+  if (permissions.length === 0) return;
+  const reason = root
+    ? `whose ${describeResource(root)} amounts to root`
+    : 'whose syncs may do more than you';
+  const subject = `${activity} affects the stack ${stack}, ${reason}, and so`;
+  throw needsPermission(deps, actor, { cluster: clusterId, stack }, subject, ...permissions);
 };
 
 /** @throws Failure IN_USE or FORBIDDEN */

@@ -11,7 +11,7 @@ import { catchFailure, Failure, remedy } from '../../../platform/failure.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { stackLockKey } from '../../stacks/stack-lock.ts';
 import { defineSourceAction, getSourceLock, type SourceActionDeps, sourceInputSchema } from './pause.ts';
-import { assertHasSourceRights, type RightsDeps } from './rights.ts';
+import { assertHasSourceRights, findMissingSourceRights, type RightsDeps } from './rights.ts';
 import type { GitSource } from './source.ts';
 import { withWarnings } from './stack-hooks.ts';
 import { warnAboutForgottenSource, warnAboutForgottenSources } from './unfollow-warnings.ts';
@@ -20,11 +20,17 @@ type Deps = SourceActionDeps & RightsDeps;
 
 const followPermissions = ['repository:write', 'service:write'] as const;
 
-/** @throws Failure FORBIDDEN unless the actor may follow a stack of this cluster. */
-const assertMayFollow = (deps: Deps, actor: Actor, clusterId: string, activity: string): void => {
-  const place = wholeCluster(clusterId);
-  const missing = followPermissions.find((name) => !deps.principals.authorize(actor, name, place));
-  if (missing) throw needsPermission(deps, actor, place, activity, missing);
+/** @throws Failure FORBIDDEN unless the actor may follow a stack of this cluster. It names all that is missing. */
+const assertMayFollow = (deps: Deps, actor: Actor, source: GitSource, activity: string): void => {
+  const place = wholeCluster(source.clusterId);
+  const missing = followPermissions.filter((name) => !deps.principals.authorize(actor, name, place));
+  if (missing.length === 0) return;
+  const { code, message, hint, details } = needsPermission(deps, actor, place, activity, ...missing);
+  const others = findMissingSourceRights(deps, actor, source).permissions.filter(
+    (name) => !missing.some((listed) => listed === name),
+  );
+  const addition = others.length > 0 ? `; for ${source.stack}, you also lack ${others.join(', ')}` : '';
+  throw new Failure(code, message + addition, hint, details);
 };
 
 const suggestPause = (text: string, { clusterId, stack }: GitSource): NextStep =>
@@ -34,8 +40,8 @@ const suggestPause = (text: string, { clusterId, stack }: GitSource): NextStep =
 const authorizeUnfollow = (deps: Deps, actor: Actor, source: GitSource): void => {
   const activity = `unfollowing ${source.stack}`;
   try {
-    assertMayFollow(deps, actor, source.clusterId, activity);
-    assertHasSourceRights(deps, actor, source, activity);
+    assertMayFollow(deps, actor, source, activity);
+    assertHasSourceRights(deps, actor, source, 'unfollowing');
   } catch (error) {
     const { code, message, hint } = catchFailure(error);
     const pause = suggestPause('To stop its syncs, pause it instead', source);
@@ -79,7 +85,7 @@ const checkForgottenSources = (deps: Deps, { actor, clusterId }: Operation): War
   const sources = clusterId === null ? [] : deps.gitSources.list(clusterId);
   for (const source of sources) {
     const activity = `forgetting the cluster, whose stack ${source.stack} follows git,`;
-    assertMayFollow(deps, actor, source.clusterId, activity);
+    assertMayFollow(deps, actor, source, activity);
     assertHasSourceRights(deps, actor, source, 'forgetting the cluster');
   }
   return warnAboutForgottenSources(sources);

@@ -54,15 +54,21 @@ describe('the controls of followed stacks', () => {
     const pause = { command: 'skep stack pause shop', ask: null };
     const askOwner = { command: 'skep stack unfollow shop', ask: 'an owner' };
     for (const [name, grant, permission, step] of [
-      ['team', { role: 'OPERATOR', stacks: ['shop'] }, 'repository:write', askOwner],
-      ['operator', { role: 'OPERATOR' }, 'repository:write', askOwner],
-      ['admin', { role: 'ADMIN', permissions: ['repository:write'] }, 'service:engine', { command: null }],
+      ['team', { role: 'OPERATOR', stacks: ['shop'] }, /repository:write.*service:engine/, askOwner],
+      ['operator', { role: 'OPERATOR' }, /repository:write.*service:engine/, askOwner],
+      [
+        'git',
+        { role: 'OPERATOR', permissions: ['repository:write'] },
+        /secret:write.*service:engine/,
+        { command: null },
+      ],
+      ['admin', { role: 'ADMIN', permissions: ['repository:write'] }, /service:engine/, { command: null }],
     ] as const)
       expect(await unfollow((await fixture.createKey(name, grant)).key, false), name).toMatchObject({
         state: 'REFUSED',
         failure: {
           code: 'FORBIDDEN',
-          message: expect.stringContaining(permission),
+          message: expect.stringMatching(permission),
           nextSteps: [pause, step],
         },
       });
