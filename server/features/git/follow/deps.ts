@@ -1,5 +1,6 @@
 // The dependencies of the actions for stacks that follow git.
 import type { Operations } from '../../../operations/operations.ts';
+import type { DeployedCommit } from '../../../swarm/versions/version.ts';
 import type { StacksDeps } from '../../stacks/plan/checks.ts';
 import type { CollectSource } from '../inputs/request.ts';
 import type { Repositories } from '../repository/repository.ts';
@@ -14,5 +15,6 @@ export type FollowDeps = StacksDeps &
     unsentFiles: UnsentFiles;
     collectSource: CollectSource;
     syncLoop: { refresh(repositoryId: string): void };
+    syncMonitor: { getLastChange(id: string): DeployedCommit | null };
     operations: () => Operations;
   };

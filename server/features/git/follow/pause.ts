@@ -13,9 +13,8 @@ import { findCluster } from '../../../swarm/clusters/find.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
-import type { DeployedCommit } from '../../../swarm/versions/version.ts';
 import { stackNameSchema } from '../../stacks/source.ts';
-import type { RightsDeps } from './rights.ts';
+import type { FollowDeps } from './deps.ts';
 import { dropRequest, type GitSource } from './source.ts';
 import type { GitSources } from './store.ts';
 import { hasNewInputs } from './sync-state.ts';
@@ -114,10 +113,7 @@ export const pauseStackAction = (deps: SourceActionDeps) =>
   });
 
 type ResumeDeps = SourceActionDeps &
-  Pick<RightsDeps, 'repositories'> & {
-    state: Pick<SwarmState, 'services'>;
-    syncMonitor: { getLastChange(id: string): DeployedCommit | null };
-  };
+  Pick<FollowDeps, 'repositories' | 'syncMonitor'> & { state: Pick<SwarmState, 'services'> };
 
 const warnAboutDeployment = ({ state, syncMonitor }: ResumeDeps, source: GitSource): Warning[] => {
   const { id, clusterId, stack, pause, isManual, status } = source;
