@@ -85,8 +85,11 @@ export const planBaseline = async (
     verify && isOverwritten && !isPartial
       ? await Promise.all(unverified.map(({ id }) => deps.services.one(clusterId, id).catch(ignoreFailure)))
       : null;
+  // A service that has changed since the stack was read, for example to 0 replicas, says nothing about this state.
+  const isConfirmed = (read: ServiceRead | null, index: number): boolean =>
+    read !== null && read.service.version === unverified[index]?.version && hasConverged(deps.clock, read);
   const isRunning =
-    (reads?.every((read) => read !== null && hasConverged(deps.clock, read)) ?? false) &&
+    (reads?.every(isConfirmed) ?? false) &&
     !(await hasUnprovenRelease(history, unverified, kinds, createNetworkNameResolver(current)));
   const isBroken = reads?.some((read) => read !== null && isFailing(read)) ?? false;
   // A version that failed keeps its outcome. If it runs by now, the running state is a version of its own.
