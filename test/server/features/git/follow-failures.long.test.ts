@@ -79,7 +79,7 @@ describe('a sync that fails', { timeout: 180_000 }, () => {
 
   it('is the first problem when its new service crashes', async () => {
     const repo = await fixture.addRepository('added', { 'added.yml': webFile('1') });
-    await repo.follow({ added: { rollbackOnFailure: false } });
+    await repo.follow({ added: { rollbackOnFailure: false, prune: true } });
     const api = crashingService('bad', { restart_policy: { delay: '25s' } });
     await repo.push({ 'added.yml': toStackFile({ web: service('1'), api }) });
     const problems = await until(async () => {
