@@ -16,6 +16,7 @@ import {
 import { uuidv7 } from '../../../platform/ids.ts';
 import { isStuck } from '../../../swarm/services/rollout/stuck.ts';
 import { listStackQueue } from '../../stacks/queue.ts';
+import { withoutMessage } from '../inputs/commit-changes.ts';
 import { findUnconfirmedRestore } from './after-restore.ts';
 import { type BlockerDeps, findBlocker, findMissingPermission, hashApprovals } from './blockers.ts';
 import type { HeadInputs, HeadInputsCache } from './head-inputs.ts';
@@ -45,9 +46,10 @@ const formatReason = ({ id, author, subject }: SyncAttempt['commit']): string =>
 export const requestDeployment = async (
   deps: AttemptDeps,
   source: GitSource,
-  { input, lastChange: commit }: HeadInputs,
+  { input, lastChange }: HeadInputs,
   attempt: SyncAttempt | null,
 ): Promise<Operation> => {
+  const commit = attempt?.commit ?? lastChange;
   const requestId = attempt?.idempotencyKey ?? uuidv7();
   const requester = { actor: toSourceActor(deps, source), requestId, sourceAddress: null };
   const { operation } = await deps.operations().perform(requester, 'deployStack', {
@@ -180,6 +182,10 @@ export const resumeAttempt = async (
   return close(deps, source, toAttemptIssue(failure, attempt));
 };
 
+/** A pipeline waits for the commit that it has synced, even if that commit belongs to another stack. */
+const toRequestedCommit = ({ commit, lastChange }: HeadInputs): SyncAttempt['commit'] =>
+  lastChange.id === commit.id ? lastChange : withoutMessage(commit);
+
 const openAttempt = async (
   deps: AttemptDeps,
   source: GitSource,
@@ -191,7 +197,7 @@ const openAttempt = async (
     idempotencyKey: uuidv7(),
     operationId: null,
     inputHash: inputs.hash,
-    commit: inputs.lastChange,
+    commit: request?.isPending ? toRequestedCommit(inputs) : isRetry ? previous.commit : inputs.lastChange,
     services: inputs.services,
     pull: request?.isPending ? request.pull : isRetry && previous.pull,
     // A user's consent outlasts a transient failure, but not a wait, during which new risks can arise.

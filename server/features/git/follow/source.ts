@@ -39,7 +39,7 @@ export type SyncAttempt = {
   /** Null until the operation is recorded. */
   operationId: string | null;
   inputHash: string;
-  /** The last commit that changed the stack's files. */
+  /** The last commit that changed the stack's files, or the head that a user has synced. */
   commit: DeployedCommit;
   /** The names of the services in its files. An attempt of 0.3.0 gets them when those files are read again. */
   services?: string[];

@@ -147,9 +147,9 @@ describe('the sync state', () => {
     const own = await repo.push({ 'us.yml': webFile('2') }, { subject: 'Release 2' });
     await fixture.waitForCommit('us', own);
     expect((await plan('teams', commit, team.graphql)).commit.subject).toBe('Release 2');
-    await repo.commit({ 'payroll.yml': webFile('2') }, foreign);
+    const synced = await repo.commit({ 'payroll.yml': webFile('2') }, foreign);
     expect(await repo.sync({ stacks: ['us'] }, team.key)).toMatchObject({ failure: null });
-    expect((await fixture.readSource('us')).runningCommit).toMatchObject({ id: own, subject: 'Release 2' });
+    expect((await fixture.readSource('us')).runningCommit).toMatchObject({ id: synced, subject: '' });
     expect((await plan('teams', commit)).commit).toMatchObject(foreign);
     await expectNothingForeign();
 
