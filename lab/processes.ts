@@ -228,8 +228,7 @@ export const startAgent = async ({
   const { stateDir, logPath } = getAgentPaths(dir, host);
   let child: ChildProcess | null = null;
   const start = async (): Promise<void> => {
-    // The flag is that of skep-agent.service.
-    const nodeCommand = [process.execPath, '--max-semi-space-size=4', entry];
+    const nodeCommand = [process.execPath, entry];
     const [command = '', ...args] =
       host.netns === undefined ? nodeCommand : ['nsenter', `--net=${host.netns}`, ...nodeCommand];
     child = spawnWithLog(command, args, createAgentEnv({ ...options, host }), logPath);

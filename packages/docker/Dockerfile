@@ -11,8 +11,6 @@ COPY dist/licenses/agent.cjs.md /usr/local/lib/skep/THIRD-PARTY-NOTICES.md
 COPY dist/sbom/skep-agent.cdx.json /usr/local/lib/skep/sbom.cdx.json
 # Root, without any capability that it would need: the engine's socket is root's, and who may use it is root anyway.
 VOLUME /var/lib/skep-agent
-# See skep-agent.service.
-ENV NODE_OPTIONS=--max-semi-space-size=4
 ENTRYPOINT ["node", "/usr/local/lib/skep/agent.cjs"]
 
 FROM ${BASE} AS server

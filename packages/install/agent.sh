@@ -430,7 +430,7 @@ run_in_container() {
   esac
   docker run --detach --name skep-agent --restart always --network host --cap-drop ALL \
     --volume "$socket:$socket" "$@" \
-    skep-agent-host "$node" --max-semi-space-size=4 --env-file="$settings" "$programs/agent.cjs" > /dev/null
+    skep-agent-host "$node" --env-file="$settings" "$programs/agent.cjs" > /dev/null
   is_running=is_container_running show_log='docker logs skep-agent'
 }
 
@@ -498,7 +498,7 @@ main() {
   fi
   write_settings
   if [ "$how" = foreground ]; then
-    SKEP_AGENT_ENROLMENT=$secret exec "$node" --max-semi-space-size=4 --env-file="$settings" "$programs/agent.cjs"
+    SKEP_AGENT_ENROLMENT=$secret exec "$node" --env-file="$settings" "$programs/agent.cjs"
   fi
   # An agent that was moved out of its container may have brought another socket.
   find_socket
