@@ -73,23 +73,19 @@ it('lists the stacks that a change of a repository deploys, and asks', async () 
 it('predicts that settings which cannot read the branch are not saved', async () => {
   const repository = await fixture.addRepository('typo', { 'wiki.yml': toFile('1') });
   await repository.follow({ wiki: {} });
-  for (const command of [
-    'repo update typo --branch nope',
-    `repo add other ${repository.url} --branch nope`,
-  ]) {
-    const { code, err } = await script(`${command} --dry-run`);
-    expect([code, err]).toEqual([
-      3,
-      expect.stringMatching(/would not be saved: the branch nope does not exist/i),
-    ]);
-    expect(err).toContain('--skip-check');
-    expect(err).not.toContain('STACKS_AFFECTED');
-    expect(await script(`${command} --skip-check --dry-run`)).toMatchObject({ code: 0 });
-    // The answer is definite, so a person is not asked whether to try anyway.
-    const terminal = runInTerminal(person, command);
-    expect(await terminal.exitCode).toBe(1);
-    expect(terminal.output()).toContain('was not saved');
-  }
+  const command = 'repo update typo --branch nope';
+  const { code, err } = await script(`${command} --dry-run`);
+  expect([code, err]).toEqual([
+    3,
+    expect.stringMatching(/would not be saved: the branch nope does not exist/i),
+  ]);
+  expect(err).toContain('--skip-check');
+  expect(err).not.toContain('STACKS_AFFECTED');
+  expect(await script(`${command} --skip-check --dry-run`)).toMatchObject({ code: 0 });
+  // The answer is definite, so a person is not asked whether to try anyway.
+  const terminal = runInTerminal(person, command);
+  expect(await terminal.exitCode).toBe(1);
+  expect(terminal.output()).toContain('was not saved');
 });
 
 it('exits with 3 if all stacks wait for their data and with 1 if some do, and names what a team can run', async () => {

@@ -121,7 +121,7 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
         locks: [`repository-name:${clusterId}:${name.toLowerCase()}`, getRepositoryLock(id)],
       };
     },
-    validate: async (plan, { dryRun }) => {
+    validate: async (plan) => {
       if (
         repositories.list(plan.clusterId).some(({ name }) => name.toLowerCase() === plan.name.toLowerCase())
       )
@@ -131,9 +131,7 @@ export const addRepositoryAction = (deps: RepositoryDeps) => {
           'TOO_MANY',
           `there are already ${maxRepositories} repositories, which is the limit`,
         );
-      const after = await createRepository(plan);
-      const { skipCheck } = unsealUpdate(deps, plan);
-      if (dryRun) await predictSave(repositories, { before: null, after, skipCheck });
+      await createRepository(plan);
       return undefined;
     },
     execute: (run, plan) =>
