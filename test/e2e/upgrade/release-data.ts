@@ -72,6 +72,16 @@ const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>):
     }),
   );
 
+const toExpectedResponse = (query: string, recorded: any): unknown => {
+  if (query.startsWith('query ServerVersion')) return { serverVersion: version };
+  if (!query.startsWith('query GitSources')) return recorded;
+  // This server can read neither the cluster nor the repository, so it must not claim that a stack is synced.
+  const gitSources = recorded.gitSources.map((source: { state: string }) =>
+    source.state === 'SYNCED' ? { ...source, state: 'UNKNOWN' } : source,
+  );
+  return { gitSources };
+};
+
 /**
  * Declares the tests in the current suite.
  * @param name the fixture's folder, such as `8663e03` or `8663e03/postgres`.
@@ -110,9 +120,8 @@ export const testReleaseData = (
     async (_, { query, variables, data }) => {
       expect(permissions.size).toBeGreaterThan(20);
       if (/\bdriftSince\b/.test(query)) await waitForFleetComparison(graphql);
-      const expected = query.startsWith('query ServerVersion') ? { serverVersion: version } : data;
       expect(toStableValue(await graphql(query, variables), permissions)).toEqual(
-        toStableValue(expected, permissions),
+        toStableValue(toExpectedResponse(query, data), permissions),
       );
     },
   );
