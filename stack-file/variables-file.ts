@@ -138,7 +138,7 @@ export const parseVariablesFile = (
 };
 
 /**
- * Parses files whose values the server stores. Nobody sees a stored value again, so a warning refuses the files too.
+ * Parses files whose values the server stores. Stored values are never shown, so warnings count as errors.
  * A later file overrides an earlier one, and the environment supplies nothing.
  * @throws StackFileError with the lines
  */

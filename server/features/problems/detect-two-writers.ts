@@ -1,4 +1,4 @@
-// Detects replicas that had a volume each, and share one since the data of a node was given up. Nothing else reports
+// Detects replicas that had a volume each, and share one since the data of a node was abandoned. Nothing else reports
 // them, because their service counts as at home wherever it runs.
 import { groupBy } from '../../../shared/group-by.ts';
 import { sh } from '../../../shared/shell-quote.ts';
@@ -13,7 +13,7 @@ import type { CachedService, SwarmState } from '../../swarm/services/state.ts';
 import { isRunning, type Task } from '../../swarm/tasks/tasks.ts';
 import type { Finding } from './problem.ts';
 
-const isGivenUp = ({ role, isExempt }: DataRecord): boolean => role === 'OTHER' && isExempt;
+const isAbandoned = ({ role, isExempt }: DataRecord): boolean => role === 'OTHER' && isExempt;
 
 const listJointVolumes = (
   service: CachedService,
@@ -25,10 +25,10 @@ const listJointVolumes = (
     ({ role, kind, isShared }) => role === 'HOME' && kind === 'VOLUME' && !isShared,
   );
   return homes.filter(({ source, mount, nodeId }) => {
-    const copies = [...homes, ...records.filter(isGivenUp)].filter((other) => other.source === source);
+    const copies = [...homes, ...records.filter(isAbandoned)].filter((other) => other.source === source);
     return (
       mounts.some((other) => other.source === mount && other.isExclusive) &&
-      copies.some(isGivenUp) &&
+      copies.some(isAbandoned) &&
       // More replicas than volumes have shared one before, or were added after a warning.
       (service.replicas ?? 0) <= copies.length &&
       !mount.includes('.Slot') &&
@@ -41,8 +41,8 @@ export const detectTwoWriters = (
   { state, dataTracker }: { state: SwarmState; dataTracker: DataTracker },
   clusterId: string,
 ): Finding[] => {
-  const givenUp = dataTracker.listInCluster(clusterId).filter(isGivenUp);
-  return [...groupBy(givenUp, ({ serviceId }) => serviceId ?? '')].flatMap(([id, records]): Finding[] => {
+  const abandoned = dataTracker.listInCluster(clusterId).filter(isAbandoned);
+  return [...groupBy(abandoned, ({ serviceId }) => serviceId ?? '')].flatMap(([id, records]): Finding[] => {
     const service = state.service(clusterId, id);
     if (service?.mode !== 'REPLICATED') return [];
     const { name } = service;

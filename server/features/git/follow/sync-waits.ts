@@ -1,4 +1,4 @@
-// Predicts whether an automatic sync would wait. Nobody reads its warnings, so it does not deploy at a risk.
+// Predicts whether an automatic sync would wait. It runs unattended, so it waits where a user would get a warning.
 import type { Warning } from '../../../operations/operation.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 

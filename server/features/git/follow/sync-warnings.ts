@@ -34,7 +34,7 @@ const warnOfUnplaced = ({ stack, servicesWithoutNode }: SourcePlan, risks: reado
   return [toWarning('NO_NODE_FITS', stack, `no node fits some or all tasks of ${formatNames(names, 3)}`)];
 };
 
-/** Somebody may have removed the stack or its services on purpose. */
+/** A user may have removed the stack or its services on purpose. */
 const warnOfRecreated = ({ stack, steps }: SourcePlan, { status }: GitSource): Warning[] => {
   const services = steps.filter(isServiceStep);
   const created = services.filter(({ does }) => does === 'CREATE').map(({ name }) => name);

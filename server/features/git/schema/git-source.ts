@@ -50,7 +50,7 @@ const SyncIssueKindEnum = builder.enumType('SyncIssueKind', {
     FAILED: 'Its files are invalid, or its deployment failed.',
     RETRYING: 'A transient failure. Skep tries again.',
     NEEDS_APPROVAL:
-      'It needs an approval, a permission, or a variable that nobody has confirmed, or it puts data at risk.',
+      'It needs an approval, a permission or the confirmation of a variable, or it would put data at risk.',
     NEEDS_INPUT: 'A variable or a local file is missing.',
     NEEDS_OBJECT: 'An external network, secret or config is missing.',
     CANNOT_RUN: 'No node fits a service, its port is taken, or its image is missing. Skep keeps checking.',
