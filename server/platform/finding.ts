@@ -50,6 +50,9 @@ export const hostSubject = (
   nextStep?: NextStep,
 ): Subject => toSubject({ kind: 'HOST', id, name }, detail, nextStep);
 
+export const stackSubject = (name: string, detail?: string): Subject =>
+  toSubject({ kind: 'STACK', id: null, name }, detail);
+
 export const formatSubject = ({ name, detail }: Subject): string => (detail ? `${name} ${detail}` : name);
 
 /**

@@ -5,7 +5,7 @@ import { capitalize } from '../../../shared/wording.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
-import { formatSyncCommand } from '../git/follow/blockers.ts';
+import { createSyncStep } from '../git/follow/blockers.ts';
 import type { GitSource, SyncAttempt, SyncIssue } from '../git/follow/source.ts';
 import { getAttemptIssue, getDeploymentState, getIssue } from '../git/follow/sync-state.ts';
 import type { Repositories } from '../git/repository/repository.ts';
@@ -22,12 +22,7 @@ const stallGraceMs = 30_000;
 const describeCommit = ({ commit }: Pick<SyncIssue, 'commit'>): string =>
   `commit ${shortenCommitId(commit.id)}`;
 
-const suggestFix = (
-  { repositories }: Deps,
-  source: GitSource,
-  { kind, failure, command }: SyncIssue,
-): NextStep => {
-  const { stack, repositoryId, status } = source;
+const suggestFix = (deps: Deps, source: GitSource, { kind, failure, command }: SyncIssue): NextStep => {
   if (command)
     return nextStep(
       // An issue that 0.3.0 stored has no steps.
@@ -38,15 +33,12 @@ const suggestFix = (
     );
   if (kind === 'CANNOT_RUN' && failure.nextSteps?.[0])
     return failure.subjects?.find((subject) => subject.nextStep)?.nextStep ?? failure.nextSteps[0];
-  if (failure.hint && (status.inputIssue || kind === 'NEEDS_OBJECT' || kind === 'NEEDS_APPROVAL'))
+  if (failure.hint && (source.status.inputIssue || kind === 'NEEDS_OBJECT' || kind === 'NEEDS_APPROVAL'))
     return nextStep(capitalize(failure.hint));
-  return nextStep(
+  return createSyncStep(
+    deps,
+    source,
     kind === 'RETRYING' ? 'Wait for the next try, or sync now' : 'Push a fix, or try the same commit again',
-    formatSyncCommand({ repositories }, source),
-    {
-      name: 'syncRepository',
-      input: { repository: repositoryId, cluster: source.clusterId, stacks: [stack] },
-    },
   );
 };
 

@@ -4,7 +4,7 @@ import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import { capitalize } from '../../../../shared/wording.ts';
 import { Failure, type FailureCode, type FailureInfo, toFailureInfo } from '../../../platform/failure.ts';
 import { formatNames } from '../../../platform/format-names.ts';
-import { nextStep } from '../../../platform/next-step.ts';
+import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { isHostKind } from '../../../swarm/approvals/approval.ts';
 import { listRequirements, type Requirement } from '../../stacks/approvals/requirements.ts';
 import type { ObjectName } from '../../stacks/order.ts';
@@ -41,6 +41,16 @@ export const formatSyncCommand = (
   { repositories }: { repositories: Pick<RightsDeps['repositories'], 'get'> },
   { stack, repositoryId }: GitSource,
 ): string => sh`skep repo sync ${repositories.get(repositoryId)?.name ?? repositoryId} ${stack}`;
+
+export const createSyncStep = (
+  deps: { repositories: Pick<RightsDeps['repositories'], 'get'> },
+  source: GitSource,
+  text: string,
+): NextStep =>
+  nextStep(text, formatSyncCommand(deps, source), {
+    name: 'syncRepository',
+    input: { repository: source.repositoryId, cluster: source.clusterId, stacks: [source.stack] },
+  });
 
 export const hashApprovals = (deps: RightsDeps, source: GitSource): string =>
   hash(

@@ -8,7 +8,7 @@ import { hasFailed } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import { findLastGood, findLastWritten, type StackHistory } from '../../stacks/history.ts';
 import type { DeployedService } from '../../stacks/stack-state.ts';
-import { formatSyncCommand } from './blockers.ts';
+import { createSyncStep } from './blockers.ts';
 import type { RightsDeps } from './rights.ts';
 import type { GitSource, LateFailure } from './source.ts';
 
@@ -37,13 +37,10 @@ export const findLateFailure = (
     name: 'rollbackStack',
     input: { cluster: clusterId, stack },
   });
-  const retry = nextStep(
+  const retry = createSyncStep(
+    deps,
+    source,
     lastGood ? 'If the cause was outside git and is gone, sync' : 'Push a fix, or try the same commit again',
-    formatSyncCommand(deps, source),
-    {
-      name: 'syncRepository',
-      input: { repository: source.repositoryId, cluster: clusterId, stacks: [stack] },
-    },
   );
   const nextSteps = lastGood ? [rollback, retry] : [retry];
   const names = services.length > 0 ? formatNames(services, 3) : stack;

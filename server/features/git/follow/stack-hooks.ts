@@ -4,7 +4,7 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import type { AnyAction, ValidationWithEffect } from '../../../operations/action.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { withMessage } from '../../../platform/finding.ts';
+import { stackSubject, withMessage } from '../../../platform/finding.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { changesSettings, type UpdateRequest } from '../../../swarm/services/update.ts';
 import type { DeployTransient } from '../../stacks/deploy.ts';
@@ -38,7 +38,7 @@ const warnAboutRemoval = (sources: readonly GitSource[]): Warning[] =>
       code: 'SYNC_PAUSED',
       target: stack,
       title: `${stack} follows git, and ${pause ? 'its syncs stay paused' : 'this pauses its syncs'}`,
-      subjects: [{ kind: 'STACK', id: null, name: stack }],
+      subjects: [stackSubject(stack)],
       nextSteps: [
         nextStep('To remove it for good, also unfollow it', sh`skep stack unfollow ${stack}`),
         nextStep('Or let a commit to its files deploy it again', sh`skep stack resume ${stack}`),
@@ -54,7 +54,7 @@ const warnAboutPause = (sources: readonly GitSource[]): Warning[] =>
       message: `${stack} follows git, and this pauses its syncs; to resume them: ${sh`skep stack resume ${stack}`}`,
       target: stack,
       title: `${stack} follows git, and this pauses its syncs`,
-      subjects: [{ kind: 'STACK', id: null, name: stack }],
+      subjects: [stackSubject(stack)],
       nextSteps: [nextStep('Resume them afterwards', sh`skep stack resume ${stack}`)],
     }));
 
@@ -84,7 +84,7 @@ const warnAboutRevert = (sources: readonly GitSource[], noun: string): Warning[]
       message: `${stack} follows git, so its next commit reverts this ${noun}; to prevent that: ${sh`skep stack pause ${stack}`}`,
       target: stack,
       title: `${stack} follows git, so its next commit reverts this ${noun}`,
-      subjects: [{ kind: 'STACK', id: null, name: stack }],
+      subjects: [stackSubject(stack)],
       nextSteps: [nextStep('To prevent that, pause its syncs', sh`skep stack pause ${stack}`)],
     }));
 

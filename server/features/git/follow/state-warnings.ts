@@ -7,7 +7,7 @@ import { formatNames } from '../../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { describeFetchErrorKind } from '../repository/fetch-error.ts';
 import type { Repositories } from '../repository/repository.ts';
-import { formatFollowCommand, formatSyncCommand } from './blockers.ts';
+import { createSyncStep, formatFollowCommand, formatSyncCommand } from './blockers.ts';
 import type { GitSource, ServiceDifference } from './source.ts';
 import { isComparable, listDifferences } from './sync-state.ts';
 
@@ -36,13 +36,10 @@ const suggestFollow = (deps: Deps, source: GitSource, text: string, ...flags: st
 const suggestUnfollow = ({ stack }: GitSource): NextStep =>
   nextStep('If the stack was removed on purpose, unfollow it', sh`skep stack unfollow ${stack}`);
 
-const suggestSync = (deps: Deps, source: GitSource, text: string): NextStep => {
-  const { stack, clusterId, repositoryId, pause } = source;
-  const command = formatSyncCommand(deps, source);
-  if (pause) return nextStep(text, withResume(source, command));
-  const input = { repository: repositoryId, cluster: clusterId, stacks: [stack] };
-  return nextStep(text, command, { name: 'syncRepository', input });
-};
+const suggestSync = (deps: Deps, source: GitSource, text: string): NextStep =>
+  source.pause
+    ? nextStep(text, withResume(source, formatSyncCommand(deps, source)))
+    : createSyncStep(deps, source, text);
 
 const warnOfServices = (deps: Deps, source: GitSource): StateWarning[] => {
   const { stack, status, options } = source;

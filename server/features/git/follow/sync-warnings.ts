@@ -6,7 +6,7 @@ import type { Actor } from '../../../audit/actor.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { withMessage } from '../../../platform/finding.ts';
+import { stackSubject, withMessage } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { isServiceStep } from '../../stacks/plan/step.ts';
@@ -22,7 +22,7 @@ const toWarning = (code: string, stack: string, title: string, ...nextSteps: Nex
     code,
     target: stack,
     title,
-    subjects: [{ kind: 'STACK', id: null, name: stack }],
+    subjects: [stackSubject(stack)],
     nextSteps,
   });
 

@@ -2,7 +2,7 @@
 import { maxSubjects } from '../../../../shared/max-subjects.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import { type Subject, withMessage } from '../../../platform/finding.ts';
+import { stackSubject, withMessage } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import type { NextStep } from '../../../platform/next-step.ts';
 import { describeResource } from '../../../swarm/approvals/approval.ts';
@@ -11,8 +11,6 @@ import { type RightsDeps, toSourceActor } from './rights.ts';
 import type { GitSource } from './source.ts';
 
 const code = 'SOURCE_FORGOTTEN';
-
-const toSubject = ({ stack }: GitSource): Subject => ({ kind: 'STACK', id: null, name: stack });
 
 /** Returns the flags of `skep stack follow` for the options that differ from their defaults. */
 const listOptionFlags = ({
@@ -71,7 +69,7 @@ export const warnAboutForgottenSource = (
       code,
       target: stack,
       title: `unfollowing ${stack} forgets ${noun}: ${formatNames(names, maxSubjects)}`,
-      subjects: [toSubject(source)],
+      subjects: [stackSubject(stack)],
       nextSteps: index === losses.length - 1 ? nextSteps : [],
     }),
   );
@@ -86,7 +84,7 @@ export const warnAboutForgottenSources = (sources: readonly GitSource[]): Warnin
       code,
       target: null,
       title: `this also forgets the cluster’s git repositories, and the variables, local files and options of ${stacks}`,
-      subjects: sources.slice(0, maxSubjects).map(toSubject),
+      subjects: sources.slice(0, maxSubjects).map(({ stack }) => stackSubject(stack)),
     }),
   ];
 };

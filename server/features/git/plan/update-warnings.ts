@@ -6,7 +6,7 @@ import { plural } from '../../../../shared/wording.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../../platform/failure.ts';
-import { formatSubject, type Subject, withMessage } from '../../../platform/finding.ts';
+import { formatSubject, stackSubject, withMessage } from '../../../platform/finding.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { GitSource } from '../follow/source.ts';
 import type { GitSources } from '../follow/store.ts';
@@ -74,9 +74,7 @@ const warnAboutStacks = (
 ): Warning[] => {
   if (effects.length === 0) return [];
   const title = `this change of ${after.name} affects ${plural(effects.length, 'stack')}`;
-  const subjects = effects
-    .slice(0, maxSubjects)
-    .map(({ stack, detail }): Subject => ({ kind: 'STACK', id: null, name: stack, detail }));
+  const subjects = effects.slice(0, maxSubjects).map(({ stack, detail }) => stackSubject(stack, detail));
   return [
     withMessage(
       { code: 'STACKS_AFFECTED', target: after.id, title, subjects, nextSteps },
