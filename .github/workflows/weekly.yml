@@ -34,7 +34,7 @@ jobs:
           - SKEP_TEST_REPETITIONS=all bash .ci/run
           - bash .ci/run --unit && npm test -- --postgres
           - bash .ci/run --unit && npm run promises
-          - bash .ci/run --unit && npm run manual:build
+          - npm run manual:build
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     # The tests need Debian's Chromium package, and the privileges to run Docker Engines in their own namespaces.

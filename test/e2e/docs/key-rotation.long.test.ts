@@ -1,4 +1,4 @@
-// Follows docs/key-rotation.md over TLS, with one host of the host line and one agent of the last release.
+// Follows docs/key-rotation.md over TLS, with one host of the install line and one agent of the last release.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';

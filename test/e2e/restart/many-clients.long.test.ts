@@ -96,7 +96,7 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
           const leaders = managers.filter(({ ManagerStatus }) => ManagerStatus?.Leader);
           expect(leaders.length).toBeLessThanOrEqual(1);
         }
-        // How often is looked, not a wait for something.
+        // This is the sampling interval, not a wait for a condition.
         await delay(100);
       }
     };

@@ -18,13 +18,13 @@ const parseSpec = (text: string): Json | null => {
 };
 
 /** Returns pairs of a dotted path, such as `TaskTemplate.RestartPolicy.Delay`, and its value as JSON. */
-const flattenSpec = (value: unknown, path = ''): [string, string][] =>
+const flattenJson = (value: unknown, path = ''): [string, string][] =>
   isObject(value)
-    ? Object.entries(value).flatMap(([key, child]) => flattenSpec(child, path ? `${path}.${key}` : key))
+    ? Object.entries(value).flatMap(([key, child]) => flattenJson(child, path ? `${path}.${key}` : key))
     : [[path, JSON.stringify(value)]];
 
 const diffSpecs = (before: Json, after: Json): OptionChange[] => {
-  const [oldValues, newValues] = [new Map(flattenSpec(before)), new Map(flattenSpec(after))];
+  const [oldValues, newValues] = [new Map(flattenJson(before)), new Map(flattenJson(after))];
   const getLines = (values: Map<string, string>, path: string): string[] => [values.get(path) ?? []].flat();
   return [...new Set([...oldValues.keys(), ...newValues.keys()])]
     .filter((path) => oldValues.get(path) !== newValues.get(path))

@@ -39,7 +39,7 @@ const watchCluster = (members: readonly Member[]): Watch => {
   const all = (async () => {
     while (!stopped) {
       await look();
-      // How often is looked, not a wait for something.
+      // This is the sampling interval, not a wait for a condition.
       await delay(30);
     }
   })();

@@ -163,7 +163,7 @@ describe(`five concurrent clients, including leaves and joins, on ${enginesLabel
           if (managers.some(({ ManagerStatus }) => ManagerStatus?.Leader) && managers.length > 0)
             expect(reachable.length).toBeGreaterThan(0);
         }
-        // How often is looked, not a wait for something.
+        // This is the sampling interval, not a wait for a condition.
         await delay(100);
       }
     };
