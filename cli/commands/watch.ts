@@ -103,7 +103,7 @@ export const addWatch = (runtime: CliRuntime, program: Command): void => {
     'watch [topic]',
     {
       summary: 'Show changes of nodes, hosts, services, operations or clusters live, until Ctrl-C',
-      examples: ['watch', 'watch operations', 'watch nodes --format json --after 01J8…'],
+      examples: ['watch', 'watch operations', 'watch nodes --format json --after MDFh…'],
     },
     (command) =>
       command
