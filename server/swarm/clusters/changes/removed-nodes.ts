@@ -8,6 +8,9 @@ import type { NodeSetting } from './history-entry.ts';
 
 export type IsDecommission = (action: string) => boolean;
 
+/** A decommission may pause a node before it drains it, and earlier attempts may have done the same. */
+const maxOwnChanges = 10;
+
 /** Returns the value that a setting had before a decommission changed it, or else the current one. */
 const findValueBeforeDecommission = async <Value extends string>(
   sql: PreparedRead,
@@ -16,15 +19,20 @@ const findValueBeforeDecommission = async <Value extends string>(
   current: Value,
   isDecommission: IsDecommission,
 ): Promise<Value> => {
-  const [last] = await sql.all<{ action: string | null; changeJson: string }>(
-    'SELECT "action", "changeJson" FROM "NodeChange" WHERE "nodeId" = ? AND "field" = ? ORDER BY "seq" DESC LIMIT 1',
+  const latest = await sql.all<{ action: string | null; changeJson: string }>(
+    `SELECT "action", "changeJson" FROM "NodeChange" WHERE "nodeId" = ? AND "field" = ? ORDER BY "seq" DESC LIMIT ${maxOwnChanges}`,
     [nodeId, field],
   );
-  const change = last?.action && isDecommission(last.action) ? (JSON.parse(last.changeJson) as Change) : null;
-  return change?.new === current ? (change.old as Value) : current;
+  let value = current;
+  for (const { action, changeJson } of latest) {
+    const change = JSON.parse(changeJson) as Change;
+    if (!action || !isDecommission(action) || change.new !== value) break;
+    value = change.old as Value;
+  }
+  return value;
 };
 
-/** The drain and the demotion of a decommission are not settings that anyone chose for the node. */
+/** The pause, the drain and the demotion of a decommission are not settings that anyone chose for the node. */
 export const describeRemovedNode = async (
   sql: PreparedRead,
   { id, hostId, hostname, role, availability, labels, joinedAt }: ObservedNode,
@@ -36,9 +44,9 @@ export const describeRemovedNode = async (
     labels,
     role: role === 'WORKER' ? await findValueBeforeDecommission(sql, id, 'ROLE', role, isDecommission) : role,
     availability:
-      availability === 'DRAIN'
-        ? await findValueBeforeDecommission(sql, id, 'AVAILABILITY', availability, isDecommission)
-        : availability,
+      availability === 'ACTIVE'
+        ? availability
+        : await findValueBeforeDecommission(sql, id, 'AVAILABILITY', availability, isDecommission),
   };
   return { nodeId: id, hostId, joinedAt: parseJoinedAt(joinedAt), leftAt, settings };
 };
