@@ -8,14 +8,16 @@ import type { Operation } from '../../operations/operation.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
+import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import { listOccupiedNodeIds } from '../../swarm/services/pins/data-places.ts';
 import { hasPinLabel, listNodeIdsOfHosts } from '../../swarm/services/pins/labels.ts';
-import { suggestPin, suggestPinToAnyHost, suggestUnpin } from '../../swarm/services/pins/next-steps.ts';
+import { suggestPin, suggestUnpin } from '../../swarm/services/pins/next-steps.ts';
+import { listAbsentDataNodeIds, suggestPinToRestoredData } from '../../swarm/services/pins/restored-data.ts';
 import type { PinStore } from '../../swarm/services/pins/store.ts';
 import type { CachedService, SwarmState } from '../../swarm/services/state.ts';
 import { type Finding, getProblemId } from './problem.ts';
 
-type Sources = { hosts: Hosts; state: SwarmState; pins: PinStore };
+type Sources = { hosts: Hosts; state: SwarmState; pins: PinStore; dataTracker: DataTracker };
 type Diagnosis = Pick<Finding, 'kind' | 'severity' | 'summary' | 'cause' | 'next' | 'alternative'>;
 
 /** `recorded` has the hosts of the record, and `labelled` the nodes with the label. `current` are the nodes of the former. */
@@ -68,7 +70,7 @@ const diagnoseLabels = ({ hosts }: Sources, pin: PinState): Diagnosis | null => 
 };
 
 const diagnoseHosts = (
-  { hosts }: Sources,
+  { hosts, dataTracker }: Sources,
   { cluster, service, recorded, current }: PinState,
 ): Diagnosis | null => {
   const { name, replicas } = service;
@@ -78,10 +80,12 @@ const diagnoseHosts = (
     recorded.length === 0 || (service.maxReplicasPerNode === 1 && (replicas ?? 0) > recorded.length);
   if (!followsPin(service) || (gone.length === 0 && !lacksHosts)) return null;
   const [first] = gone;
-  const restore = suggestPinToAnyHost(
-    `Restore its data on another host, then pin it ${current.length > 0 ? 'to that one and to each that remains' : 'there'}`,
-    name,
-  );
+  const restore = suggestPinToRestoredData('Restore its data on another host, then pin it there', name, {
+    sourceNodeIds: listAbsentDataNodeIds(dataTracker, cluster, service.id).filter(
+      (id) => !current.some((node) => node.id === id),
+    ),
+    otherHosts: getHostNames(recorded.filter((host) => !gone.includes(host))),
+  });
   const canRejoin = first !== undefined && !first.revokedAt;
   const isNeeded = current.length === 0 ? replicas !== 0 : (replicas ?? 0) > current.length;
   return {

@@ -7,10 +7,13 @@ import type { Warning } from '../../operations/operation.ts';
 import { listSubjects, suggestPlacement, warnIfAny } from '../../operations/task-effect.ts';
 import { hostSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { nextStep } from '../../platform/next-step.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
+import { requireCluster } from '../../swarm/clusters/find.ts';
 import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
 import { warnAboutHold } from '../../swarm/services/inventory/hold.ts';
-import { suggestPin } from '../../swarm/services/pins/next-steps.ts';
+import { listHostNames } from '../../swarm/services/pins/labels.ts';
+import { listAbsentDataNodeIds, suggestPinToRestoredData } from '../../swarm/services/pins/restored-data.ts';
+import type { CachedService } from '../../swarm/services/state.ts';
 import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 import type { ReplacementDeps } from './deps.ts';
 import { getInterimAvailability, type ReplacementPlan, type ReplacementState } from './plan.ts';
@@ -59,14 +62,35 @@ export const warnAboutOldData = (
   });
 };
 
+const suggestNewPin = (
+  deps: ReplacementDeps,
+  { hostId, name, oldNodeIds }: ReplacementPlan,
+  service: CachedService,
+): NextStep => {
+  const cluster = requireCluster(deps.clusters, service.clusterId);
+  const otherHostIds = deps.pins.find(cluster.id, service.name)?.hostIds.filter((id) => id !== hostId);
+  return suggestPinToRestoredData(
+    `Afterwards, restore the data of ${service.name} on ${name}, and pin it there`,
+    service.name,
+    {
+      sourceNodeIds: listAbsentDataNodeIds(deps.dataTracker, cluster, service.id).filter((id) =>
+        oldNodeIds.includes(id),
+      ),
+      targets: [name],
+      otherHosts: listHostNames(deps, otherHostIds ?? []),
+    },
+  );
+};
+
 /** Names the services whose constraints match the old node, but neither its replacement nor another node. */
 export const warnAboutStrandedServices = (
-  { state }: ReplacementDeps,
-  { clusterId, name }: ReplacementPlan,
+  deps: ReplacementDeps,
+  plan: ReplacementPlan,
   { nodes, oldNodes, futureNode }: ReplacementState,
 ): Warning[] => {
+  const { clusterId, name } = plan;
   const remaining = [futureNode, ...nodes.filter((node) => !oldNodes.includes(node))];
-  const stranded = state
+  const stranded = deps.state
     .services(clusterId ?? '')
     .filter(
       ({ constraints, replicas }) =>
@@ -84,16 +108,7 @@ export const warnAboutStrandedServices = (
         followsPin(service)
           ? 'stays down, because its pin does not pass to the new machine'
           : 'stays down until a node matches its constraints',
-        followsPin(service)
-          ? {
-              ...suggestPin(
-                `Afterwards, restore the data of ${service.name} on ${name}, and pin it there`,
-                service.name,
-                [name],
-              ),
-              mutation: null,
-            }
-          : suggestPlacement(service),
+        followsPin(service) ? suggestNewPin(deps, plan, service) : suggestPlacement(service),
       ),
     ),
   });

@@ -15,7 +15,7 @@ import { listOccupiedNodeIds } from './data-places.ts';
 import { listHostNames, listNodeIdsOfHosts, writePinLabels } from './labels.ts';
 import { findPinHost, type PinDeps, resolvePinTarget } from './resolve.ts';
 import { findPinObstacle, findRunRisk } from './rules.ts';
-import { chooseHostIds, validatePin } from './validate-pin.ts';
+import { chooseHostIds, listLostNodeIds, validatePin } from './validate-pin.ts';
 
 export const pinServiceMutation = defineMutation(
   'pinService',
@@ -71,7 +71,11 @@ export const pinServiceAction = (deps: PinDeps) => {
       const hostIds = [
         ...new Set(input.hosts?.map((ref) => findPinHost(deps, cluster.id, ref, requester).id)),
       ];
-      return { ...resolved, plan: { ...resolved.plan, hostIds, deadlineSeconds: input.deadlineSeconds } };
+      const { deadlineSeconds } = input;
+      return {
+        ...resolved,
+        plan: { ...resolved.plan, hostIds, deadlineSeconds, lostNodeIds: [] as string[] },
+      };
     },
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, operation) => {
@@ -85,6 +89,7 @@ export const pinServiceAction = (deps: PinDeps) => {
       if (plan.hostIds.length === 0) plan.hostIds = chooseHostIds(deps, subject);
       plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);
       const result = await validatePin(deps, subject, plan.hostIds);
+      plan.lostNodeIds = listLostNodeIds(deps, subject);
       plan.isUnchanged = !checkPinWrites(deps, operation.actor, subject, plan.hostIds);
       if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);
       return result;
@@ -96,6 +101,8 @@ export const pinServiceAction = (deps: PinDeps) => {
         const before = await readTarget(deps, plan, target);
         await deps.pins.save({ clusterId, serviceName: name, hostIds });
         recordPinChange(run, target, plan, listHostNames(deps, hostIds));
+        // The caller has overridden the check for this data, and no task can ever return to it.
+        for (const nodeId of plan.lostNodeIds) await deps.dataTracker.giveUpData(nodeId, [name]);
         // With the constraint first, Swarm would stop the task on a node that lacks the label.
         await writePinLabels(deps, run, clusterId, name);
         if (!before) return;

@@ -9,7 +9,7 @@ import { noEffect, type TaskEffect } from '../../../operations/task-effect.ts';
 import { mergeGuards } from '../../../operations/validation.ts';
 import { formatSubject, serviceSubject } from '../../../platform/finding.ts';
 import { formatNames } from '../../../platform/format-names.ts';
-import { nextStep } from '../../../platform/next-step.ts';
+import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../clusters/cluster.ts';
 import { formatAnonymousData, formatLocalData } from '../../nodes/impact/local-data.ts';
 import { withLabels } from '../../nodes/label-moves.ts';
@@ -23,6 +23,7 @@ import { type DataPlace, isRecordOf, listDataPlaces, listOccupiedNodeIds } from 
 import { listNodeIdsOfHosts } from './labels.ts';
 import { suggestPin, suggestPinToAnyHost } from './next-steps.ts';
 import type { PinDeps } from './resolve.ts';
+import { suggestPinToRestoredData } from './restored-data.ts';
 import { findPinObstacle, noHostFailure, refusePin } from './rules.ts';
 import { getPinSpecChange, withPin } from './write-spec.ts';
 
@@ -36,6 +37,8 @@ const toReferences = (
   { nodes }: Cluster,
   data: readonly Pick<LocalData, 'nodeId' | 'hostname'>[],
 ): string[] => unique(data.map(({ nodeId, hostname }) => toNodeReference({ id: nodeId, hostname }, nodes)));
+
+const listNodeIds = (data: readonly LocalData[]): string[] => unique(data.map(({ nodeId }) => nodeId));
 
 const nameVolumeStep = nextStep('Copy the data to a named volume first, and mount that at the same path');
 const formatAnonymous = (data: readonly DataRecord[]): string =>
@@ -85,7 +88,13 @@ export const chooseHostIds = (deps: PinDeps, { cluster, name, read }: PinSubject
         throw refusePin(
           `${name} has the ${formatLocalData(place)}, which is no longer in the cluster`,
           nextStep(`Join ${place.hostname} to the swarm again`),
-          suggestPinToAnyHost('Restore the data on another host, then name that host', name),
+          suggestPinToRestoredData('Restore the data on another host, then name that host', name, {
+            sourceNodeIds: listNodeIds(places.filter(({ nodeId }) => !cluster.nodes.has(nodeId))),
+            otherHosts: toReferences(
+              cluster,
+              places.filter(({ nodeId }) => cluster.nodes.has(nodeId)),
+            ),
+          }),
         );
       const host = deps.hosts.findByMember(place.nodeId);
       if (!host) throw noHostFailure(place.hostname);
@@ -112,6 +121,37 @@ export const toDataFinding = ({ name, read }: PinSubject, title: string, detail:
   return { message: formatSubject(subject), title, subjects: [subject] };
 };
 
+/** Returns the nodes with data that the service needs, on machines that Skep no longer knows. Each trips LOCAL_DATA. */
+export const listLostNodeIds = ({ dataTracker }: PinDeps, { cluster, name, read }: PinSubject): string[] => {
+  const lost = read ? dataTracker.listLostData(cluster, read.service.id) : [];
+  return listNodeIds(
+    listDataPlaces(dataTracker, cluster, name, read).filter(
+      ({ nodeId, move, isDisposable }) =>
+        !isDisposable && !move && lost.some((data) => data.nodeId === nodeId),
+    ),
+  );
+};
+
+/** Returns null unless each node that the pin leaves out is matched by a new one. */
+const suggestAcceptingCopies = (
+  { cluster, name, read }: PinSubject,
+  nodeIds: readonly string[],
+  { places, missed }: { places: readonly DataPlace[]; missed: readonly DataPlace[] },
+): NextStep | null => {
+  const hasData = (id: string): boolean =>
+    places.some(({ nodeId, move }) => [nodeId, move?.nodeId].includes(id));
+  const toReference = (id: string): string =>
+    toNodeReference({ id, hostname: cluster.nodes.get(id)?.hostname ?? id }, cluster.nodes);
+  const sourceNodeIds = listNodeIds(missed);
+  const targets = nodeIds.filter((id) => !hasData(id)).map(toReference);
+  if (!read || targets.length === 0 || targets.length !== sourceNodeIds.length) return null;
+  return suggestPinToRestoredData(
+    `If you have copied or restored its data to ${formatNames(targets, 3)}, accept that copy and pin it`,
+    name,
+    { sourceNodeIds, targets, otherHosts: nodeIds.filter(hasData).map(toReference) },
+  );
+};
+
 const checkData = (
   deps: PinDeps,
   subject: PinSubject,
@@ -130,6 +170,7 @@ const checkData = (
   const newer = earlier.map((place): DataPlace => ({ ...place, ...place.move }));
   const isReachable = places.length > 0 && places.every(({ nodeId }) => cluster.nodes.has(nodeId));
   const inUse = stale.find(({ nodeId }) => places.some(({ move }) => move?.nodeId === nodeId));
+  const acceptance = stale.length > 0 ? null : suggestAcceptingCopies(subject, nodeIds, { places, missed });
   const nextSteps = [
     ...(inUse
       ? [
@@ -142,6 +183,7 @@ const checkData = (
     isReachable
       ? suggestPin('Pin it to the hosts with its data', name, toReferences(cluster, places))
       : nextStep('Restore its data on that host first'),
+    ...(acceptance ? [acceptance] : []),
   ];
   const [title, detail] =
     stale.length > 0

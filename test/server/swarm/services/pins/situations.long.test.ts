@@ -229,7 +229,9 @@ describe(`pins (${enginesLabel})`, () => {
     });
     expect(replaced.failure).toBeNull();
     const { nextStep } = await swarm.problems.waitFor('PIN_HOST_GONE');
-    expect(nextStep.command).toBe('skep service pin shop_db --host HOST');
+    expect(nextStep.command).toMatch(
+      /^skep service accept-move shop_db --from \w+ --to HOST && skep service pin shop_db --host HOST$/,
+    );
     expect([await swarm.listLabelled('shop_db'), await swarm.listRunning('shop_db')]).toEqual([[], []]);
     expect(await swarm.refuse('pinService', { ...db, hosts: [home] })).toMatchObject({ code: 'LOCAL_DATA' });
     await swarm.run('pinService', { ...db, hosts: [home], override: ['LOCAL_DATA'], reason: 'restored' });
