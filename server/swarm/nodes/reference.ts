@@ -1,15 +1,15 @@
 // Resolves a NodeRef, the way a caller names a node. It follows Docker's order (full id, exact hostname,
 // unique id prefix), and also accepts Skep's host name and other forms of the machine's name.
 
-import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
+import { isSameMachine } from '../../../shared/similar-names.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
-import { remedies } from '../../platform/remedies.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { findCluster, listClustersInScope } from '../clusters/find.ts';
+import { createMissingNodeFailure } from './missing-node.ts';
 import { findHostOfNode, type HostLookup } from './node-host.ts';
 
 export type NodeMatch = { cluster: Cluster; node: ObservedNode };
@@ -81,7 +81,7 @@ export const createFindNodes = ({
   hosts,
   scopeOf,
 }: Pick<ClusterDeps, 'clusters' | 'scopeOf'> & {
-  hosts: HostLookup;
+  hosts: HostLookup & Pick<Hosts, 'list'>;
 }) => {
   /** Returns the name of the node's host in Skep, even if the host is no longer that node. */
   const getHostName = (node: ObservedNode): string | null => findHostOfNode(hosts, node)?.name ?? null;
@@ -169,15 +169,12 @@ export const createFindNodes = ({
               : 'use the full id',
         );
     }
-    const suggestion = suggestName(
+    throw createMissingNodeFailure(hosts.list(), {
       ref,
-      candidates.flatMap(({ node }) => getNames(node)),
-    );
-    throw new Failure(
-      'NOT_FOUND',
-      `no node ${ref}`,
-      suggestion === null ? remedies.listNodes : `did you mean ${suggestion}?`,
-    );
+      clusterIds: searched.map(({ id }) => id),
+      nodeNames: candidates.flatMap(({ node }) => getNames(node)),
+      isRemoval,
+    });
   };
   return {
     /** @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE (with the candidates in the caller's scope) */

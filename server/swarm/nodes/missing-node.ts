@@ -1,0 +1,51 @@
+// The failure for a reference that fits no node.
+import { sh } from '../../../shared/shell-quote.ts';
+import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
+import type { Host } from '../../hosts/host.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { formatNextStep, type NextStep, nextStep } from '../../platform/next-step.ts';
+import { remedies } from '../../platform/remedies.ts';
+
+type Search = { ref: string; clusterIds: readonly string[]; nodeNames: string[]; isRemoval: boolean };
+
+const createFailure = (message: string, ...steps: NextStep[]): Failure =>
+  new Failure('NOT_FOUND', message, remedy(steps.map(formatNextStep).join('\n'), ...steps));
+
+/** Returns the latest removed node that the reference names, by its id, its hostname or the name of its host. */
+const findRemovedNode = (hosts: readonly Host[], { ref, clusterIds }: Search) =>
+  hosts
+    .flatMap((host) =>
+      host.memberships.flatMap(({ nodeId, clusterId, leftAt, settings }, index) => {
+        if (!settings || !leftAt || !clusterIds.includes(clusterId)) return [];
+        const isNamed =
+          nodeId === ref || [host.name, settings.hostname].some((name) => isSameMachine(name, ref));
+        return isNamed ? { leftAt, retiredAt: index === 0 ? host.retiredAt : null } : [];
+      }),
+    )
+    .sort((a, b) => b.leftAt.getTime() - a.leftAt.getTime())[0];
+
+/** A similar name belongs to another machine, so none is suggested for a removal or for a node that is gone. */
+export const createMissingNodeFailure = (hosts: readonly Host[], search: Search): Failure => {
+  const { ref, nodeNames, isRemoval } = search;
+  const removed = findRemovedNode(hosts, search);
+  if (removed) {
+    const { retiredAt, leftAt } = removed;
+    const time = (retiredAt ?? leftAt).toISOString().replace('T', ' ').slice(0, 16);
+    return createFailure(
+      `no node ${ref}: it ${retiredAt ? 'was decommissioned' : 'left the cluster'} at ${time} UTC`,
+      nextStep('See who removed it, and why', sh`skep node history ${ref}`),
+    );
+  }
+  if (isRemoval)
+    return createFailure(
+      `no node ${ref}`,
+      nextStep('List nodes', 'skep node ls'),
+      nextStep('See which were already removed', 'skep node history --kind removed'),
+    );
+  const suggestion = suggestName(ref, nodeNames);
+  return new Failure(
+    'NOT_FOUND',
+    `no node ${ref}`,
+    suggestion === null ? remedies.listNodes : `did you mean ${suggestion}?`,
+  );
+};
