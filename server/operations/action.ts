@@ -187,6 +187,8 @@ export type Action<Input, Plan, Secret = void, Transient extends object = object
   name: string;
   permission: Permission;
   input: z.ZodType<Input>;
+  /** Further permissions that its steps need. A caller without `permission` is told to get these too. */
+  stepPermissions?: readonly Permission[];
   /**
    * The input fields that contain secrets. They are redacted before anything is stored, hashed or published,
    * and `execute` reads them from `run.secrets`. `resolve` receives them but must not put them in its result.

@@ -1,7 +1,7 @@
 // Decides who may run, see, cancel and undo an operation.
 import { type Place, type StackScope, wholeCluster } from '../../shared/grants.ts';
 import type { Actor } from '../audit/actor.ts';
-import type { Failure } from '../platform/failure.ts';
+import { Failure } from '../platform/failure.ts';
 import type { AnyAction, Authorize } from './action.ts';
 import { needsPermission, type PermissionHintDeps } from './needs-permission.ts';
 import type { Operation } from './operation.ts';
@@ -40,6 +40,26 @@ export const findForbiddenPlace = (
   return stacks
     .map((stack) => ({ cluster, stack }))
     .find((place) => !principals.authorize(actor, permission, place));
+};
+
+/** The refusal for an actor that has the permission of an action nowhere. It names all that the actor lacks. */
+export const refuseAction = (
+  principals: OperationPrincipals,
+  actor: Actor,
+  { name, permission, stepPermissions = [] }: AnyAction,
+): Failure => {
+  const further = [...new Set(stepPermissions)].filter(
+    (other) => other !== permission && !principals.authorize(actor, other, 'anywhere'),
+  );
+  const failure = needsPermission({ principals }, actor, 'anywhere', { mutation: name }, permission);
+  if (further.length === 0) return failure;
+  const addition = `, and its steps may require ${further.join(', ')}`;
+  return new Failure(
+    failure.code,
+    `${failure.message}${addition}`,
+    principals.getPermissionHint(actor, [permission, ...further], 'anywhere'),
+    { title: `${failure.details.title}${addition}` },
+  );
 };
 
 /** Without this refusal, a cluster that the actor can see but not change would be reported as missing. */

@@ -16,10 +16,15 @@ import type { AnyAction, ResolvedAction } from './action.ts';
 import { failIfDatabaseStalls } from './database-stall.ts';
 import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
 import { markUnresolved } from './mark-unresolved.ts';
-import { needsPermission, notFoundForStackGrants, refuseAt } from './needs-permission.ts';
+import { notFoundForStackGrants, refuseAt } from './needs-permission.ts';
 import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
 import type { Cancellation, Operation } from './operation.ts';
-import { findClusterRefusal, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
+import {
+  findClusterRefusal,
+  findForbiddenPlace,
+  type OperationPrincipals,
+  refuseAction,
+} from './operation-access.ts';
 import {
   createOperationRunner,
   type OperationRunner,
@@ -285,13 +290,7 @@ export const createOperations = ({
   ): Promise<OperationResponse> => {
     const action = getAction(name);
     if (!principals.authorize(requester.actor, action.permission, 'anywhere')) {
-      const failure = needsPermission(
-        { principals },
-        requester.actor,
-        'anywhere',
-        { mutation: name },
-        action.permission,
-      );
+      const failure = refuseAction(principals, requester.actor, action);
       const named = await findDeniedTargets(findTarget, requester.actor, action, input);
       await denials.denied({ ...requester, ...named, action: name, failure });
       throw failure;

@@ -57,7 +57,7 @@ export const stepMutations = {
 } as const;
 export type StepKey = keyof typeof stepMutations;
 
-const stepPermissions: Readonly<Record<StepKey, Permission>> = {
+export const stepPermissions: Readonly<Record<StepKey, Permission>> = {
   restrict: 'node:availability',
   demote: 'node:demote',
   remove: 'node:remove',

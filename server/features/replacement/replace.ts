@@ -8,7 +8,7 @@ import type { Database } from '../../platform/database/database.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { ReplacementDeps } from './deps.ts';
 import { executeReplacement } from './execute.ts';
-import type { ReplacementPlan } from './plan.ts';
+import { type ReplacementPlan, stepPermissions } from './plan.ts';
 import { findHostPair } from './resolve.ts';
 import { validateReplacement } from './validate.ts';
 
@@ -32,6 +32,7 @@ export const replaceHostAction = (deps: ReplacementDeps & { db: Database }) => {
   const { hosts, clusters } = deps;
   return defineAction({
     ...replaceHostMutation,
+    stepPermissions: Object.values(stepPermissions),
     writesServerData: true,
     namedTargets: ({ hostId, replacementId }) =>
       [hostId, replacementId].map((name) => ({ kind: 'HOST', name })),

@@ -52,7 +52,7 @@ const inputSchema = drainInputSchema.extend({
 });
 
 /** The permissions for the individual steps, which the caller needs in addition to the action's own. */
-const stepPermissions = ['node:availability', 'node:demote', 'host:leave'];
+const stepPermissions = ['node:availability', 'node:demote', 'host:leave'] as const;
 
 /** How long a decommission waits for other changes of nodes after its moves. */
 const lockTimeoutMs = 3_600_000;
@@ -222,6 +222,7 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
 
   return defineAction({
     ...decommissionNodesMutation,
+    stepPermissions,
     outOfService: { isDrain: true, isDecommission: true },
     namedTargets: toNamedNodeTargets,
     resolve: async (

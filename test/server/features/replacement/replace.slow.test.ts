@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../../../lab/client.ts';
 import { at } from '../../../support/at.ts';
 import { createPerform } from '../../../support/perform.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { until } from '../../../support/until.ts';
 import { type ReplacementFixture, startReplacementFixture } from './fixture.ts';
 
@@ -100,6 +101,17 @@ describe('replaceHost, on simulated engines', () => {
     for (const name of ['host:join', 'node:label', 'node:availability'])
       expect(failure.message).toContain(name);
     expect(await listNodes('m4')).toHaveLength(1);
+  });
+
+  it('tells a viewer all permissions at once', async () => {
+    const { system, perform } = fixture;
+    const { payload } = await perform('createApiKey', { name: 'viewer', role: 'VIEWER' });
+    const { err } = await createAdminCli({ ...system, server: { ...system.server, adminKey: payload.key } })(
+      'host replace m4 m4-2 --yes',
+    );
+    const hint = err.split('\n').find((line) => line.includes('skep key update'));
+    for (const name of ['host:update', 'host:join', 'node:remove', 'node:label', 'node:availability'])
+      expect(hint).toContain(`permission=${name}`);
   });
 
   it('leaves the node drained if a script runs it, and no stale node, host or name', async () => {
