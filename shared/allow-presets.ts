@@ -31,4 +31,4 @@ export const fullAccessNotice = 'Full access gives the server root on these host
 
 /** What a host refuses with the preset `restricted`, which is the default for new hosts. */
 export const restrictedRefusals =
-  'shells, agent updates, and services with bind mounts, added capabilities, the host network or the Docker socket';
+  'moves of volumes, shells, agent updates, and services with bind mounts, added capabilities, the host network or the Docker socket';

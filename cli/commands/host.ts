@@ -162,7 +162,8 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
             ? []
             : [
                 `New hosts will refuse ${restrictedRefusals}.`,
-                `To allow these, add --allow full. ${fullAccessNotice}`,
+                'To allow only moves, as with skep decommission --move-data, add --allow volumes.',
+                `To allow all of these, add --allow full. ${fullAccessNotice}`,
               ]),
           ...(isLocalOnly(installCommand)
             ? [

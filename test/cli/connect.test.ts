@@ -56,7 +56,9 @@ describe('a server with a self-signed certificate', () => {
   it('host add expands a preset, and without one says what the hosts will refuse', async () => {
     const bare = await skep('host add', { env: trusted });
     expect(bare.out).not.toContain('SKEP_ALLOW');
-    expect(bare.err).toMatch(/will refuse shells.*bind mounts.*\n.*--allow full.*root/);
+    expect(bare.err).toMatch(
+      /will refuse moves of volumes, shells.*bind mounts.*\n.*--allow volumes.*\n.*--allow full.*root/,
+    );
     const full = await skep('host add --allow FULL', { env: trusted });
     expect(full.out).toContain('| SKEP_ALLOW=default,services:engine,exec,update SKEP_ENROL=');
     expect(full.err).not.toContain('will refuse');

@@ -1,6 +1,6 @@
 // Decides which data of a group has to be copied, and refuses what Skep cannot copy.
 import type { VolumeDetails } from '../../../protocol/results/volumes.ts';
-import { assertAllowsVolumes } from '../../hosts/agents/volume-access.ts';
+import { allowsVolumes, assertAllowsVolumes } from '../../hosts/agents/volume-access.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
@@ -75,8 +75,15 @@ const findVolumeObstacle = (volume: VolumeDetails, group: Group): string | null 
   return volume.bytes === null ? 'cannot be measured by Docker, so a copy could not be checked' : null;
 };
 
+type SourceOptions = {
+  /** The requested node, for the recipe that copies a folder. */
+  target: NodeObservation | null;
+  measuredVolumes: PlannedMove['volumes'];
+  /** Returns the targets that must allow volumes too, so that one refusal names all hosts. */
+  listBlockedTargets(): Host[];
+};
+
 /**
- * @param target the requested node, for the recipe that copies a folder.
  * @throws Failure NOT_MOVABLE, HOST_OFFLINE, NOT_ALLOWED, or the engine's failure.
  */
 export const checkSource = async (
@@ -84,7 +91,7 @@ export const checkSource = async (
   view: ClusterView,
   group: Group,
   { node, resources }: Pick<Source, 'node' | 'resources'>,
-  { target, measuredVolumes }: { target: NodeObservation | null; measuredVolumes: PlannedMove['volumes'] },
+  { target, measuredVolumes, listBlockedTargets }: SourceOptions,
 ): Promise<Source> => {
   const [requested] = group;
   const data = group.flatMap((member) =>
@@ -111,7 +118,7 @@ export const checkSource = async (
     );
   }
   const host = requireHost(deps, requested, node);
-  assertAllowsVolumes([host]);
+  if (!allowsVolumes(host)) assertAllowsVolumes([host, ...listBlockedTargets()]);
   const names = distinct.map(({ source }) => source);
   const found = await inspectSource(deps, host.id, node, group, names, measuredVolumes);
   assertNoAnonymousData(group, found.anonymous);

@@ -22,7 +22,8 @@ import { inspectVolumes } from './transfer/volume-commands.ts';
 /** The load of the cluster, including the moves that were planned earlier. */
 export type Load = { tasks: PlacedTask[]; volumes: { nodeId: string; name: string; bytes: number }[] };
 
-export type TargetQuery = { view: ClusterView; group: Group; source: Source; load: Load };
+type PlacementQuery = { view: ClusterView; group: Group; load: Load };
+export type TargetQuery = PlacementQuery & { source: Source };
 
 type Fit = { node: NodeObservation; host: Host; freeBytes: number };
 type Misfit = { node: NodeObservation; detail: string; step?: NextStep; lacksAccess?: true };
@@ -45,7 +46,7 @@ export const listPlacedTasks = (group: Group, nodeId: string): PlacedTask[] =>
     })),
   );
 
-const checkPlacement = ({ view, group, load }: TargetQuery, node: NodeObservation): Misfit | null => {
+const checkPlacement = ({ view, group, load }: PlacementQuery, node: NodeObservation): Misfit | null => {
   const pinLabels = Object.fromEntries(group.map(({ name }) => [toPinLabel(name), pinLabelValue]));
   const pinned = { ...node, labels: { ...node.labels, ...pinLabels } };
   const hostnames = new Map(view.nodes.map(({ id, hostname }) => [id, hostname]));
@@ -147,6 +148,19 @@ const checkHost = async (
       };
   }
   return (await checkResources(deps, query, node)) ?? { node, host, freeBytes };
+};
+
+/** Returns the hosts that could take the group if they allowed volumes, or none if one of them does. */
+export const listTargetsWithoutAccess = (
+  { hosts }: MoveDeps,
+  query: PlacementQuery,
+  candidates: readonly NodeObservation[],
+): Host[] => {
+  const eligible = candidates
+    .filter((node) => checkPlacement(query, node) === null)
+    .flatMap(({ id }) => hosts.findByMember(id) ?? [])
+    .filter(({ status, isEphemeral }) => status === 'CONNECTED' && !isEphemeral);
+  return eligible.some(allowsVolumes) ? [] : eligible.slice(0, maxListedMisfits);
 };
 
 const createNoTarget = (deps: MoveDeps, title: string, misfits: readonly Misfit[]): Failure => {

@@ -10,7 +10,13 @@ import { toPinAccessRequest } from '../../swarm/services/pins/write-spec.ts';
 import { assertNoAnonymousData } from './anonymous-data.ts';
 import { assertIdle, assertMovable } from './check-services.ts';
 import { checkSource } from './check-source.ts';
-import { checkTarget, type Load, listPlacedTasks, proposeTarget } from './choose-target.ts';
+import {
+  checkTarget,
+  type Load,
+  listPlacedTasks,
+  listTargetsWithoutAccess,
+  proposeTarget,
+} from './choose-target.ts';
 import type { MoveDeps } from './deps.ts';
 import { type ClusterView, findGroup, listVolumeNames, type Member, readMember } from './find-group.ts';
 import {
@@ -86,17 +92,19 @@ const planMove = async (
     assertMovable(deps, view, requested, member);
   }
   const resources = group.length > 1 ? await readResources(group) : own;
+  const candidates = nodes.filter(({ id }) => id !== node.id && !excludedNodeIds.includes(id));
+  const listBlockedTargets = () =>
+    listTargetsWithoutAccess(deps, { view, group, load }, requestedNode ? [requestedNode] : candidates);
   const source = await checkSource(
     deps,
     view,
     group,
     { node, resources },
-    { target: requestedNode, measuredVolumes },
+    { target: requestedNode, measuredVolumes, listBlockedTargets },
   );
   deps.change.assertAllowed(clusterId);
   for (const { read } of group) checkManagerAccess(deps, clusterId, () => true, toPinAccessRequest(read));
   const query = { view, group, source, load };
-  const candidates = nodes.filter(({ id }) => id !== node.id && !excludedNodeIds.includes(id));
   const target = await (requestedNode
     ? checkTarget(deps, query, requestedNode)
     : proposeTarget(deps, query, candidates));

@@ -6,20 +6,44 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatSubject, serviceSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { type NextStep, nextStep, repeatStep } from '../../platform/next-step.ts';
+import { formatNextStep, type NextStep, nextStep, repeatStep } from '../../platform/next-step.ts';
 import { suggestUnpin } from '../../swarm/services/pins/next-steps.ts';
 import type { MovePlanning } from '../move/plan.ts';
 import type { NeededData } from './needed-data.ts';
 
-/** The steps of one service can be a whole recipe, so several services only get a pointer to theirs. */
+const listOwnSteps = ({ details, hint }: Failure): readonly NextStep[] =>
+  details.nextSteps ?? (hint ? [nextStep(hint)] : []);
+
+/**
+ * An obstacle that can be removed comes first. The steps for a service that Skep cannot move can be a whole recipe, so
+ * several services only get a pointer to theirs.
+ */
 const listRemedies = (refusals: MovePlanning['refusals']): NextStep[] => {
-  const [only] = refusals.length === 1 ? refusals : [];
-  if (only)
-    return [...(only.failure.details.nextSteps ?? (only.failure.hint ? [nextStep(only.failure.hint)] : []))];
-  return refusals
-    .filter(({ failure }) => failure.hint !== null)
-    .slice(0, maxSubjects)
-    .map(({ name }) => nextStep(`See how to move ${name}`, sh`skep service move ${name} --dry-run`));
+  const withSteps = refusals.filter(({ failure }) => failure.hint !== null).slice(0, maxSubjects);
+  const unmovable = withSteps.filter(({ failure }) => refusals.length > 1 && failure.code === 'NOT_MOVABLE');
+  const steps = withSteps
+    .filter((refusal) => !unmovable.includes(refusal))
+    .flatMap(({ failure }) => listOwnSteps(failure));
+  return [
+    ...new Map(steps.map((step) => [formatNextStep(step), step])).values(),
+    ...unmovable.map(({ name }) =>
+      nextStep(`See how to move ${name}`, sh`skep service move ${name} --dry-run`),
+    ),
+  ];
+};
+
+const listLeaveSteps = (names: readonly string[], isPinned: (serviceName: string) => boolean): NextStep[] => {
+  if (names.length === 0) return [];
+  return [
+    ...names
+      .filter(isPinned)
+      .slice(0, maxSubjects)
+      .map((name) => suggestUnpin(`To leave the data of ${name}, unpin it first`, name)),
+    repeatStep(
+      `If ${formatNames(names, 3)} can do without this data, leave it`,
+      names.map((name) => sh`--leave-data ${name}`).join(' '),
+    ),
+  ];
 };
 
 /** The title of NOT_MOVABLE only says that a service cannot move. Its subjects say why. */
@@ -48,22 +72,17 @@ export const createStayingDataFailure = (
     return serviceSubject({ serviceId, name }, `would leave the ${places} behind: ${cause}`);
   });
   const title = `Skep cannot move the data of ${formatNames(names, 3)}`;
-  const unpinSteps = names
-    .filter(isPinned)
-    .slice(0, maxSubjects)
-    .map((name) => suggestUnpin(`To leave the data of ${name}, unpin it first`, name));
-  const leave = repeatStep(
-    `If ${formatNames(names, 3)} can do without this data, leave it`,
-    names.map((name) => sh`--leave-data ${name}`).join(' '),
+  // Data that only waits for the permission of a host is not offered to be left.
+  const leavable = names.filter(
+    (name) => !refusals.some((refusal) => refusal.name === name && refusal.failure.code === 'NOT_ALLOWED'),
   );
+  const remedies = listRemedies(refusals.filter(({ name }) => names.includes(name)));
   return new Failure(
     'NOT_MOVABLE',
     `${title}. ${subjects.map(formatSubject).join('. ')}`,
-    `move the data yourself, or use leaveData: [${names.join(', ')}]`,
-    {
-      title,
-      subjects,
-      nextSteps: [...listRemedies(refusals.filter(({ name }) => names.includes(name))), ...unpinSteps, leave],
-    },
+    leavable.length > 0
+      ? `move the data yourself, or use leaveData: [${leavable.join(', ')}]`
+      : remedies.map(formatNextStep).join('\n'),
+    { title, subjects, nextSteps: [...remedies, ...listLeaveSteps(leavable, isPinned)] },
   );
 };

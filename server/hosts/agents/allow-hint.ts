@@ -12,6 +12,7 @@ import { capabilityNames, listUnmetNeeds } from '../../../protocol/capabilities.
 import { allowPresets } from '../../../shared/allow-presets.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
+import { formatNextStep, type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { Host } from '../host.ts';
 
 const groupNames = [...allowGroups.keys()];
@@ -98,13 +99,16 @@ export const describeUnmetNeeds = (hosts: readonly Host[], needs: readonly strin
 };
 
 /** The install line adds to what a host allows, and also updates its agent. */
-const buildInstallHint = (hosts: readonly Host[], values: readonly string[]): string =>
-  `run this command and paste its line on ${formatNames(hosts)}: skep host add --hosts ${hosts.length}${values.length > 0 ? ` --allow ${values.join(',')}` : ''}`;
+const suggestInstallLine = (hosts: readonly Host[], values: readonly string[], lead = ''): NextStep =>
+  nextStep(
+    `${lead}run this command and paste its line on ${formatNames(hosts)}`,
+    `skep host add --hosts ${hosts.length}${values.length > 0 ? ` --allow ${values.join(',')}` : ''}`,
+  );
 
-const buildUpdateHint = (hosts: readonly Host[]): string =>
+const suggestUpdate = (hosts: readonly Host[]): NextStep =>
   hosts.every(({ report }) => report?.allow.includes('UpdateAgent'))
-    ? `update the agents: skep host update ${hosts.map(({ name }) => sh`${name}`).join(' ')}`
-    : `to update the agents, ${buildInstallHint(hosts, [])}`;
+    ? nextStep('update the agents', `skep host update ${hosts.map(({ name }) => sh`${name}`).join(' ')}`)
+    : suggestInstallLine(hosts, [], 'to update the agents, ');
 
 const isInstallOption = (value: string): boolean =>
   groupsOffByDefault.has(value) || serviceLevels.includes(value);
@@ -120,18 +124,18 @@ const hasReadOnlyPreset = ({ report }: Host): boolean =>
   readOnlyCommands.every((name) => report.allow.includes(name));
 
 /** The preset allows more than is missing, so it is only an alternative to the exact setting. */
-const buildPresetHint = (hosts: readonly Host[], needs: readonly string[]): string => {
+const suggestPreset = (hosts: readonly Host[], needs: readonly string[]): NextStep => {
   const additions = listMissingValues(hosts, needs).filter(
     (value) => isInstallOption(value) && value !== 'services',
   );
-  return `or, to replace the read-only preset, ${buildInstallHint(hosts, ['restricted', ...additions])}`;
+  return suggestInstallLine(hosts, ['restricted', ...additions], 'or, to replace the read-only preset, ');
 };
 
 /**
- * Returns one line for each step after which all hosts meet the needs. It is empty if they already do.
+ * Returns the steps after which all hosts meet the needs. There are none if they already do.
  * @param needs allow list entries and capabilities.
  */
-export const buildAllowHint = (hosts: readonly Host[], needs: readonly string[]): string => {
+export const listAllowSteps = (hosts: readonly Host[], needs: readonly string[]): NextStep[] => {
   const restricted = hosts.filter((host) => listMissingValues([host], needs).length > 0);
   const installable = restricted.filter((host) => listMissingValues([host], needs).every(isInstallOption));
   const outdated = hosts.filter(
@@ -140,12 +144,18 @@ export const buildAllowHint = (hosts: readonly Host[], needs: readonly string[])
   const manual = restricted.filter((host) => !installable.includes(host));
   const readOnly = manual.filter(hasReadOnlyPreset);
   return [
-    ...(outdated.length > 0 ? [buildUpdateHint(outdated)] : []),
-    ...(installable.length > 0 ? [buildInstallHint(installable, listMissingValues(installable, needs))] : []),
-    ...manual.map((host) => buildSettingHint(host, needs)),
-    ...(readOnly.length > 0 ? [buildPresetHint(readOnly, needs)] : []),
-  ].join('\n');
+    ...(outdated.length > 0 ? [suggestUpdate(outdated)] : []),
+    ...(installable.length > 0
+      ? [suggestInstallLine(installable, listMissingValues(installable, needs))]
+      : []),
+    ...manual.map((host) => nextStep(buildSettingHint(host, needs))),
+    ...(readOnly.length > 0 ? [suggestPreset(readOnly, needs)] : []),
+  ];
 };
+
+/** Returns one line for each of `listAllowSteps`. */
+export const buildAllowHint = (hosts: readonly Host[], needs: readonly string[]): string =>
+  listAllowSteps(hosts, needs).map(formatNextStep).join('\n');
 
 /**
  * Creates the failure for a command that an agent does not allow.
@@ -161,7 +171,7 @@ export const agentNotAllowed = (
     ? new Failure(
         'NOT_ALLOWED',
         `the agent of ${host.name} is too old for ${purpose}`,
-        buildUpdateHint([host]),
+        formatNextStep(suggestUpdate([host])),
       )
     : new Failure(
         'NOT_ALLOWED',

@@ -2,9 +2,11 @@
 import { allowGroups, privilegedGrant } from '../../../protocol/allow.ts';
 import { capabilities, listUnmetNeeds } from '../../../protocol/capabilities.ts';
 import { groupBy } from '../../../shared/group-by.ts';
-import { Failure } from '../../platform/failure.ts';
+import { capitalize } from '../../../shared/wording.ts';
+import { Failure, remedy } from '../../platform/failure.ts';
+import { formatNextStep } from '../../platform/next-step.ts';
 import type { Host } from '../host.ts';
-import { buildAllowHint, describeUnmetNeeds } from './allow-hint.ts';
+import { describeUnmetNeeds, listAllowSteps } from './allow-hint.ts';
 
 /** An older agent that allows `services:privileged` gains the group with an update. */
 const listNeeds = ({ report }: Host): string[] => [
@@ -25,11 +27,13 @@ export const assertAllowsVolumes = (hosts: readonly Host[]): void => {
     ).values(),
   ];
   if (groups.length === 0) return;
-  const describe = (format: typeof buildAllowHint): string[] =>
-    groups.map((group) => format(group, group.flatMap(listNeeds)));
+  const steps = groups.flatMap((group) => listAllowSteps(group, group.flatMap(listNeeds)));
   throw new Failure(
     'NOT_ALLOWED',
-    describe(describeUnmetNeeds).join(', and '),
-    describe(buildAllowHint).join('\n'),
+    groups.map((group) => describeUnmetNeeds(group, group.flatMap(listNeeds))).join(', and '),
+    remedy(
+      steps.map(formatNextStep).join('\n'),
+      ...steps.map((step) => ({ ...step, text: capitalize(step.text) })),
+    ),
   );
 };
