@@ -113,11 +113,14 @@ export const createProgressReporter = (
         return;
       }
       const reason = formatWaitReason(operation);
+      const count = `${action}: ${progress.done} of ${progress.total} ${progress.unit}, ${state}`;
       const text =
         hasNamedSteps(operation) || progress.total === 0
           ? reason && `${action}: waits${reason}`
-          : `${action}: ${progress.done} of ${progress.total} ${progress.unit}, ${state}${reason}`;
-      if (text !== '' && text !== lastLine) session.err(text);
+          : `${count}${reason}`;
+      // The end of a wait is no news while the count stays the same.
+      if (text === '' || text === lastLine || (reason === '' && lastLine.startsWith(count))) return;
+      session.err(text);
       lastLine = text;
     },
     end: () => {

@@ -111,6 +111,8 @@ it('reads an operation and shows why it waits', async () => {
     new Set(),
   );
   if (received) progress.show(received);
+  // The end of a wait prints no line, and neither does the same wait again.
+  if (received) for (const steps of [[], received.steps]) progress.show({ ...received, steps });
   // Progress without anything to count prints no line.
   if (received) progress.show({ ...received, steps: [], progress: { done: 0, total: 0, unit: 'tasks' } });
   expect(lines).toEqual(['skep service create: 0 of 2 tasks, RUNNING: no suitable node']);

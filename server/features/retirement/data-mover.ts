@@ -20,7 +20,8 @@ import {
   toChildFailure,
   waitForChild,
 } from '../child-operations/child-operation.ts';
-import { moveServiceMutation, type PlannedMove, toMoveInput } from '../move/plan.ts';
+import { moveServiceMutation, type PlannedMove, sumBytes, toMoveInput } from '../move/plan.ts';
+import { toByteProgress } from '../move/progress.ts';
 import { assertNoDataStays, type PlanDeps, planDataMoves, type RetirementPlan } from './plan.ts';
 
 type Deps = DrainDeps & PlanDeps;
@@ -71,7 +72,29 @@ const pauseNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise<v
     });
 };
 
-const runMove = async (deps: Deps, run: Run, move: PlannedMove): Promise<void> => {
+/** Counts the bytes of all moves together, so that the progress does not start again with each. */
+const createProgressReporter = (run: Run, moves: readonly PlannedMove[], move: PlannedMove) => {
+  const index = moves.indexOf(move);
+  const countBytes = (items: readonly PlannedMove[]): number =>
+    sumBytes(items.flatMap(({ volumes }) => volumes));
+  const later = moves.slice(index + 1);
+  const [earlierBytes, ownBytes] = [countBytes(moves.slice(0, index)), countBytes([move])];
+  const laterSeconds = later.reduce((sum, { downtimeSeconds }) => sum + downtimeSeconds, 0);
+  return ({ progress: own }: Operation): void => {
+    // A move counts tasks once its data is copied.
+    const doneBytes = earlierBytes + (own ? Math.min(own.doneBytes ?? ownBytes, ownBytes) : 0);
+    const secondsLeft = own?.secondsLeft ? own.secondsLeft + laterSeconds : null;
+    const progress = toByteProgress(doneBytes, countBytes(moves), secondsLeft);
+    if (!isDeepStrictEqual(progress, run.operation.progress)) run.progress(progress);
+  };
+};
+
+const runMove = async (
+  deps: Deps,
+  run: Run,
+  moves: readonly PlannedMove[],
+  move: PlannedMove,
+): Promise<void> => {
   const operations = deps.operations();
   let child = await findChild(deps, run, move);
   if (!child) {
@@ -84,6 +107,7 @@ const runMove = async (deps: Deps, run: Run, move: PlannedMove): Promise<void> =
   }
   const { id } = child;
   const activity = `moving ${listNames([move])} to ${move.target.hostname}`;
+  const reportProgress = createProgressReporter(run, moves, move);
   await run.step('move data', move.source.nodeId, async (updateStep) => {
     const finished = await waitForChild(
       operations,
@@ -94,10 +118,9 @@ const runMove = async (deps: Deps, run: Run, move: PlannedMove): Promise<void> =
           ...fields,
           waitReason: [activity, fields?.waitReason].filter(Boolean).join(': '),
         }),
-      ({ progress }) => {
-        if (progress && !isDeepStrictEqual(progress, run.operation.progress)) run.progress(progress);
-      },
+      reportProgress,
     );
+    if (finished.state === 'SUCCEEDED') reportProgress(finished);
     const failure = toChildFailure(finished);
     if (failure && !(run.cancel.aborted && finished.state === 'CANCELLED')) throw failure;
   });
@@ -129,7 +152,7 @@ const moveAll = async (
   const { clusterId, nodeIds, dataMoves = [] } = plan;
   // The first child proves that an earlier process has paused the nodes.
   if (dataMoves[0] && !(await findChild(deps, run, dataMoves[0]))) await pauseNodes(deps, run, plan);
-  for (const move of dataMoves) await runMove(deps, run, move);
+  for (const move of dataMoves) await runMove(deps, run, dataMoves, move);
   if (run.cancel.aborted) return;
   await retryRead(run, async () =>
     assertNoDataStays(deps, plan, requireNodes(await deps.change.readForChange(clusterId), nodeIds)),

@@ -102,7 +102,7 @@ const ProgressRef = builder.objectRef<Progress>('Progress').implement({
     unit: t.exposeString('unit'),
     doneBytes: t.exposeFloat('doneBytes', {
       nullable: true,
-      description: 'Set while data is copied, and from 0 again while the copy is checked.',
+      description: 'Set while data is copied and checked. A decommission counts all of its moves together.',
     }),
     totalBytes: t.exposeFloat('totalBytes', { nullable: true }),
     secondsLeft: t.exposeInt('secondsLeft', {

@@ -15,7 +15,7 @@ let id: string;
 const readOperation = async (): Promise<any> =>
   (
     await swarm.system.graphql(
-      `{ operation(id: "${id}") { state failure { code message } progress { totalBytes } steps { waitReason } children { state } } }`,
+      `{ operation(id: "${id}") { state failure { code message } progress { doneBytes totalBytes } steps { waitReason } children { state } } }`,
     )
   ).operation;
 const waitForEnd = (): Promise<any> =>
@@ -98,7 +98,9 @@ it('shows the progress of the copy, and keeps the finished move after a cancella
   await until(async () => {
     const { progress, steps } = await readOperation();
     expect(steps.at(-1).waitReason).toContain(`moving ${second} to ${next.host.hostname}`);
-    return progress.totalBytes > 0;
+    // The bytes of the first move still count.
+    expect(progress.doneBytes).toBeGreaterThan(0);
+    return progress.totalBytes > progress.doneBytes;
   }, 'the progress is shown');
   const { url, adminKey } = swarm.system.server;
   await createPerform(url, adminKey)('cancelOperation', { id, waitSeconds: 0 });
