@@ -137,7 +137,8 @@ export const startMoveFinisher = (deps: FinisherDeps): (() => Promise<void>) => 
     if ((retry && retry.atMs > clock.monotonicMs()) || !(await canProceed(deps, move))) return;
     if (loop.signal.aborted) return;
     const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
-    await operations().perform(requester, actionName, { moveId });
+    const reason = `left over from the move of ${move.services[0]?.name} to ${move.target.hostname}`;
+    await operations().perform(requester, actionName, { moveId, reason });
     const count = retry?.count ?? 0;
     retries.set(moveId, {
       atMs: clock.monotonicMs() + computeRetryDelayMs(retryDelays, count),

@@ -1,12 +1,14 @@
 // Reads who changed the availability, role and labels of a node.
 import type { NodeChange as Row } from '../../../prisma/generated/client.ts';
 import { redact, redactText } from '../../../shared/redact.ts';
+import { hasReleasedPrefix, withoutParentId } from '../../../shared/step-reason.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { AuditBackfill } from '../../audit/backfill.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { ColumnValue } from '../../platform/database/prepared-sql.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { membershipFields, type NodeSetting } from '../clusters/changes/history-entry.ts';
+import { readParentOperation } from './history-parent.ts';
 import type { NodeView } from './node.ts';
 
 export type NodeChangeEntry = Change & {
@@ -45,6 +47,11 @@ const toEntry = (row: Omit<Row, 'at'> & { at: string }): NodeChangeEntry => ({
 });
 
 export const createNodeChangeHistory = ({ db, backfill }: { db: Database; backfill: AuditBackfill }) => {
+  const withOwnReason = async (entry: NodeChangeEntry): Promise<NodeChangeEntry> =>
+    !hasReleasedPrefix(entry.reason) && (await readParentOperation(db.sql, entry))
+      ? { ...entry, reason: withoutParentId(entry.reason) }
+      : entry;
+
   const read = async (node: NodeState, query: ChangeQuery): Promise<NodeChangeEntry[]> => {
     const fields = query.fields && [...new Set(query.fields)];
     if (fields?.length === 0) return [];
@@ -63,7 +70,7 @@ export const createNodeChangeHistory = ({ db, backfill }: { db: Database; backfi
       `SELECT * FROM "NodeChange" WHERE ${conditions.join(' AND ')} ORDER BY "seq" ${query.order} LIMIT CAST(? AS INTEGER)`,
       [...values, query.take],
     );
-    return rows.map(toEntry);
+    return Promise.all(rows.map(toEntry).map(withOwnReason));
   };
 
   return {

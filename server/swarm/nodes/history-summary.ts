@@ -7,9 +7,11 @@ import { describeAction } from '../../../shared/activity/verbs.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { EntryDetails, HistoryField } from '../clusters/changes/history-entry.ts';
+import type { ParentOperation } from './history-parent.ts';
 
 type DescribedEntry = {
   field: HistoryField;
+  nodeId: string;
   machineName: string;
   change: Change;
   action: string | null;
@@ -25,6 +27,8 @@ const occasions: Readonly<Record<string, string>> = {
   undoOperation: 'with an undo',
   rebuildCluster: 'during a rebuild',
   replaceHost: 'during a replacement',
+  moveService: 'during the move of a service',
+  finishMove: 'after the move of a service',
 };
 const cancelledNouns: Readonly<Record<string, string>> = {
   rollMaintenance: 'maintenance',
@@ -59,14 +63,26 @@ const describeChange = (entry: DescribedEntry): string => {
   }
 };
 
-/** @param parentAction the action of the operation that started the entry's operation as one of its steps. */
-export const summarizeHistoryEntry = (entry: DescribedEntry, parentAction: string | null): string => {
+/** A decommission also changes the nodes that take its data. */
+const describeOccasion = (
+  { nodeId, action }: DescribedEntry,
+  parent: ParentOperation | null,
+): string | undefined => {
+  if (parent?.action !== 'decommissionNodes' || parent.targets.some(({ id }) => id === nodeId))
+    return occasions[parent?.action ?? action ?? ''];
+  return `during the decommission of ${formatNames(
+    parent.targets.map(({ name }) => name),
+    3,
+  )}`;
+};
+
+export const summarizeHistoryEntry = (entry: DescribedEntry, parent: ParentOperation | null): string => {
   const { cancelledAction, isSuperseded } = entry.details;
   const text = describeChange(
     isSuperseded ? { ...entry, machineName: formatOldNode(entry.machineName) } : entry,
   );
   const occasion = cancelledAction
     ? `by cancelling its ${cancelledNouns[cancelledAction] ?? 'drain'}`
-    : occasions[parentAction ?? entry.action ?? ''];
+    : describeOccasion(entry, parent);
   return occasion ? `${text} ${occasion}` : text;
 };

@@ -1,7 +1,7 @@
 // Reads the history of all nodes: who joined, removed or changed them.
 
 import { redact, redactText } from '../../../shared/redact.ts';
-import { parseParentId, withoutParentId } from '../../../shared/step-reason.ts';
+import { withoutParentId } from '../../../shared/step-reason.ts';
 import type { AuditBackfill } from '../../audit/backfill.ts';
 import { readRecordedName } from '../../audit/names.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -14,6 +14,7 @@ import {
   readLastEntryId,
 } from '../clusters/changes/history-entry.ts';
 import type { Clusters } from '../clusters/registry.ts';
+import { type ParentOperation, readParentOperation } from './history-parent.ts';
 import { type HistoryFilter, type HistoryRange, type HistoryRow, readHistoryRows } from './history-query.ts';
 import { summarizeHistoryEntry } from './history-summary.ts';
 
@@ -37,15 +38,13 @@ export type HistoryEntry = Cause & {
 };
 
 type Machine = Pick<HistoryEntry, 'hostId' | 'machineName'>;
-/** The operation of which an entry's operation is a step. */
-type Parent = { id: string; action: string | null };
 
 export type NodeHistory = ReturnType<typeof createNodeHistory>;
 
 export const toText = (value: unknown): string | null =>
   value == null ? null : typeof value === 'string' ? value : JSON.stringify(value);
 
-const toEntry = (row: HistoryRow, machine: Machine, parent: Parent | null): HistoryEntry => {
+const toEntry = (row: HistoryRow, machine: Machine, parent: ParentOperation | null): HistoryEntry => {
   const { id, clusterId, nodeId, action, operationId } = row;
   const field = row.field as HistoryField;
   const change = redact(JSON.parse(row.changeJson) as Change);
@@ -66,7 +65,7 @@ const toEntry = (row: HistoryRow, machine: Machine, parent: Parent | null): Hist
     kind: field === 'LABELS' ? 'LABEL' : field,
     actor: JSON.parse(row.actorJson),
     parentOperationId: parent?.id ?? null,
-    summary: summarizeHistoryEntry({ ...described, field, change }, parent?.action ?? null),
+    summary: summarizeHistoryEntry({ ...described, nodeId, field, change }, parent),
   };
 };
 
@@ -97,28 +96,14 @@ export const createNodeHistory = ({
     return { hostId, machineName: name || (hostId && (await readRecordedName(sql, hostId))) || nodeId };
   };
 
-  /**
-   * A caller can imitate the reason of a step, but not the request id that a step shares with its parent. Once the
-   * audit records of the step are sealed, only its reason is left.
-   */
-  const readParent = async ({ operationId, reason }: HistoryRow): Promise<Parent | null> => {
-    const id = parseParentId(reason);
-    if (id === undefined) return null;
-    const [record] = await sql.all<{ action: string | null }>(
-      'SELECT p."action" FROM "AuditRecord" s LEFT JOIN "AuditRecord" p ON p."operationId" = ? AND p."requestId" = s."requestId" WHERE s."operationId" = ? LIMIT 1',
-      [id, operationId],
-    );
-    return record?.action === null ? null : { id, action: record?.action ?? null };
-  };
-
   const toEntries = async (rows: readonly HistoryRow[]): Promise<HistoryEntry[]> => {
     const machines = new Map<string, Machine>();
     for (const { nodeId, hostId, machineName } of rows)
       if ((hostId === null || machineName === null) && !machines.has(nodeId))
         machines.set(nodeId, await identifyNode(nodeId));
-    const parents = new Map<string | null, Parent | null>();
+    const parents = new Map<string | null, ParentOperation | null>();
     for (const row of rows)
-      if (!parents.has(row.operationId)) parents.set(row.operationId, await readParent(row));
+      if (!parents.has(row.operationId)) parents.set(row.operationId, await readParentOperation(sql, row));
     return rows.map((row) => {
       const machine = machines.get(row.nodeId);
       const machineName = row.machineName ?? machine?.machineName ?? row.nodeId;

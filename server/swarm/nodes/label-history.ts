@@ -1,4 +1,5 @@
 // Finds out from the retained events who removed a label from nodes.
+import { withoutParentId } from '../../../shared/step-reason.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
@@ -43,7 +44,7 @@ export const createFindLabelLoss =
       nodes: losses.filter((loss) => loss.operationId === operationId).map(({ node }) => node),
       at,
       by: operation && (JSON.parse(operation.actorJson) as Actor).name,
-      reason: operation?.reason ?? null,
+      reason: withoutParentId(operation?.reason ?? null),
     };
   };
 

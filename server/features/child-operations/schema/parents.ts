@@ -39,7 +39,7 @@ export const findParent = async (context: Context, child: Child): Promise<Operat
 };
 
 const description =
-  'The fleet document, undo, rebuild or replacement of which this is a step. Null if there is none, if it was deleted, or if you may not see it.';
+  'The fleet document, undo, rebuild, replacement or decommission of which this is a step. Null if there is none, if it was deleted, or if you may not see it.';
 
 builder.objectField(AuditRecordRef, 'parentOperationId', (t) =>
   t.id({
@@ -60,7 +60,7 @@ builder.objectFields(OperationRef, (t) => ({
     type: [OperationRef],
     ...withPermission(
       'operation:read',
-      'The operations that a fleet document, undo, rebuild or replacement started, in order. Empty for other operations.',
+      'The operations that a fleet document, undo, rebuild, replacement or decommission started, in order. Empty for other operations.',
     ),
     resolve: async (operation, _, context) => {
       const found = await Promise.all(listChildIds(operation).map((id) => findVisibleOperation(context, id)));

@@ -46,7 +46,7 @@ const NodeChangeRef = builder.objectRef<NodeChangeEntry>('NodeChange').implement
     reason: t.exposeString('reason', {
       nullable: true,
       description:
-        'Starts with `fleet ID` or `undo ID` if `applyFleet` or `undoOperation` made the change. `nodeHistory` has the reason as it was given.',
+        'The reason as the actor gave it. It starts with `fleet ID`, `undo ID` or `rebuild ID` if `applyFleet`, `undoOperation` or `rebuildCluster` made the change; `nodeHistory` omits that.',
     }),
     operation: t.field({
       type: OperationRef,

@@ -1,5 +1,6 @@
 // The nodeHistory query.
 
+import { formatActor } from '../../../../shared/activity/describe-record.ts';
 import { externalActor } from '../../../audit/actor.ts';
 import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
@@ -116,7 +117,8 @@ const NodeHistoryEntryRef = builder.objectRef<HistoryEntry>('NodeHistoryEntry').
     }),
     parentOperationId: t.exposeID('parentOperationId', {
       nullable: true,
-      description: 'The fleet document, undo, rebuild or replacement of which the operation is a step.',
+      description:
+        'The fleet document, undo, rebuild, replacement or decommission of which the operation is a step.',
     }),
     summary: t.exposeString('summary', {
       description: 'What happened, without the actor, such as `drained web-1`. The wording may change.',
@@ -148,7 +150,7 @@ const resolveActorIds = async (
   const ids: string[] = [];
   for (const actor of new Set(actors)) {
     // A leave with docker has no audit record, so the audit log may not know this actor.
-    const isExternal = [externalActor.id, externalActor.name].some(
+    const isExternal = [externalActor.id, externalActor.name, formatActor(externalActor)].some(
       (name) => name.toLowerCase() === actor.toLowerCase(),
     );
     ids.push(isExternal ? externalActor.id : (await context.resolveAuditFilter({ actor }, scope)).actor);

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { type DataSwarm, findWarning, listCommands, startDataSwarm } from '../../../support/data-swarm.ts';
+import { readHistoryLines } from '../../../support/node-history.ts';
 import { createPerform } from '../../../support/perform.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -97,7 +98,7 @@ it('moves each service with its data, then removes the node', async () => {
   );
   expect(findWarning(preview, 'SERVICE_STOPS')).toBeUndefined();
 
-  const { id } = await swarm.succeed('decommissionNodes', input);
+  const { id } = await swarm.succeed('decommissionNodes', { ...input, reason: 'sold' });
   expect(await swarm.readAvailability(old)).toBeUndefined();
   expect(await swarm.readAvailability(next)).toBe('active');
   for (const name of ['db', 'queue']) {
@@ -123,6 +124,36 @@ it('moves each service with its data, then removes the node', async () => {
   }, 'no problem with data is listed');
 });
 
+it('names the decommissioned machine in the history of the target, with the reason as it was given', async () => {
+  const [source, target] = [old.host.hostname, next.host.hostname];
+  const lines = await readHistoryLines(swarm.system.graphql, { kinds: ['AVAILABILITY'] });
+  expect(lines.map((line) => line.replace('first admin ', ''))).toEqual([
+    `paused ${source} during its decommission: sold`,
+    ...Array(2)
+      .fill(
+        ['paused', 'activated'].map((verb) => `${verb} ${target} during the decommission of ${source}: sold`),
+      )
+      .flat(),
+    `drained ${source} during its decommission: sold`,
+  ]);
+  const { node } = await swarm.system.graphql(
+    `{ node(ref: "${target}") { lastAvailabilityChange { reason operation { reason parentOperationId } } } }`,
+  );
+  const { reason, operation } = node.lastAvailabilityChange;
+  expect([reason, operation.reason]).toEqual(['sold', `decommission ${operation.parentOperationId}: sold`]);
+});
+
+it('says that the node is gone when it is repeated, and suggests no other machine', async () => {
+  const { failure } = await swarm.dryRun('decommissionNodes', { nodes, moveData: true });
+  expect(failure).toMatchObject({
+    code: 'NOT_FOUND',
+    title: expect.stringContaining('was decommissioned at'),
+  });
+  expect(listCommands(failure)).toEqual([`skep node history ${nodes[0]}`]);
+  const typo = await swarm.perform('decommissionNodes', { nodes: [`${next.host.hostname}x`] });
+  expect(typo.failure.hint).not.toContain(next.host.hostname);
+});
+
 it('leaves stale copies that can be listed and removed from the retired host', async () => {
   const { volumes } = await swarm.system.graphql(
     `{ volumes(cluster: "${swarm.cluster}") { items { name hostname isStale } } }`,
@@ -130,4 +161,9 @@ it('leaves stale copies that can be listed and removed from the retired host', a
   expect(volumes.items).toContainEqual({ name: 'db_data', hostname: old.host.hostname, isStale: true });
   await swarm.succeed('removeStaleVolume', { volume: 'db_data' });
   expect(readVolume(old.host, 'db_data')).toBeNull();
+});
+
+it('does not restore its own pause when the machine joins again', async () => {
+  await swarm.succeed('joinHosts', { hosts: [{ host: old.hostId }], restore: true });
+  expect(await swarm.readAvailability(old)).toBe('active');
 });
