@@ -142,6 +142,13 @@ export const isReachable = (world: World, cluster: Cluster, nodeId: string): boo
 /** Returns the address at which other managers reach this node. */
 export const getManagerAddress = ({ address, managerPort }: SwarmNode): string => `${address}:${managerPort}`;
 
+/** The leader only notices whether a manager answers at the node's address, which may be another one. */
+const isListedAsReachable = (world: World, cluster: Cluster, node: SwarmNode): boolean =>
+  [...cluster.members].some((id) => {
+    const member = cluster.nodes.get(id);
+    return member && getManagerAddress(member) === getManagerAddress(node) && isReachable(world, cluster, id);
+  });
+
 /** Serializes a node as GET /nodes/{id} returns it. */
 export const toNodeJson = (world: World, cluster: Cluster, node: SwarmNode): JsonObject => ({
   ID: node.id,
@@ -186,7 +193,7 @@ export const toNodeJson = (world: World, cluster: Cluster, node: SwarmNode): Jso
     ? {
         ManagerStatus: {
           ...(cluster.leader === node.id ? { Leader: true } : {}),
-          Reachability: isReachable(world, cluster, node.id) ? 'reachable' : 'unreachable',
+          Reachability: isListedAsReachable(world, cluster, node) ? 'reachable' : 'unreachable',
           Addr: getManagerAddress(node),
         },
       }

@@ -9,7 +9,13 @@ type Json = Record<string, any>;
 
 /** The values are those of Skep's API, such as `MANAGER` and `DRAIN`. */
 export type NodeSettings = { role: string; availability: string; labels: Record<string, string> };
-export type SwarmNode = NodeSettings & { id: string; hostname: string; state: string; isReachable: boolean };
+export type SwarmNode = NodeSettings & {
+  id: string;
+  hostname: string;
+  state: string;
+  isReachable: boolean;
+  managerAddress?: string;
+};
 type SwarmService = { name: string; version: number; constraints: string[] };
 type SwarmTask = { service: string; nodeId: string; state: string; desiredState: string };
 type Engine = {
@@ -60,14 +66,21 @@ export const readEngineState = async (
     previous?.nodes.some(({ id, isReachable }) => id === nodeId && isReachable) ?? true;
   const manager = engines.find((engine) => engine.isManager && wasManager(engine))?.host;
   if (!manager) throw new Error('no manager is left');
-  const nodes = (await listNodes(manager)).map(({ ID, Spec, Description, Status, ManagerStatus }) => ({
+  const listed = await listNodes(manager);
+  // Docker lists a dead manager as reachable while another one answers at its address.
+  const isAddressShared = (address: string): boolean =>
+    listed.filter(({ ManagerStatus }) => ManagerStatus?.Addr === address).length > 1;
+  const nodes = listed.map(({ ID, Spec, Description, Status, ManagerStatus }) => ({
     id: ID,
     hostname: Description.Hostname,
     role: Spec.Role.toUpperCase(),
     availability: Spec.Availability.toUpperCase(),
     labels: Spec.Labels ?? {},
     state: Status.State.toUpperCase(),
-    isReachable: ManagerStatus?.Reachability === 'reachable',
+    isReachable:
+      ManagerStatus?.Reachability === 'reachable' &&
+      !(Status.State === 'down' && isAddressShared(ManagerStatus.Addr)),
+    managerAddress: ManagerStatus?.Addr,
   }));
   const listedServices = await callDocker<Json[]>(manager, 'GET', '/services');
   const services = listedServices.map(({ Spec, Version }) => ({

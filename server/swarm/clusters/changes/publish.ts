@@ -16,6 +16,7 @@ import {
   type ObservedNode,
 } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
+import { sharesRaftAddress } from '../health/shared-addresses.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
 import { isSuperseded } from '../superseded.ts';
 import { loadAttribution } from './attribution.ts';
@@ -51,8 +52,9 @@ type ClusterSnapshot = {
 export type ClusterPublisher = {
   list(snapshot: ClusterSnapshot): Promise<void>;
   /**
-   * Whether `nodes` can publish these nodes. It cannot if one is not cached yet or its raft membership
-   * changed. Nor can it during a gap, whose changes are recovered from the nodes as they were before it.
+   * Whether `nodes` can publish these nodes. It cannot if one is not cached yet, its raft membership
+   * changed, or it shares its raft address. Nor can it during a gap, whose changes are recovered from the nodes
+   * as they were before it.
    */
   canPublishNodes(clusterId: string, nodes: readonly NodeObservation[]): boolean;
   /**
@@ -177,7 +179,9 @@ export const createClusterPublisher = ({
   const canPublishNodes: ClusterPublisher['canPublishNodes'] = (clusterId, nodes) => {
     const cached = clusters.find(clusterId);
     if (cached?.dissolvedAt !== null || cached.readError) return false;
-    return nodes.every((node) => isOrderedByVersion(cached, node));
+    return nodes.every(
+      (node) => isOrderedByVersion(cached, node) && !sharesRaftAddress(node, cached.nodes.values()),
+    );
   };
 
   const publishNodes: ClusterPublisher['nodes'] = async (clusterId, nodes) => {

@@ -2,6 +2,7 @@
 // request.
 import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
 import type { Commands } from '../../../hosts/agents/commands.ts';
+import { correctReachability } from '../health/shared-addresses.ts';
 import { type ListedCluster, type Observation, parseObservation } from './observation.ts';
 
 /**
@@ -31,6 +32,7 @@ export const createListCluster = ({
     } as const;
     const listed = parseObservation(await commands.read(hostId, body, timeoutMs), before);
     last.set(hostId, listed);
-    return listed;
+    // The next read builds on the engine's own list, because a correction ends without a change of its node.
+    return { ...listed, nodes: correctReachability(listed.nodes) };
   };
 };
