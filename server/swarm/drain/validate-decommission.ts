@@ -3,12 +3,13 @@ import { sh } from '../../../shared/shell-quote.ts';
 import type { ValidationWithEffect } from '../../operations/action.ts';
 import type { Guard, Operation, Warning } from '../../operations/operation.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
-import { nodeSubject, withMessage } from '../../platform/finding.ts';
+import { withMessage } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { hasLeft } from '../membership/cleanup.ts';
 import type { MembershipDeps } from '../membership/deps.ts';
-import { findHostToLeave, mayStillRunWarning } from '../membership/remove.ts';
+import { warnAboutDownEngine, warnAboutForcing } from '../membership/engine-not-told.ts';
+import { findHostToLeave } from '../membership/remove.ts';
 import { requireNodes } from '../nodes/plan.ts';
 import { validateDemotion } from '../nodes/validate-roles.ts';
 import type { DataTracker } from '../services/inventory/tracker.ts';
@@ -67,15 +68,6 @@ export const assertRemovable = (deps: DecommissionDeps, node: NodeObservation, f
       ),
     );
 };
-
-const warnAboutForcing = ({ id, hostname }: NodeObservation): Warning => ({
-  code: 'ENGINE_NOT_TOLD',
-  message: `the engine of ${hostname} cannot be reached and will still think it is a member; when it is back, run on it: docker swarm leave --force`,
-  target: id,
-  title: `the engine of ${hostname} cannot be reached`,
-  subjects: [nodeSubject({ id, hostname }, 'will still think it is a member')],
-  nextSteps: [nextStep(`When ${hostname} is back, run on it`, 'docker swarm leave --force')],
-});
 
 /** @param dataMover null if no data has to move, also because it has moved already. */
 export const validateDecommission = async (
@@ -139,8 +131,8 @@ export const validateDecommission = async (
         const host = plan.forget ? deps.hosts.find(plan.hostIds?.[id] ?? '') : null;
         return host ? warnAboutForgetting(host, id) : [];
       }),
-      ...selectTargets('DOWN').map(mayStillRunWarning),
-      ...selectTargets('FORCED').map(warnAboutForcing),
+      ...selectTargets('DOWN').map((node) => warnAboutDownEngine(deps.hosts, state.nodes, node)),
+      ...selectTargets('FORCED').map((node) => warnAboutForcing(deps.hosts, state.nodes, node)),
     ],
     impact: roles.impact,
     effect: { ...effect, warnings: effect.warnings.filter((warning) => !isAccepted(warning)) },

@@ -8,11 +8,9 @@ import { toHostReference } from '../../hosts/host-reference.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import type { Warning } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
-import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { ExpectationDetails } from '../clusters/changes/attribution.ts';
 import { isFormerManager, isUnfinishedJoin } from '../clusters/cluster.ts';
@@ -32,6 +30,7 @@ import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './deps.ts';
+import { warnAboutDownEngine } from './engine-not-told.ts';
 import { assertNoFormerNamesake } from './former-namesakes.ts';
 import { awaitDown, leaveHost } from './leave.ts';
 
@@ -66,22 +65,6 @@ export const findHostToLeave = (deps: MembershipDeps, nodeId: string): Host | nu
  */
 export const leavePartitionedHost = (deps: MembershipDeps, run: Run, host: Host): Promise<void> =>
   leaveHost(deps, run, host.id, host.report?.swarm?.nodeId ?? '', true);
-
-/**
- * The warning for a Down node whose engine is unreachable and may still be running. Its step needs no Skep, because the
- * machine may have no host, or one with another name.
- */
-export const mayStillRunWarning = ({ id, hostname }: NodeObservation): Warning => ({
-  code: 'ENGINE_NOT_TOLD',
-  message: `${hostname} is Down and its engine cannot be reached. If the machine is on, its containers may still run while the swarm starts them elsewhere too. Make sure that it is off. When it is back, run on it: docker swarm leave --force`,
-  target: id,
-  title: `${hostname} is Down and its engine cannot be reached`,
-  subjects: [nodeSubject({ id, hostname }, 'may still run containers that the swarm starts elsewhere too')],
-  nextSteps: [
-    nextStep(`Make sure that ${hostname} is off`),
-    nextStep('When it is back, run on it', 'docker swarm leave --force'),
-  ],
-});
 
 /** Removes one node, and waits until no manager lists it. */
 export const removeNode = async (
@@ -164,7 +147,7 @@ export const removeNodesAction = (
           status.state === 'DOWN' && !hasLeft(deps, id) && findHostToLeave(deps, id) === null,
       )
       .filter((node) => !isUnfinishedJoin(node))
-      .map(mayStillRunWarning),
+      .map((node) => warnAboutDownEngine(hosts, nodes, node)),
     guards: checkLastActiveNode(
       nodes,
       targets.filter(({ id, status }) => status.state === 'READY' && !findLeftNodeIds(hosts).has(id)),
