@@ -40,12 +40,15 @@ const detectStateProblems = (
   const { name, readError, split } = cluster;
   const state = getClusterState(cluster);
   const broken = brokenStates[state];
-  const getAdvice = (): { cause: string; next: NextStep } => {
-    const { cause = '', remedy = 'See what each manager needs' } = getClusterAdvice(cluster, hosts) ?? {};
-    return {
-      cause,
-      next: nextStep(remedy, sh`skep cluster advice ${name}`, stepView('CLUSTER_RECOVERY')),
-    };
+  const getAdvice = (): Pick<Finding, 'cause' | 'next' | 'alternative'> => {
+    const advice = getClusterAdvice(cluster, hosts);
+    const toStep = (text = 'See what each manager needs'): NextStep =>
+      nextStep(text, sh`skep cluster advice ${name}`, stepView('CLUSTER_RECOVERY'));
+    if (!advice?.structured) return { cause: advice?.cause ?? '', next: toStep(advice?.remedy) };
+    const { cause, steps } = advice.structured;
+    // No manager can be removed without a majority.
+    const isPossible = steps.length === 1 && getClusterQuorum(cluster).tolerates >= 0;
+    return { cause, next: toStep(), ...(isPossible && { alternative: steps[0] }) };
   };
   // When a majority of managers is lost, the state can take a minute to become QUORUM_LOST. The leader
   // reports it sooner if it survived; otherwise the agents do.

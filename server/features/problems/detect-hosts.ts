@@ -34,6 +34,7 @@ const getTopicProblemId = (topic: 'host' | 'node', id: string): string =>
 export type Diagnosis = Pick<Finding, 'cause' | 'next' | 'alternative'>;
 
 const diagnoseDownNode = (
+  cluster: Cluster,
   node: ObservedNode,
   host: Host | null,
   extendCutOff: (diagnosis: Diagnosis) => Diagnosis,
@@ -56,15 +57,16 @@ const diagnoseDownNode = (
       cause: 'its agent answers, but its engine does not',
       next: nextStep(`Restart the engine on ${name}`, 'systemctl restart docker'),
     };
-  if (report.swarm.localState === 'INACTIVE')
+  if (report.swarm.localState === 'INACTIVE') {
+    const text = 'The host can join again as a new node. Remove the old one';
     return {
       cause: 'its engine left the swarm',
-      next: nextStep(
-        'The host can join again as a new node. Remove the old one',
-        sh`skep node rm ${id}`,
-        stepView('NODE_REMOVAL'),
-      ),
+      // These are the commands that the cluster's advice gives for the same node.
+      next: isFormerManager(cluster, node)
+        ? nextStep(text, sh`skep node rm ${id}`, stepView('NODE_REMOVAL'))
+        : nextStep(text, sh`skep decommission ${id}`, stepView('NODE_DECOMMISSION')),
     };
+  }
   const addressChange = findAddressChange({ node, host });
   if (addressChange)
     return {
@@ -80,17 +82,6 @@ const diagnoseDownNode = (
     cause: `${lost ? `its address changed from ${lost.old} to ${lost.now}. Its` : 'its'} engine runs, but the managers do not hear from it. Its tasks may run there and on other nodes, too`,
     next: nextStep('Test the ports between the hosts', sh`skep preflight ${name}`, stepView('PREFLIGHT')),
   });
-};
-
-/** A manager cannot be removed before it is demoted, which a decommission does. */
-const withManagerRemoval = (cluster: Cluster, node: ObservedNode, finding: Finding): Finding => {
-  const { text, command } = finding.next;
-  if (command !== sh`skep node rm ${node.id}` || node.role !== 'MANAGER' || isFormerManager(cluster, node))
-    return finding;
-  return {
-    ...finding,
-    next: nextStep(text, sh`skep decommission ${node.id}`, stepView('NODE_DECOMMISSION')),
-  };
 };
 
 /**
@@ -145,7 +136,7 @@ export const detectNodeProblems = (
   const formerHost = host ? null : hosts.find(node.hostId ?? '');
   if (successor || (formerHost && isEarlierNode(formerHost, id)))
     return [
-      withManagerRemoval(cluster, node, {
+      {
         ...base,
         kind: 'NODE_STALE',
         severity: 'WARNING',
@@ -156,18 +147,18 @@ export const detectNodeProblems = (
           input: { cluster: cluster.id, nodes: [id] },
         }),
         graceMs: connectionGraceMs,
-      }),
+      },
     ];
   return [
-    withManagerRemoval(cluster, node, {
+    {
       ...base,
       kind: 'NODE_DOWN',
       severity: 'ERROR',
       what: `${hostname} is down`,
-      ...diagnoseDownNode(node, host, extendCutOff),
+      ...diagnoseDownNode(cluster, node, host, extendCutOff),
       graceMs: Math.min(5_000, connectionGraceMs),
       coveredBy: host?.report?.swarm?.localState === 'ERROR' ? getTopicProblemId('host', host.id) : null,
-    }),
+    },
   ];
 };
 

@@ -128,7 +128,7 @@ export const linkCauses = (
     return {
       ...rest,
       // The alternative for a node that is down is to remove it, and this one is expected back.
-      ...(alternative && !(isPlanned && kind === 'NODE_DOWN') && { alternative }),
+      ...(alternative && !(isPlanned && (kind === 'NODE_DOWN' || quorumKinds.has(kind))) && { alternative }),
       ...(stack && {
         stack,
         stackExplanation: toStackExplanation(

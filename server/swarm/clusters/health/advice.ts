@@ -5,7 +5,9 @@ import { listCandidateAddresses, stripPort } from '../../../hosts/addresses.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { formatRejoinCommand } from '../../../hosts/rejoin-command.ts';
+import { type NextStep, nextStep, stepView } from '../../../platform/next-step.ts';
 import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../cluster.ts';
+import type { NodeObservation } from '../observe/observation.ts';
 import { isAutolocked } from '../settings.ts';
 import { formatUnlockHint } from './locked-managers.ts';
 import {
@@ -18,12 +20,15 @@ import {
   type ObservedManager,
 } from './manager-states.ts';
 import { computeQuorum, getQuorumAdvice, type Quorum } from './quorum.ts';
+import { mapDisplacedManagers } from './shared-addresses.ts';
 
 export type Advice = {
   /** What is wrong, in one sentence. */
   cause: string;
   /** The sentences that follow the cause and explain what to do. */
   remedy?: string;
+  /** The same advice with its commands as steps, for clients that print a command on a line of its own. */
+  structured?: { cause: string; steps: readonly NextStep[] };
 };
 
 export const formatAdvice = ({ cause, remedy }: Advice): string =>
@@ -36,7 +41,13 @@ const joinAdvice = (heading: string, items: readonly Advice[]): Advice => {
       ? { ...item, cause: `${joined.cause}; ${item.cause}` }
       : { cause: joined.cause, remedy: `${joined.remedy}; ${formatAdvice(item)}` },
   );
-  return { cause: `${heading}: ${cause}`, remedy };
+  const causes = items.map((item) => (item.structured ?? item).cause);
+  const steps = items.flatMap(({ structured }) => structured?.steps ?? []);
+  return {
+    cause: `${heading}: ${cause}`,
+    remedy,
+    structured: { cause: `${heading}: ${causes.join('; ')}`, steps },
+  };
 };
 
 const allLostRemedy =
@@ -78,12 +89,41 @@ export const findAddressChange = ({
   return now.length === 0 ? null : { old, now: now.join(', ') };
 };
 
-/** Explains why one manager is missing from a working cluster, and which command to run. */
-const adviseOnMissingManager = (manager: ObservedManager): Advice => {
+/**
+ * Explains why one manager is missing from a working cluster, and which command to run.
+ * @param addressOwner the manager that has taken its address, if any.
+ */
+const adviseOnMissingManager = (manager: ObservedManager, addressOwner?: NodeObservation): Advice => {
   const { name, node, host, state } = manager;
   const remove = `skep decommission ${node.id}`;
-  const replace = `run: ${remove}, then: ${formatRejoinCommand(name, node, 'MANAGER')}`;
+  const rejoin = formatRejoinCommand(name, node, 'MANAGER');
+  const view = stepView('NODE_DECOMMISSION', node.id);
+  const withRemoval = (cause: string, condition: string): Advice => ({
+    cause,
+    remedy: `${condition}, run: ${remove}`,
+    structured: { cause, steps: [nextStep(`${condition}, remove it`, remove, view)] },
+  });
+  /** Without an introduction, the commands continue the sentence of the cause. */
+  const withRejoin = (cause: string, introduction?: string): Advice => {
+    const commands = `run: ${remove}, then: ${rejoin}`;
+    const step = nextStep(
+      introduction ? `${introduction} join it again as a new node` : 'Join it again as a new node',
+      `${remove} && ${rejoin}`,
+      view,
+    );
+    return {
+      ...(introduction
+        ? { cause, remedy: `${introduction} ${commands}` }
+        : { cause: `${cause}; ${commands}` }),
+      structured: { cause, steps: [step] },
+    };
+  };
   const moved = findAddressChange(manager);
+  if (addressOwner && !moved)
+    return withRemoval(
+      `another manager (node ${addressOwner.id}) has the address of the old ${name}, which Docker therefore lists as reachable although it cannot vote`,
+      'To restore the fault tolerance',
+    );
   switch (state) {
     case 'LOCKED':
       return { cause: `${name} needs the unlock key; ${formatUnlockHint([name], true)}` };
@@ -92,32 +132,29 @@ const adviseOnMissingManager = (manager: ObservedManager): Advice => {
         cause: `the engine of ${name} does not answer: start it, or restart it if it hangs (systemctl restart docker)`,
       };
     case 'GONE':
-      if (host?.report?.swarm?.localState === 'ERROR')
-        return {
-          cause: `the engine of ${name} reports an error: ${host.report.swarm.error?.split('. ')[0]}; ${replace}`,
-        };
-      return { cause: `${name} has left the swarm; ${replace}` };
+      return withRejoin(
+        host?.report?.swarm?.localState === 'ERROR'
+          ? `the engine of ${name} reports an error: ${host.report.swarm.error?.split('. ')[0]}`
+          : `${name} has left the swarm`,
+      );
     case 'AGENT_AWAY':
       return host
-        ? {
-            cause: `${name} has no connected agent: start the machine or its agent`,
-            remedy: `If it does not come back or was reinstalled, run: ${remove}`,
-          }
-        : {
-            cause: `${name} has no agent: start its engine`,
-            remedy: `If it does not come back, run: ${remove}`,
-          };
+        ? withRemoval(
+            `${name} has no connected agent: start the machine or its agent`,
+            'If it does not come back or was reinstalled',
+          )
+        : withRemoval(`${name} has no agent: start its engine`, 'If it does not come back');
     case 'NOT_MANAGER':
-      return {
-        cause: `the engine of ${name} does not work as a manager: restart it`,
-        remedy: `If that does not help, ${replace}`,
-      };
+      return withRejoin(
+        `the engine of ${name} does not work as a manager: restart it`,
+        'If that does not help,',
+      );
     default:
       return moved
-        ? {
-            cause: `the other managers expect ${name} at ${moved.old}, but its address is now ${moved.now}`,
-            remedy: `Docker does not update this; ${replace}`,
-          }
+        ? withRejoin(
+            `the other managers expect ${name} at ${moved.old}, but its address is now ${moved.now}`,
+            'Docker does not update this;',
+          )
         : {
             cause: `${name} runs, but the other managers cannot reach it at ${node.managerStatus?.address}: check the network and port 2377`,
           };
@@ -129,11 +166,12 @@ const adviseOnMissingManagers = (managers: readonly ObservedManager[]): Advice |
   const missing = managers.filter(
     ({ node, state }) => node.managerStatus?.reachability !== 'REACHABLE' || state === 'LOCKED',
   );
+  const displaced = mapDisplacedManagers(managers.map(({ node }) => node));
   return missing.length === 0
     ? null
     : joinAdvice(
         `${missing.length} of ${managers.length} managers ${missing.length === 1 ? 'is' : 'are'} missing`,
-        missing.map(adviseOnMissingManager),
+        missing.map((manager) => adviseOnMissingManager(manager, displaced.get(manager.node.id))),
       );
 };
 

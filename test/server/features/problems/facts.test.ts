@@ -225,7 +225,7 @@ it('nodes that are down though their engine runs: the network, or the engine lef
     'its engine runs, but the managers do not hear from it. Its tasks may run there and on other nodes, too',
     'skep preflight w',
   ]);
-  expect(next('INACTIVE')).toEqual(['its engine left the swarm', 'skep node rm a']);
+  expect(next('INACTIVE')).toEqual(['its engine left the swarm', 'skep decommission a']);
   const addresses = [{ address: '10.0.0.33', interface: 'eth0' }];
   const host = { name: 'w', status: 'CONNECTED', report: { addresses, swarm: { localState: 'ACTIVE' } } };
   const manager = { ...node('a', 'DOWN'), managerStatus: { address: '10.0.0.3:2377' } } as ObservedNode;
