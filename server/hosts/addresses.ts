@@ -3,12 +3,17 @@
 import { isIP } from 'node:net';
 import type { HostReport } from '../../protocol/report.ts';
 import { isLoopbackHost } from '../../shared/loopback.ts';
+import { managerPort } from './preflight/pairs.ts';
 
 type Address = HostReport['addresses'][number];
 
 /** Returns an IP address or interface name without its port. */
 export const stripPort = (text: string): string =>
   /^\[(.*)\](:\d+)?$/.exec(text)?.[1] ?? (text.split(':').length === 2 ? (text.split(':')[0] ?? text) : text);
+
+/** Returns the port of a manager's address, or Docker's default if it has none. */
+export const parseManagerPort = (address: string | null): number =>
+  Number(address && stripPort(address) !== address && /:(\d+)$/.exec(address)?.[1]) || managerPort;
 
 /**
  * Lists the IPv4 addresses at which others could reach the host, excluding loopback and Docker's own bridges.

@@ -64,6 +64,7 @@ export const guardNames = [
   'WORKLOAD_INCOMPLETE',
   'SERVICE_NOT_STORED',
   'MANAGER_OUTAGE',
+  'MANAGER_ADDRESS_TAKEN',
 ] as const;
 export type GuardName = (typeof guardNames)[number];
 export type Guard = FindingDetails & { guard: GuardName; message: string };

@@ -94,6 +94,7 @@ export const failureCodes = {
   HOSTS_SKEP: 'The Skep server runs on this host.',
   UNREACHABLE_MANAGER: 'A manager is already unreachable, and you would remove a reachable one.',
   JOIN_ADDRESS_GONE: 'The host joined through a former manager and would go Down. Restart its engine first.',
+  MANAGER_ADDRESS_TAKEN: 'A listed manager has the address of the new one. Replace or remove it first.',
   ADDRESS_NOT_LOCAL: 'The host does not have this address.',
   KERNEL_LACKS_ESP: 'A host’s kernel lacks ESP and would drop the packets of encrypted networks.',
   CHANGED_SINCE: 'Others changed the same values after the operation that you undo.',

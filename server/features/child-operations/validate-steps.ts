@@ -58,12 +58,16 @@ export type StepValidationDeps = RefusalDeps &
  * Validates the steps against the current state, by the rules of their mutations. A step that depends on an
  * earlier one is validated when it runs, and may still be refused then.
  * @param namesStep whether a refusal starts with the step that was refused.
+ * @param isObsolete selects the guards and warnings of a dry run that the other steps make untrue.
  */
 export const validateSteps = async (
   deps: StepValidationDeps,
   { clusterId, steps }: StepPlan,
   operation: Operation,
-  { namesStep = true }: { namesStep?: boolean } = {},
+  {
+    namesStep = true,
+    isObsolete = () => false,
+  }: { namesStep?: boolean; isObsolete?: (finding: Guard | Warning) => boolean } = {},
 ): Promise<Required<Omit<ValidationWithEffect, 'impact'>>> => {
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
@@ -96,8 +100,8 @@ export const validateSteps = async (
   } of dryRuns) {
     const { failure } = child;
     if (canValidateNow(step, steps)) {
-      guards.push(...child.guards);
-      warnings.push(...child.warnings);
+      guards.push(...child.guards.filter((guard) => !isObsolete(guard)));
+      warnings.push(...child.warnings.filter((warning) => !isObsolete(warning)));
     } else if (!failure || !isPermanentDenial(failure.code, steps)) continue;
     if (!failure || guardNames.some((name) => name === failure.code)) continue;
     const { code, hint, missingAccess } = failure;

@@ -4,7 +4,7 @@ import { withoutPinLabels } from '../../../shared/service-pins.ts';
 import { getReachableHost } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { ValidationWithEffect } from '../../operations/action.ts';
-import type { Impact, Operation, Warning } from '../../operations/operation.ts';
+import type { Guard, Impact, Operation, Warning } from '../../operations/operation.ts';
 import { predictUnchanged } from '../../operations/unchanged.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { hostSubject, nodeSubject } from '../../platform/finding.ts';
@@ -22,6 +22,7 @@ import {
   wasCopyOfNode,
 } from '../../swarm/membership/host-memberships.ts';
 import { checkMemberIsUp } from '../../swarm/membership/repeated-join.ts';
+import { toPromotedManager, warnAboutMissingManagers } from '../../swarm/nodes/new-managers.ts';
 import { toQuorumImpact, warnAboutManagerCount } from '../../swarm/nodes/role-rules.ts';
 import { validateSteps } from '../child-operations/validate-steps.ts';
 import type { ReplacementDeps } from './deps.ts';
@@ -34,6 +35,7 @@ import {
 } from './plan.ts';
 import {
   warnAboutHeldNode,
+  warnAboutInheritedAvailability,
   warnAboutLostManager,
   warnAboutOldData,
   warnAboutStrandedServices,
@@ -41,7 +43,18 @@ import {
 } from './warnings.ts';
 
 /** These warnings of a single step are wrong for the replacement as a whole. */
-const supersededCodes: ReadonlySet<string> = new Set(['EVEN_MANAGERS', 'MANY_MANAGERS', 'PREVIOUS_NODE']);
+const supersededCodes: ReadonlySet<string> = new Set([
+  'EVEN_MANAGERS',
+  'MANY_MANAGERS',
+  'MANAGERS_MISSING',
+  'PREVIOUS_NODE',
+]);
+
+/** The old manager is removed before the new one gets its address. */
+const isObsolete = ({ oldNodeIds }: ReplacementPlan, finding: Guard | Warning): boolean =>
+  'guard' in finding
+    ? finding.guard === 'MANAGER_ADDRESS_TAKEN' && oldNodeIds.includes(finding.subjects?.[0]?.id ?? '')
+    : supersededCodes.has(finding.code);
 
 const switchOff = (name: string) =>
   remedy(
@@ -66,13 +79,18 @@ export const checkOldMachineGone = (
       { title: 'the old machine still answers', subjects: [hostSubject(connected, 'has a connected agent')] },
     );
   const alive = oldNodes.find((node) => node.status.state !== 'DOWN' || isReachable(node));
-  if (alive)
-    throw new Failure(
-      'NODE_NOT_DOWN',
-      `the old machine may still run: the managers do not list ${alive.hostname} as Down`,
-      switchOff(name),
-      { title: 'the old machine may still run', subjects: [nodeSubject(alive, 'is not Down')] },
-    );
+  if (!alive) return;
+  const detail =
+    alive.status.state === 'DOWN' ? 'is Down, but the other managers still reach its address' : 'is not Down';
+  throw new Failure(
+    'NODE_NOT_DOWN',
+    `the old machine may still run: ${alive.hostname} ${detail}`,
+    switchOff(name),
+    {
+      title: 'the old machine may still run',
+      subjects: [nodeSubject(alive, detail)],
+    },
+  );
 };
 
 /** @returns whether the old host was a manager. */
@@ -111,6 +129,7 @@ const inheritSettings = (
 };
 
 const predictQuorum = (
+  { hosts }: ReplacementDeps,
   { oldNodeIds }: ReplacementPlan,
   { nodes, member, futureNode }: ReplacementState,
 ): { impact?: Impact; warnings: Warning[] } => {
@@ -119,7 +138,16 @@ const predictQuorum = (
   const added = Number(futureNode.role === 'MANAGER' && member?.role !== 'MANAGER');
   if (added === 0 && remaining.managers === before.managers) return { warnings: [] };
   const after = computeQuorum(remaining.managers + added, remaining.reachable + added);
-  return { impact: toQuorumImpact(before, after), warnings: warnAboutManagerCount(after) };
+  const others = nodes.filter(({ id }) => !oldNodeIds.includes(id));
+  // Without a host, no step suggests that it replaces a second manager.
+  const newManagers = added ? [{ ...toPromotedManager(hosts, futureNode), host: null }] : [];
+  return {
+    impact: toQuorumImpact(before, after),
+    warnings: [
+      ...warnAboutMissingManagers(hosts, others, newManagers, after),
+      ...warnAboutManagerCount(after, others),
+    ],
+  };
 };
 
 export const validateReplacement = async (
@@ -151,8 +179,11 @@ export const validateReplacement = async (
   if (member) checkMemberIsUp({ host: replacement, node: member });
 
   const steps = listSteps(deps, plan, current);
-  const result = await validateSteps(deps, { clusterId, steps }, operation, { namesStep: false });
-  const quorum = predictQuorum(plan, current);
+  const result = await validateSteps(deps, { clusterId, steps }, operation, {
+    namesStep: false,
+    isObsolete: (finding) => isObsolete(plan, finding),
+  });
+  const quorum = predictQuorum(deps, plan, current);
   const isHeld =
     mustHold(current) && (plan.availability === 'ACTIVE' || (!old && member?.availability !== 'ACTIVE'));
   if (!old && steps.length === 0) predictUnchanged(operation, [{ id: hostId }, replacement]);
@@ -160,11 +191,12 @@ export const validateReplacement = async (
     ...result,
     ...(quorum.impact && { impact: quorum.impact }),
     warnings: [
-      ...result.warnings.filter(({ code }) => !supersededCodes.has(code)),
+      ...result.warnings,
       ...(old && wasManager && futureNode.role !== 'MANAGER'
         ? [warnAboutLostManager(old, replacement, deps.hosts.list())]
         : quorum.warnings),
       ...(old ? warnAboutWorkingMember(old, current) : []),
+      ...(old ? warnAboutInheritedAvailability(plan, current) : []),
       ...warnAboutStrandedServices(deps, plan, current),
       ...(old ? warnAboutOldData(deps, plan, old, current) : []),
       ...(isHeld ? [warnAboutHeldNode(deps, plan, current)] : []),

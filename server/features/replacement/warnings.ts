@@ -1,6 +1,7 @@
 // The warnings of a replacement: what does not pass to the new machine.
 
 import { followsPin } from '../../../shared/service-pins.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Host } from '../../hosts/host.ts';
 import { formatReplaceCommand } from '../../hosts/host-reference.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -16,7 +17,7 @@ import { listAbsentDataNodeIds, suggestPinToRestoredData } from '../../swarm/ser
 import type { CachedService } from '../../swarm/services/state.ts';
 import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 import type { ReplacementDeps } from './deps.ts';
-import { getInterimAvailability, type ReplacementPlan, type ReplacementState } from './plan.ts';
+import { getInterimAvailability, mustHold, type ReplacementPlan, type ReplacementState } from './plan.ts';
 
 export const warnAboutHeldNode = (
   deps: ReplacementDeps,
@@ -30,6 +31,30 @@ export const warnAboutHeldNode = (
     nodes: current.nodes.filter(({ id }) => !plan.oldNodeIds.includes(id)),
   };
   return warnAboutHold(plan.replacementId, hold, current.emptyStarts ?? []);
+};
+
+/** The old node was often drained only for its reinstallation. */
+export const warnAboutInheritedAvailability = (
+  { clusterId, replacementId, name, availability }: ReplacementPlan,
+  current: ReplacementState,
+): Warning[] => {
+  if (clusterId === null || availability === null || availability === 'ACTIVE') return [];
+  const [verb, state] = availability === 'DRAIN' ? ['drains', 'drained'] : ['pauses', 'paused'];
+  return [
+    withMessage({
+      code: 'AVAILABILITY_INHERITED',
+      target: replacementId,
+      title: `Skep ${verb} the new ${name}, because the old one was ${state}`,
+      nextSteps: [
+        mustHold(current)
+          ? nextStep('Before you activate it, restore the data of its services')
+          : nextStep(
+              'To let it take tasks, activate it afterwards',
+              sh`skep node update --availability active ${name}`,
+            ),
+      ],
+    }),
+  ];
 };
 
 /** The step also works after the replacement, as a repeat. */

@@ -28,6 +28,10 @@ export const GuardEnum = builder.enumType('Guard', {
       description:
         'The host joined its swarm through a former manager. Its engine (before 25.0.6, or 26.0 to 26.1.3) cannot reach the raft group any other way, so the node would go Down when promoted.',
     },
+    MANAGER_ADDRESS_TAKEN: {
+      description:
+        'A new manager would have the address of a listed one. Docker would then list the old one as reachable, although it cannot vote.',
+    },
     ADDRESS_NOT_LOCAL: {
       description: 'The host does not have this address. Behind NAT it may still be right.',
     },

@@ -5,13 +5,14 @@ import {
   findAddressInSameSubnet,
   findOnlyAddress,
   isUnusableAddress,
+  parseManagerPort,
   resolveHostAddress,
   stripPort,
 } from '../../hosts/addresses.ts';
 import type { Host } from '../../hosts/host.ts';
 import { checkBlockedPorts, checkTakenPorts } from '../../hosts/preflight/blocked-ports.ts';
 import { type ClockReading, checkAddressFamilies, checkClocks } from '../../hosts/preflight/check-hosts.ts';
-import { buildProbeLinks, defaultDataPathPort, managerPort } from '../../hosts/preflight/pairs.ts';
+import { buildProbeLinks, defaultDataPathPort } from '../../hosts/preflight/pairs.ts';
 import type { ProbeEnd, ProbeLink, ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import type { Finding } from '../../hosts/preflight/readiness.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
@@ -40,9 +41,6 @@ export type JoinPortsResult = {
 /** Hosts beyond this number are not probed, and a warning reports that. */
 const maxProbed = 200;
 
-const parsePort = (address: string | null): number =>
-  Number(/:(\d+)$/.exec(address ?? '')?.[1] ?? managerPort);
-
 type ManagerEndpoint = ProbeEnd & { port: number };
 
 const toManagerEndpoints = (
@@ -61,7 +59,7 @@ const toManagerEndpoints = (
       // Only the manager's own engine knows its data path address, which is usually the same.
       dataPath: host ? address : null,
       isMember: true,
-      port: parsePort(managerStatus?.address ?? null),
+      port: parseManagerPort(managerStatus?.address ?? null),
     };
   });
 
@@ -138,7 +136,7 @@ export const validateJoinPorts = async ({
     const hostIndex = managers.length + index;
     return managers.flatMap(({ port }, manager) => [
       ...buildProbeLinks(hostIndex, manager, port, dataPathPort),
-      ...buildProbeLinks(manager, hostIndex, asManagers ? parsePort(listenAddr) : null, dataPathPort),
+      ...buildProbeLinks(manager, hostIndex, asManagers ? parseManagerPort(listenAddr) : null, dataPathPort),
     ]);
   });
   const { links: found, observations } = await probePorts(ends, links);

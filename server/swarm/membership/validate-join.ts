@@ -21,6 +21,12 @@ import {
 import { computeQuorum, getCurrentQuorum, getQuorumAfterPromotion } from '../clusters/health/quorum.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
+import {
+  checkManagerAddresses,
+  toJoiningManager,
+  toPromotedManager,
+  warnAboutMissingManagers,
+} from '../nodes/new-managers.ts';
 import { type NodeEffectDeps, predictNodeEffect } from '../nodes/node-effect.ts';
 import { requireNodes } from '../nodes/plan.ts';
 import { toQuorumImpact, warnAboutManagerCount } from '../nodes/role-rules.ts';
@@ -190,6 +196,8 @@ export const validateJoin = async (
   }
   const promoted = members.filter(({ needsPromotion }) => needsPromotion);
   guards.push(...(await validateMemberPromotions(deps, id, promoted)));
+  const newManagers = role === 'MANAGER' ? joining.map(toJoiningManager) : [];
+  guards.push(...checkManagerAddresses(deps.hosts, nodes, newManagers));
   const newNodes = await validateNewNodes(deps, plan, operation, state, joining);
   guards.push(...newNodes.guards);
   warnings.push(...newNodes.warnings);
@@ -203,9 +211,14 @@ export const validateJoin = async (
     nodes,
     new Set(promoted.map(({ node }) => node.id)),
   );
-  const newManagers = role === 'MANAGER' ? joining.length : 0;
-  const after = computeQuorum(managers + newManagers, reachable + newManagers);
-  if (role === 'MANAGER') warnings.push(...warnAboutManagerCount(after));
+  const after = computeQuorum(managers + newManagers.length, reachable + newManagers.length);
+  if (role === 'MANAGER') {
+    const added = [...newManagers, ...promoted.map(({ node }) => toPromotedManager(deps.hosts, node))];
+    warnings.push(
+      ...warnAboutMissingManagers(deps.hosts, nodes, added, after),
+      ...warnAboutManagerCount(after, nodes),
+    );
+  }
   return {
     guards,
     warnings,

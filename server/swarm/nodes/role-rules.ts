@@ -15,6 +15,7 @@ import {
   isLeavingRaft,
   isRaftMember,
   isReachable,
+  listMissingManagers,
   type Quorum,
 } from '../clusters/health/quorum.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
@@ -29,9 +30,15 @@ export const toQuorumImpact = (before: Quorum, after: Quorum): Impact => ({
   toleratesAfter: after.tolerates,
 });
 
-/** Warns about an even number of managers, or more than seven. */
-export const warnAboutManagerCount = ({ managers }: Quorum): Warning[] => [
-  ...(managers > 0 && managers % 2 === 0
+/**
+ * Warns about an even number of managers, or more than seven.
+ * @param remaining the nodes that stay. If a manager among them is missing, an odd number is not the remedy.
+ */
+export const warnAboutManagerCount = (
+  { managers }: Quorum,
+  remaining: readonly NodeObservation[],
+): Warning[] => [
+  ...(managers > 0 && managers % 2 === 0 && listMissingManagers(remaining).length === 0
     ? [
         {
           code: 'EVEN_MANAGERS',
@@ -78,7 +85,7 @@ export const checkPromotionRules = (
   const after = getQuorumAfterPromotion(nodes, new Set(targets.map(({ id }) => id)));
   return {
     guards: [],
-    warnings: warnAboutManagerCount(after),
+    warnings: warnAboutManagerCount(after, nodes),
     impact: toQuorumImpact(getCurrentQuorum(nodes), after),
   };
 };
@@ -146,9 +153,8 @@ export const checkDemotionRules = (
       title: 'afterwards, no manager may fail',
       nextSteps: [nextStep('Promote another node first', 'skep node promote NODE', stepView('NODES'))],
     });
-  const unreachable = nodes.filter(
-    (node) => node.managerStatus !== null && !isReachable(node) && !demotedIds.has(node.id),
-  );
+  const remaining = nodes.filter(({ id }) => !demotedIds.has(id));
+  const unreachable = listMissingManagers(remaining);
   if (unreachable.length > 0 && managers.some(isReachable))
     guards.push({
       guard: 'UNREACHABLE_MANAGER',
@@ -158,7 +164,7 @@ export const checkDemotionRules = (
       nextSteps: [nextStep('Bring the unreachable managers back, or demote them first')],
     });
   const leader = managers.find(({ managerStatus }) => managerStatus?.leader);
-  const warnings = warnAboutManagerCount(after);
+  const warnings = warnAboutManagerCount(after, remaining);
   if (leader)
     warnings.push({
       code: 'LEADER_MOVES',

@@ -1,26 +1,28 @@
 // Validates role changes. It combines the pure rules with what they cannot know: which agents are connected,
 // and through which address each node joined.
 
+import type { Hosts } from '../../hosts/registry.ts';
 import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import { isRaftMember } from '../clusters/health/quorum.ts';
+import { getQuorumAfterPromotion, isRaftMember } from '../clusters/health/quorum.ts';
 import type { Managers } from '../clusters/managers/managers.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import type { NodeUpdater } from './change.ts';
 import { planPromotionOrder, type ReadJoinAddresses, warnAboutJoinAddresses } from './join-addresses.ts';
+import { checkManagerAddresses, toPromotedManager, warnAboutMissingManagers } from './new-managers.ts';
 import type { NodesPlan } from './plan.ts';
 import { checkDemotionRules, checkPromotionRules } from './role-rules.ts';
 
 type Deps = { clusters: Clusters; managers: Managers; joinAddresses: ReadJoinAddresses };
 
-/** Applies role-rules.ts, and checks that each engine can reach the raft group. */
+/** Applies role-rules.ts, and checks that each engine can reach the raft group, and has an address of its own. */
 export const validatePromotion = async (
-  { joinAddresses }: Pick<Deps, 'joinAddresses'>,
+  { joinAddresses, hosts }: Pick<Deps, 'joinAddresses'> & { hosts: Hosts },
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Promise<Required<ValidationResult>> => {
@@ -36,7 +38,13 @@ export const validatePromotion = async (
       nextStep(`Or restart the engine of ${node.hostname}, and override this check`),
     ],
   }));
-  return { ...result, guards: [...result.guards, ...guards] };
+  const added = targets.filter((node) => !isRaftMember(node)).map((node) => toPromotedManager(hosts, node));
+  const after = getQuorumAfterPromotion(nodes, new Set(targets.map(({ id }) => id)));
+  return {
+    ...result,
+    guards: [...result.guards, ...checkManagerAddresses(hosts, nodes, added), ...guards],
+    warnings: [...warnAboutMissingManagers(hosts, nodes, added, after), ...result.warnings],
+  };
 };
 
 /** Whether a remaining manager has a connected agent, through which Skep can observe the outcome. */

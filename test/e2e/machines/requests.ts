@@ -109,6 +109,13 @@ const toJoinInput = ({ name }: Machine, { role, labels, restore }: JoinOptions):
 export const listHoldRefusals = (model: Model, machine: Machine | undefined, node: SwarmNode): string[] =>
   when(machine && machine.replacedIds.length > 0 && wouldStartEmpty(model, machine, node), 'LOCAL_DATA');
 
+/** A new manager must not get the address of a listed one. */
+const listAddressRefusals = ({ state }: Model, machine: Machine | undefined): string[] =>
+  when(
+    machine && state.nodes.some(({ managerAddress }) => managerAddress === `${machine.host.address}:2377`),
+    'MANAGER_ADDRESS_TAKEN',
+  );
+
 export const toJoinRequest = (model: Model, machine: Machine, options: JoinOptions): Request => {
   const { role, labels, restore } = options;
   const restored = restore ? findLastNode(machine) : undefined;
@@ -120,7 +127,9 @@ export const toJoinRequest = (model: Model, machine: Machine, options: JoinOptio
     mutation: 'joinHosts',
     input: toJoinInput(machine, options),
     permissions: ['host:join', ...when<Permission>(role === 'MANAGER', 'node:promote')],
-    refusals: findEngine(model.state, machine.host)?.isInSwarm ? ['ALREADY_IN_SWARM'] : holds,
+    refusals: findEngine(model.state, machine.host)?.isInSwarm
+      ? ['ALREADY_IN_SWARM']
+      : [...holds, ...when(role === 'MANAGER', ...listAddressRefusals(model, machine))],
     effect: { joins: { machine, settings } },
     record: () => {
       machine.hasJoinedWithDocker = false;
@@ -144,7 +153,7 @@ export const toRepeatedJoinRequest = (
       ...when<Permission>(promotes, 'node:promote'),
       ...when<Permission>(setsLabels, 'node:label'),
     ],
-    refusals: [],
+    refusals: when(promotes, ...listAddressRefusals(model, machine)),
     possibleGuard: promotes && mayMissRaftGroup(model, node) && 'JOIN_ADDRESS_GONE',
     effect: {
       nodes: {
@@ -211,7 +220,12 @@ export const toRoleRequest = (model: Model, node: SwarmNode, role: string): Requ
   permissions: [role === 'MANAGER' ? 'node:promote' : 'node:demote'],
   refusals:
     role === 'MANAGER'
-      ? when(node.state !== 'READY' && node.role === 'WORKER', 'NODE_NOT_READY')
+      ? when(
+          node.role === 'WORKER',
+          ...(node.state === 'READY'
+            ? listAddressRefusals(model, findNodeMachine(model, node.id))
+            : ['NODE_NOT_READY']),
+        )
       : listDemotionRefusals(model.state, node),
   possibleGuard: role === 'MANAGER' && mayMissRaftGroup(model, node) && 'JOIN_ADDRESS_GONE',
   effect: { nodes: { [node.id]: { role } } },

@@ -903,8 +903,14 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   ],
   // membership/recover.long.test.ts
   recoverCluster: ['NO_LEADER', 'MAJORITY_RECOVERABLE', 'AUTOLOCK_ON'],
-  // nodes/promotion-stuck.long.test.ts
-  promoteNodes: ['PROMOTION_STUCK', 'JOIN_ADDRESS_GONE', 'NO_LEADER'],
+  // nodes/promotion-stuck.long.test.ts. The last two: membership/reused-address.ts; one is a warning.
+  promoteNodes: [
+    'PROMOTION_STUCK',
+    'JOIN_ADDRESS_GONE',
+    'NO_LEADER',
+    'MANAGER_ADDRESS_TAKEN',
+    'MANAGERS_MISSING',
+  ],
   // The last three: nodes/roles-steps.long.test.ts, nodes/quorum-rule.test.ts.
   demoteNodes: [
     'NO_FAULT_TOLERANCE',
@@ -1027,6 +1033,9 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'LOCAL_DATA',
     // A warning: nodes/stalled-writes.test.ts
     'UNFINISHED_JOIN',
+    // membership/reused-address.ts; the second is a warning.
+    'MANAGER_ADDRESS_TAKEN',
+    'MANAGERS_MISSING',
   ],
   // nodes/drain.slow.test.ts, features/replacement/
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP', 'LOCAL_DATA'],

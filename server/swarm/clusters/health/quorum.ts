@@ -33,6 +33,10 @@ export const isLeavingRaft = ({ role, managerStatus }: QuorumMember): boolean =>
 export const isReachable = ({ managerStatus }: QuorumMember): boolean =>
   managerStatus?.reachability === 'REACHABLE';
 
+/** Lists the members of the raft group that the others cannot reach. */
+export const listMissingManagers = <Node extends QuorumMember>(nodes: readonly Node[]): Node[] =>
+  nodes.filter((node) => node.managerStatus !== null && !isReachable(node));
+
 export const getCurrentQuorum = (nodes: readonly QuorumMember[]): Quorum => {
   const members = nodes.filter(isRaftMember);
   return computeQuorum(members.length, members.filter(isReachable).length);

@@ -8,7 +8,7 @@ import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';
 import { type Cluster, type TokenRole, tokenRoles } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
 import { listManagers } from './manager-states.ts';
-import { computeQuorum } from './quorum.ts';
+import { computeQuorum, isReachable } from './quorum.ts';
 
 export const reminderCodes = {
   JOIN_TOKEN_OLD: 'A join token is at least six months old.',
@@ -177,6 +177,8 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
   const managers = listManagers(cluster, hosts);
   const { tolerates } = computeQuorum(managers.length, managers.length);
   const undated = { since: null, due: null };
+  // With a dead manager, the cluster tolerates less, and one more manager is not the remedy.
+  const hasDeadManager = managers.some(({ node }) => node.status.state === 'DOWN' && !isReachable(node));
   return [
     ...managers
       .filter(({ state }) => state === 'LOCKED')
@@ -202,7 +204,7 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
           },
         ]
       : []),
-    ...(managers.length > 0 && managers.length % 2 === 0
+    ...(managers.length > 0 && managers.length % 2 === 0 && !hasDeadManager
       ? [
           {
             ...undated,

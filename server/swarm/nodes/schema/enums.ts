@@ -11,6 +11,7 @@ export const NodeStateEnum = builder.enumType('NodeState', {
   values: ['UNKNOWN', 'DOWN', 'READY', 'DISCONNECTED'] as const,
 });
 export const ReachabilityEnum = builder.enumType('Reachability', {
-  description: 'Whether the other managers reach a manager.',
+  description:
+    'Whether the other managers reach a manager. One whose address another manager has taken is UNREACHABLE, although Docker lists it as reachable.',
   values: ['UNKNOWN', 'UNREACHABLE', 'REACHABLE'] as const,
 });
