@@ -6,7 +6,7 @@ import { getLineNodeId } from '../../hosts/auto-join.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { nextStep, stepView } from '../../platform/next-step.ts';
+import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import { agentDetectionMs } from '../ephemeral/absence.ts';
 import type { SharedOutage } from '../ephemeral/shared-outage.ts';
 import type { EphemeralHosts } from '../ephemeral/watch.ts';
@@ -37,6 +37,14 @@ const describeSharedOutage = ({ cluster, node }: SharedOutage, hosts: readonly H
   graceMs: 0,
 });
 
+/** A decommission alone would leave a host that is gone in the list, with its name and a use of its line. */
+const withForget = (host: Host, step: NextStep): NextStep => {
+  const nodeId = getLineNodeId(host) ?? '';
+  return host.status !== 'CONNECTED' && step.command === sh`skep decommission ${nodeId}`
+    ? { ...step, command: sh`skep decommission --forget ${nodeId}` }
+    : step;
+};
+
 export const refineForEphemeralHosts = (
   { hosts, ephemeralHosts }: { hosts: Hosts; ephemeralHosts: EphemeralHosts },
   findings: Finding[],
@@ -56,8 +64,10 @@ export const refineForEphemeralHosts = (
     if (!absenceKinds.has(finding.kind)) return [finding];
     if (isRemovable) return [];
     const reason = ephemeralHosts.findKeepReason(host.id);
+    if (reason === null) return [finding];
     const cause = `${finding.cause}. It is ephemeral, but Skep keeps it, because ${reason}`;
-    return [reason === null ? finding : { ...finding, cause }];
+    const alternative = finding.alternative && { alternative: withForget(host, finding.alternative) };
+    return [{ ...finding, cause, next: withForget(host, finding.next), ...alternative }];
   });
   const byCluster = groupBy(ephemeralHosts.listSharedOutages(), ({ cluster }) => cluster.id);
   for (const outages of byCluster.values()) {
