@@ -95,8 +95,10 @@ export const removeEphemeralHostAction = (deps: RemoveHostDeps) => {
     // An engine that is switched off first leaves when its host returns.
     if (leave && agentConnections.get(hostId))
       await leaveHost(deps, run, hostId, node.id).catch(ignoreFailure);
-    // The managers would notice a leave only after three heartbeats.
-    await removeNode(deps, run, clusterId, node.id, current.status.state !== 'DOWN');
+    // The managers would notice a leave only after three heartbeats. Not waiting for that forces nothing on the host.
+    const force = current.status.state !== 'DOWN';
+    const hasLeft = hasLeftSwarm(findHost(hosts, hostId, null));
+    await removeNode(deps, run, clusterId, node.id, force, force && !hasLeft);
     return true;
   };
 

@@ -66,15 +66,19 @@ export const findHostToLeave = (deps: MembershipDeps, nodeId: string): Host | nu
 export const leavePartitionedHost = (deps: MembershipDeps, run: Run, host: Host): Promise<void> =>
   leaveHost(deps, run, host.id, host.report?.swarm?.nodeId ?? '', true);
 
-/** Removes one node, and waits until no manager lists it. */
+/**
+ * Removes one node, and waits until no manager lists it.
+ * @param isForced whether the history says so.
+ */
 export const removeNode = async (
   deps: MembershipDeps,
   run: Run,
   clusterId: string,
   nodeId: string,
   force: boolean,
+  isForced = force,
 ): Promise<void> => {
-  const details: ExpectationDetails = { isForced: force };
+  const details: ExpectationDetails = { isForced };
   await run.step('remove', nodeId, (setDetail) =>
     changeThroughManager(
       deps,

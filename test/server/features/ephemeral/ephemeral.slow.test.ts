@@ -95,6 +95,9 @@ describe('ephemeral hosts', () => {
   it('lets it leave, and return only after a boot', async () => {
     expect(await runLeave(plain.agent)).toEqual({ code: 0, output: expect.stringContaining('has left') });
     await fixture.waitUntilRemoved(plain);
+    expect((await readHistoryLines(system.graphql, { kinds: ['REMOVED'] })).at(-1)).toBe(
+      `line:${lineId} removed ${plain.host.hostname} from the node list: the host asked to leave`,
+    );
     await fixture.waitForRefusal(plain, 'joins again after its next boot');
     await plain.agent.stop();
     plain.env.SKEP_AGENT_BOOT_ID = 'next-boot';
