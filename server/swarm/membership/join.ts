@@ -229,6 +229,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
     const isNew = hasStarted || findAttemptedNodeId(findHost(hosts, hostId, null)) === null;
     // Webhooks get the entry of the join before the line decides on a hold, so the entry must foresee that.
     let isHoldExpected = false;
+    const connection = deps.agentConnections.get(hostId);
     const joinWithExpectedSettings = async (setDetail: UpdateStep, beforeSend: () => Promise<void>) => {
       const host = findHost(hosts, hostId, null);
       // A correction of the entry has the labels in Docker's order.
@@ -253,7 +254,9 @@ export const joinHostsAction = (deps: JoinDeps) => {
       });
       if (!isNew || isFromEarlierAttempt(plan, nodeId)) return;
       const isHeld = hosts.find(hostId)?.autoJoin?.state === 'HELD';
-      if (isHeld || isHoldExpected || hasStarted) await recordUnfinishedJoin(plan.cluster, nodeId);
+      // The join of a machine that seemed to have died is recorded as drained.
+      const wasInterrupted = hasStarted || deps.agentConnections.get(hostId) !== connection;
+      if (isHeld || isHoldExpected || wasInterrupted) await recordUnfinishedJoin(plan.cluster, nodeId);
       const labels = toLabelMap(requested.labels);
       recordJoined(run, nodeId, { labels, role: plan.role, availability: isHeld ? 'DRAIN' : availability });
     } catch (error) {

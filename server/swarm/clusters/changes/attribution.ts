@@ -27,6 +27,8 @@ export const leftPath = 'left';
 /** What an expectation adds to the node's history. `cause` replaces the operation that expects the change. */
 export type ExpectationDetails = EntryDetails & { cause?: Cause };
 export type Explanation = { cause: Cause; details?: EntryDetails | undefined };
+/** `sentAt` is when the command of the join was stored. */
+export type JoinExplanation = Explanation & { sentAt: Date };
 
 export type Attribution = Awaited<ReturnType<typeof loadAttribution>>;
 
@@ -148,10 +150,12 @@ export const loadAttribution = async (
       return row ? explain(row) : { cause: externalCause };
     },
     /** Returns who is joining this host, or null. */
-    explainJoin: (hostId: string | null): Explanation | null => {
+    explainJoin: (hostId: string | null): JoinExplanation | null => {
       const row = hostId === null ? null : match(hostId, joinedPath, anyValue);
+      if (!row) return null;
       // An operation that has ended no longer gives the node the requested settings.
-      return row && explain(row.endedAt === null ? row : { ...row, detailsJson: null });
+      const explanation = explain(row.endedAt === null ? row : { ...row, detailsJson: null });
+      return { ...explanation, sentAt: new Date(row.createdAt) };
     },
     /** The hosts that are expected to join. A new node may belong to one of them. */
     joiningHostIds: active.flatMap(({ path, subjectId }) => (path === joinedPath ? subjectId : [])),

@@ -77,9 +77,7 @@ export const createNodeAttributor = ({
     if (kind === 'REMOVED') {
       const removal = attribution.explainChange({ subjectId, path: 'removed', old: null, new: true });
       const { operationId } = removal.cause;
-      // No host reported this node while it was listed, so no join can explain it any more.
-      const joins = node.unexplained ? [describeJoin(node, { cause: externalCause })] : [];
-      const entries: AttributedChange[] = [...joins, { ...removal, change: 'REMOVED' }];
+      const entries: AttributedChange[] = [{ ...removal, change: 'REMOVED' }];
       return { operationId, undecided: false, external: operationId === null ? [removed] : [], entries };
     }
     const entries = changes

@@ -2,6 +2,7 @@
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { PreparedWrite } from '../../../platform/database/prepared-sql.ts';
 import type { ObservedNode } from '../cluster.ts';
+import type { JoinExplanation } from './attribution.ts';
 import {
   type Cause,
   type EntryDetails,
@@ -49,6 +50,24 @@ export const recordNodeChanges = (
       cause,
       details: isSuperseded && change !== 'JOINED' ? { ...details, isSuperseded } : details,
     });
+};
+
+/**
+ * Records a join that was not explained when its node appeared.
+ * @param join null if it was made outside Skep.
+ */
+export const recordLateJoin = (
+  sql: PreparedWrite,
+  hosts: HostLookup,
+  { clusterId, node, at: now }: Subject,
+  join: JoinExplanation | null,
+): void => {
+  // The leader's clock may differ, and the node cannot be older than its command.
+  const appearedAtMs = Math.max(Date.parse(node.joinedAt) || 0, (join?.sentAt ?? now).getTime());
+  const at = new Date(Math.min(appearedAtMs, now.getTime()));
+  recordNodeChanges(sql, hosts, { clusterId, node, at }, [
+    describeJoin(node, join ?? { cause: externalCause }),
+  ]);
 };
 
 /** Records a node that joined before Skep first read its cluster, with the time that Docker has for the join. */

@@ -30,9 +30,9 @@ import {
   type NodeDifference,
 } from './compare.ts';
 import type { GapRecovery } from './gap-recovery.ts';
-import { externalCause } from './history-entry.ts';
+import { findLineJoin } from './line-joins.ts';
 import { createNodeAttributor, listJoinChanges, type NodeAttribution } from './node-attribution.ts';
-import { describeJoin, recordDiscoveredNode, recordNodeChanges } from './node-changes.ts';
+import { recordDiscoveredNode, recordLateJoin, recordNodeChanges } from './node-changes.ts';
 import { replayMissedChanges } from './replay-changes.ts';
 import { updateSecretTimes } from './secret-times.ts';
 import { recordTokenRotations } from './token-actors.ts';
@@ -277,6 +277,12 @@ export const createClusterPublisher = ({
         nodes.delete(difference.after.id);
         continue;
       }
+      if (difference.kind === 'REMOVED' && difference.after.unexplained) {
+        const node = difference.after;
+        const join =
+          attribution.explainJoin(findHostId(node.id)) ?? (await findLineJoin(tx.$sql, hosts, before, node));
+        recordLateJoin(tx.$sql, hosts, { clusterId: before.id, node, at: clock.now() }, join);
+      }
       const nodeAttribution = attributeNode(difference, attribution, before);
       if (difference.kind === 'ADDED')
         nodes.set(difference.after.id, {
@@ -287,12 +293,13 @@ export const createClusterPublisher = ({
     }
     for (const node of nodes.values()) {
       if (!node.unexplained) continue;
-      const join = attribution.explainJoin(findHostId(node.id));
-      if (!join && (isUnfinishedJoin(node) || mayBelongToJoin(node.id, attribution))) continue;
+      const expected = attribution.explainJoin(findHostId(node.id));
+      if (!expected && isUnfinishedJoin(node)) continue;
+      const byLine = expected ? null : await findLineJoin(tx.$sql, hosts, { id: before.id, nodes }, node);
+      if (!expected && !byLine?.isFinal && mayBelongToJoin(node.id, attribution)) continue;
+      const join = expected ?? byLine;
       nodes.set(node.id, { ...node, unexplained: false });
-      recordNodeChanges(tx.$sql, hosts, { clusterId: before.id, node, at: clock.now() }, [
-        describeJoin(node, join ?? { cause: externalCause }),
-      ]);
+      recordLateJoin(tx.$sql, hosts, { clusterId: before.id, node, at: clock.now() }, join);
       if (!join)
         await auditExternalChange(tx, emit, before, 'nodeAdded', {
           target: { kind: 'NODE', id: node.id, name: node.hostname },

@@ -9,6 +9,7 @@ import {
   type EphemeralMachine,
   runLeave,
 } from '../../../support/ephemeral-fixture.ts';
+import { readHistoryLines } from '../../../support/node-history.ts';
 import { readProblemHistory } from '../../../support/problem-log.ts';
 import { createService } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -120,6 +121,9 @@ it('removes the node of a machine that died in its join, and joins the machine w
 
   await fixture.waitUntilRemoved(machine);
   expect(await listNodes(manager)).toHaveLength(1);
+  expect((await readHistoryLines(system.graphql, { kinds: ['JOINED'] })).slice(1)).toEqual([
+    expect.stringMatching(/^line:\w+ joined .* as a drained worker$/),
+  ]);
   await fixture.heal(machine);
   await fixture.waitUntilJoined(machine.hostId);
   expect(await listNodes(manager)).toHaveLength(2);
