@@ -10,7 +10,6 @@ import type { LabHost } from '../../lab/host.ts';
 import { type AgentProcess, readLog, startAgent } from '../../lab/processes.ts';
 import { createConcurrencyLimit } from '../../server/platform/concurrency-limit.ts';
 import { at } from './at.ts';
-import { queryDatabase } from './database.ts';
 import { listNodes } from './docker.ts';
 import { createFaultProxy, type FaultProxy } from './fault-proxy.ts';
 import { startInProcessAgent } from './in-process.ts';
@@ -113,14 +112,10 @@ export const createEphemeralFixture = (system: System, cluster: string) => {
       const { payload } = await perform('createEnrolment', input);
       return { id: payload.enrolment.id, secret: payload.secret };
     },
-    /** Resolves when the machine has joined, and Skep knows its volumes. */
+    /** Resolves when the machine has joined. */
     boot: async (...args: Parameters<typeof enrol>): Promise<EphemeralMachine> => {
       const machine = await enrol(...args);
-      const nodeId = await waitUntilJoined(machine.hostId);
-      const sql = `SELECT 1 FROM "Host" WHERE "id" = '${machine.hostId}' AND "volumesReadAt" IS NOT NULL`;
-      const isScanned = async () => (await queryDatabase(system.dir, sql)).length > 0;
-      if (!machine.env.SKEP_AGENT_ALLOW) await until(isScanned, 'its volumes are known');
-      return { ...machine, nodeId };
+      return { ...machine, nodeId: await waitUntilJoined(machine.hostId) };
     },
     /** The machine keeps running, but reaches neither the managers nor the server. */
     cut: async ({ host, proxy }: Pick<EphemeralMachine, 'host' | 'proxy'>): Promise<void> => {

@@ -1,4 +1,5 @@
 // The reasons for which Skep does not remove an ephemeral host, neither when it vanishes nor when it asks to leave.
+import { groupBy } from '../../../shared/group-by.ts';
 import { getLineNodeId } from '../../hosts/auto-join.ts';
 import { getHostNodeId, type Host } from '../../hosts/host.ts';
 import type { JoinLines } from '../../hosts/join-lines.ts';
@@ -12,6 +13,8 @@ import { formatRecord } from '../../swarm/services/inventory/record.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { PinStore } from '../../swarm/services/pins/store.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
+import type { Task } from '../../swarm/tasks/tasks.ts';
+import { mayHaveUnscannedData } from './unscanned-tasks.ts';
 
 export type BlockerDeps = {
   joinLines: JoinLines;
@@ -25,17 +28,13 @@ export type BlockerDeps = {
 /** `reason` continues "Skep keeps it, because". */
 export type Blocker = { code: FailureCode; reason: string };
 
-/** A task that started this long after Skep last heard of its host has never been scanned for volumes. */
-const unscannedAfterMs = 120_000;
-
-/** Returns when a task that is still listed as running last started, by node id. */
-const mapLastTaskStarts = (state: SwarmState, clusterId: string): Map<string, number> => {
-  const starts = new Map<string, number>();
-  for (const { nodeId, state: taskState, stateAt } of state.tasks(clusterId))
-    if (nodeId !== null && taskState === 'RUNNING')
-      starts.set(nodeId, Math.max(starts.get(nodeId) ?? 0, Date.parse(stateAt)));
-  return starts;
+export const unknownVolumes: Blocker = {
+  code: 'LOCAL_DATA',
+  reason: 'its volumes are unknown, so it may have data',
 };
+
+/** A task that started this long after Skep last heard of its host may have volumes, whatever its spec says. */
+const unscannedAfterMs = 120_000;
 
 /** A maintenance that has yet to reach a node would fail if the node were removed. */
 const listNodesInMaintenance = (operations: readonly Operation[]): Set<string | null> =>
@@ -59,19 +58,28 @@ const isManager = ({ memberships: [newest], report }: Host, node: NodeObservatio
 export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Operation[]) => {
   const { joinLines, clusters, state, pins, dataTracker, guards } = deps;
   const inMaintenance = listNodesInMaintenance(operations);
-  const taskStarts = new Map<string, Map<string, number>>();
+  const tasksByCluster = new Map<string, ReadonlyMap<string | null, Task[]>>();
+
+  const listTasks = (clusterId: string, nodeId: string): Task[] => {
+    const byNode = tasksByCluster.get(clusterId) ?? groupBy(state.tasks(clusterId), (task) => task.nodeId);
+    tasksByCluster.set(clusterId, byNode);
+    return byNode.get(nodeId) ?? [];
+  };
 
   const isInventoryKnown = (
-    { volumesReadAt, lastSeenAt, status }: Host,
+    { volumesReadAt, lastSeenAt, status, report }: Host,
     clusterId: string,
     nodeId: string,
-  ) => {
+  ): boolean => {
     if (volumesReadAt === null) return false;
     if (status === 'CONNECTED') return !dataTracker.isScanFailing(nodeId);
-    const starts = taskStarts.get(clusterId) ?? mapLastTaskStarts(state, clusterId);
-    taskStarts.set(clusterId, starts);
     const knownUntilMs = Math.max(volumesReadAt.getTime(), lastSeenAt?.getTime() ?? 0) + unscannedAfterMs;
-    return (starts.get(nodeId) ?? 0) <= knownUntilMs;
+    const node = { id: nodeId, hostname: report?.hostname ?? '', scannedAt: volumesReadAt };
+    return !listTasks(clusterId, nodeId).some((task) => {
+      if (task.state === 'RUNNING' && Date.parse(task.stateAt) > knownUntilMs) return true;
+      const service = state.service(clusterId, task.serviceId ?? '');
+      return service !== null && mayHaveUnscannedData(dataTracker, service, task, node);
+    });
   };
 
   /** The node that a host had before its removal is in no cluster any more. */
@@ -95,9 +103,7 @@ export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Oper
     // A node joins drained, so no task has run on one whose join is unfinished.
     const isUnused = host.autoJoin?.state === 'WAITING' && (!node || node.availability === 'DRAIN');
     const nodeId = isUnused ? null : getLineNodeId(host);
-    return nodeId !== null && !isInventoryKnown(host, clusterId, nodeId)
-      ? { code: 'LOCAL_DATA', reason: 'its volumes are unknown, so it may have data' }
-      : null;
+    return nodeId !== null && !isInventoryKnown(host, clusterId, nodeId) ? unknownVolumes : null;
   };
 
   return (host: Host, node: NodeObservation | null): Blocker | null => {

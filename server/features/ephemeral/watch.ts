@@ -17,7 +17,7 @@ import {
   isPresent,
   toEphemeralHost,
 } from './absence.ts';
-import { type Blocker, type BlockerDeps, createBlockerFinder } from './blockers.ts';
+import { type Blocker, type BlockerDeps, createBlockerFinder, unknownVolumes } from './blockers.ts';
 import { createLineActions } from './line-actions.ts';
 import { removeActionName } from './remove-host.ts';
 import { findSharedOutages, type SharedOutage } from './shared-outage.ts';
@@ -50,10 +50,9 @@ export const createEphemeralHosts = (
 
   const ephemeralIds = new Set(hosts.list().flatMap(({ id, isEphemeral }) => (isEphemeral ? [id] : [])));
   hosts.onRemove((id) => ephemeralIds.delete(id));
-  hosts.onChange(({ id, isEphemeral, autoJoin }, before) => {
+  hosts.onChange(({ id, isEphemeral }) => {
     if (!isEphemeral) return void ephemeralIds.delete(id);
-    // The volumes of a new node are read at once, because its machine may not live until the next run.
-    if (ephemeralIds.size === 0 || autoJoin?.nodeId !== before?.autoJoin?.nodeId) loop.wake();
+    if (ephemeralIds.size === 0) loop.wake();
     ephemeralIds.add(id);
   });
 
@@ -115,8 +114,17 @@ export const createEphemeralHosts = (
     return !clusters.findByNode(swarm.nodeId) && pastNodeIds.includes(swarm.nodeId);
   };
 
-  /** A machine may live for less time than the regular scans need to reach it. */
-  const readNewVolumes = async (entries: readonly EphemeralHost[]): Promise<void> => {
+  /** Docker forgets the tasks for which a host is kept: with their service, and after a day on a node that is Down. */
+  const storeUnknownVolumes = async (entries: readonly EphemeralHost[]): Promise<void> => {
+    for (const { host, node } of entries) {
+      const isUnknown = blockers.get(host.id) === unknownVolumes && hasVanished({ host, node });
+      if (isUnknown && host.volumesReadAt !== null && hosts.find(host.id)?.status === 'DISCONNECTED')
+        await hosts.change(host.id, { volumesReadAt: null });
+    }
+  };
+
+  /** The join could not read them, or they have become unknown. A machine may not live until the regular scan. */
+  const readUnknownVolumes = async (entries: readonly EphemeralHost[]): Promise<void> => {
     const unread = entries.filter((entry) => entry.host.volumesReadAt === null && isPresent(entry));
     for (const cluster of clusters.list()) {
       const nodes = unread.flatMap((entry) => (entry.cluster?.id === cluster.id && entry.node) || []);
@@ -143,7 +151,8 @@ export const createEphemeralHosts = (
         await hosts.change(host.id, { isEphemeral: false });
     await finishRemovals(entries, operations);
     await updateAbandonedNodes(hosts, operations, entries);
-    await readNewVolumes(entries);
+    await storeUnknownVolumes(entries);
+    await readUnknownVolumes(entries);
     return intervalMs;
   };
 

@@ -2,18 +2,19 @@
 // appeared in its own join. That node joins drained, and a later attempt finishes what an earlier one began.
 import type { Actor } from '../../audit/actor.ts';
 import { findHost } from '../../hosts/actions.ts';
-import { updateAutoJoin } from '../../hosts/auto-join.ts';
-import type { AutoJoin, Host } from '../../hosts/host.ts';
+import { maxQuietFailures, updateAutoJoin } from '../../hosts/auto-join.ts';
+import { type AutoJoin, type Host, hostOffline } from '../../hosts/host.ts';
 import type { JoinLines } from '../../hosts/join-lines.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { failpoint } from '../../platform/failpoints.ts';
-import { Failure } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { requireCluster } from '../clusters/find.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { toEngineAvailability } from '../nodes/availability.ts';
 import { hasLabels } from '../nodes/labels.ts';
+import type { DataTracker } from '../services/inventory/tracker.ts';
 import type { MembershipDeps } from './deps.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
 import { isFromAttempts, isUntouched, listTokenAttempts } from './line-attempts.ts';
@@ -23,6 +24,7 @@ export type JoinHold = Required<Pick<AutoJoin, 'cause' | 'heldFor'>>;
 
 export type LineJoinDeps = MembershipDeps & {
   joinLines: JoinLines;
+  dataTracker: Pick<DataTracker, 'scanNewNode'>;
   operations: () => Pick<Operations, 'find'>;
   /** @param node with the labels that it is about to get. */
   findJoinHold(run: Run, clusterId: string, host: Host, node: NodeObservation): Promise<JoinHold | null>;
@@ -108,6 +110,25 @@ const claimNode = async (
   return nodeId;
 };
 
+/**
+ * Skep never removes an ephemeral host whose volumes are unknown, so it reads them before a task can start there. The
+ * node of a machine that dies first stays drained. An engine that keeps failing to list them still joins.
+ */
+const scanEphemeralHost = async (
+  deps: LineJoinDeps,
+  clusterId: string,
+  hostId: string,
+  nodeId: string,
+): Promise<void> => {
+  const host = findHost(deps.hosts, hostId, null);
+  if (!host.isEphemeral || host.volumesReadAt !== null) return;
+  if (!deps.agentConnections.get(hostId)) throw hostOffline(host);
+  const node = requireNode(deps, clusterId, nodeId);
+  const result = await deps.dataTracker.scanNewNode(clusterId, node).catch(catchFailure);
+  if (result instanceof Failure && (host.autoJoin?.failures ?? 0) < maxQuietFailures - 1)
+    throw new Failure(result.code, `the volumes of ${host.name} could not be read: ${result.message}`);
+};
+
 /** One write sets the labels and the availability, so no task can start in between. */
 const configureNode = async (
   deps: LineJoinDeps,
@@ -171,6 +192,7 @@ export const joinByLine = async (
   assertMayJoin(deps, run, host.id);
   if (claimedId) await steps.waitUntilReady(claimedId);
   const nodeId = claimedId ?? (await claimNode(deps, run, plan, host, steps));
+  await scanEphemeralHost(deps, plan.cluster, host.id, nodeId);
   const release = await run.acquireLocks([`node:${nodeId}`], lockTimeoutMs);
   const isNew = steps.isNew && !isFromEarlierAttempt(plan, nodeId);
   await configureNode(deps, run, plan, requested, nodeId, isNew).finally(release);

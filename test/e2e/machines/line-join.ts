@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentProcess, readLog } from '../../../lab/processes.ts';
-import { queryDatabase } from '../../support/database.ts';
 import { until } from '../../support/until.ts';
 import { waitUntilIdle } from './await-lines.ts';
 import { recordChanges } from './changes.ts';
@@ -26,12 +25,6 @@ const readJoinStatus = ({ stateDir }: AgentProcess): string =>
 
 export const waitForRevocationRefusal = ({ logPath }: AgentProcess): Promise<boolean> =>
   until(() => /revoked/.test(readLog(logPath)), 'the agent logs that its line is revoked', timeoutMs);
-
-/** Skep keeps a host until it has read its volumes. The API does not show when that is. */
-const waitForVolumeScan = ({ system }: MachineLab, { hostId }: Machine): Promise<boolean> => {
-  const sql = `SELECT 1 FROM "Host" WHERE "id" = '${hostId}' AND "volumesReadAt" IS NOT NULL`;
-  return until(async () => (await queryDatabase(system.dir, sql)).length > 0, 'its volumes are known');
-};
 
 /** Whether the operation gave up before the killed agent was back depends on timing. */
 const hasJoinGivenUp = async ({ system }: MachineLab, { hostId }: Machine): Promise<boolean> => {
@@ -76,6 +69,5 @@ export const requireLineJoin = async (
   machine.lineNodeId = findEngine(state, machine.host)?.nodeId ?? undefined;
   machine.hold = hold;
   machine.hasJoinedWithDocker = false;
-  if (line.isEphemeral) await waitForVolumeScan(lab, machine);
   return hold ? `HELD ${hold.services.length > 0 ? 'LOCAL_DATA' : 'NAME_TAKEN'}` : 'JOINED';
 };

@@ -33,7 +33,10 @@ export const toLineAuthor = ({ id, name }: Line, action: keyof typeof lineAction
 export const isEphemeral = (machine: Machine | undefined): boolean =>
   machine?.line?.isEphemeral === true && !machine.isForgotten;
 
-/** Whether its line removes the host when it is gone, and lets it leave. */
+/**
+ * Whether its line removes the host when it is gone, and lets it leave. That holds from the end of its join, and a task
+ * with a volume counts as data whether or not Skep has scanned it.
+ */
 export const isRemovable = ({ changeList }: Model, state: EngineState, machine: Machine): boolean => {
   const currentId = changeList.nodeIds.get(machine);
   const hasForeignNode = currentId !== machine.lineNodeId && findNode(state, currentId) !== undefined;

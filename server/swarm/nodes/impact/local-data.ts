@@ -106,6 +106,15 @@ export const classifyMounts = (mounts: readonly Mount[], labels: ServiceSpec['La
     ];
   });
 
+/** Whether the spec gives each task a volume of its own that is not disposable. An image can declare further ones. */
+export const hasPerTaskVolume = (mounts: readonly Mount[], labels: ServiceSpec['Labels']): boolean =>
+  mounts.some(
+    (mount) =>
+      mount.Type?.toLowerCase() === 'volume' &&
+      (!mount.Source || perTaskTemplate.test(mount.Source)) &&
+      !isSelectedByLabel(labels?.[disposableLabel], mount),
+  );
+
 /** Whether the spec alone shows that the service has local data. `findLocalData` also uses host reports. */
 export const hasLocalData = ({ mounts }: WithMounts): boolean =>
   mounts.some(({ holdsData, isDeclaredShared }) => holdsData && !isDeclaredShared);

@@ -163,6 +163,14 @@ export const createHostScanner = (deps: Deps) => {
       const records = await tryListVolumes(clusterId, node);
       if (records?.some(shouldMeasure)) await measure(node.id, records).catch(logUnexpected);
     },
+    /**
+     * Resolves when the volumes are listed, and measures them in the background.
+     * @throws Failure if the host does not list them, although its agent allows that.
+     */
+    scanNewNode: async (clusterId: string, node: NodeObservation): Promise<void> => {
+      const records = await listVolumes(clusterId, node);
+      if (records?.some(({ isExempt }) => !isExempt)) void measure(node.id, records).catch(logUnexpected);
+    },
     /** Scans the nodes whose tasks have changed, or whose last scan is old. */
     scanDueNodes: async (clusters: readonly Cluster[]): Promise<void> => {
       for (const byNode of [lastScans, measureAfterMs, failingSinceMs])

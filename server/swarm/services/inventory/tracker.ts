@@ -123,6 +123,12 @@ export const createDataTracker = async (
       return inventory.listInCluster(clusterId);
     },
     refresh,
+    /** Reads the volumes of a node that has just joined, without the time limit of `refresh`. @throws Failure */
+    scanNewNode: async (clusterId: string, node: NodeObservation): Promise<void> => {
+      await exclusively(() => followHosts(deps)).catch(ignoreFailure);
+      await scanner.scanNewNode(clusterId, node);
+    },
+    isScanned: scanner.isScanned,
     isScanFailing: scanner.isFailing,
     /** Reads only the nodes on which these tasks may have anonymous data that the inventory lacks. */
     refreshTasks: (cluster: Cluster, tasks: readonly Task[]): Promise<void> => {
