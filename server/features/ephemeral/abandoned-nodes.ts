@@ -3,7 +3,7 @@ import { updateAutoJoin } from '../../hosts/auto-join.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { isUnfinishedJoin } from '../../swarm/clusters/cluster.ts';
-import { isFromAttempts, isUntouched, listTokenAttempts } from '../../swarm/membership/line-attempts.ts';
+import { isFromAttempts, isUntouched, listTokenAttempts } from '../../swarm/clusters/line-attempts.ts';
 import { findHostOfNode } from '../../swarm/nodes/node-host.ts';
 import type { EphemeralHost } from './absence.ts';
 

@@ -5,7 +5,7 @@ import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { type Cluster, isUnfinishedJoin, type ObservedNode } from '../../swarm/clusters/cluster.ts';
-import { isUntouched } from '../../swarm/membership/line-attempts.ts';
+import { isUntouched } from '../../swarm/clusters/line-attempts.ts';
 import { mapNodesInMaintenance } from '../../swarm/nodes/in-maintenance.ts';
 import { findHostOfNode } from '../../swarm/nodes/node-host.ts';
 import { type EphemeralHost, hasVanished } from './absence.ts';

@@ -1,6 +1,6 @@
 // Decides whether a task may have left data on an absent host since Skep last read that host's volumes.
 import type { TaskSpec } from '../../../shared/service-spec.ts';
-import { maxClockSkewMs } from '../../swarm/membership/line-attempts.ts';
+import { maxClockSkewMs } from '../../swarm/clusters/line-attempts.ts';
 import {
   classifyMounts,
   expandSource,

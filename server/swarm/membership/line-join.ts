@@ -11,20 +11,19 @@ import { failpoint } from '../../platform/failpoints.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { requireCluster } from '../clusters/find.ts';
+import { isFromAttempts, isUntouched, listTokenAttempts } from '../clusters/line-attempts.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { toEngineAvailability } from '../nodes/availability.ts';
 import { hasLabels } from '../nodes/labels.ts';
-import type { DataTracker } from '../services/inventory/tracker.ts';
 import type { MembershipDeps } from './deps.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
-import { isFromAttempts, isUntouched, listTokenAttempts } from './line-attempts.ts';
 
 /** Why a node that has joined must stay drained. */
 export type JoinHold = Required<Pick<AutoJoin, 'cause' | 'heldFor'>>;
 
 export type LineJoinDeps = MembershipDeps & {
   joinLines: JoinLines;
-  dataTracker: Pick<DataTracker, 'scanNewNode'>;
+  dataTracker: { scanNewNode(clusterId: string, node: NodeObservation): Promise<void> };
   operations: () => Pick<Operations, 'find'>;
   /** @param node with the labels that it is about to get. */
   findJoinHold(run: Run, clusterId: string, host: Host, node: NodeObservation): Promise<JoinHold | null>;

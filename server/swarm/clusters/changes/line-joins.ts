@@ -2,10 +2,8 @@
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { PreparedRead } from '../../../platform/database/prepared-sql.ts';
-import type { JoinPlan } from '../../membership/join-plan.ts';
-import { isFromAttempts, isUntouched } from '../../membership/line-attempts.ts';
-import { findHostOfNode } from '../../nodes/node-host.ts';
 import type { Cluster, ObservedNode } from '../cluster.ts';
+import { type AttemptPlan, isFromAttempts, isUntouched } from '../line-attempts.ts';
 import type { JoinExplanation } from './attribution.ts';
 
 type CommandRow = {
@@ -35,7 +33,7 @@ const readAttempts = async (sql: PreparedRead, clusterId: string, host: Host): P
   const { operationId: last = '', earlierOperationId: earlier = '' } = host.autoJoin ?? {};
   const rows = await sql.all<CommandRow>(commandsSql, [last, earlier, host.id, clusterId]);
   return rows.flatMap(({ operationId, actorJson, action, reason, ...row }) => {
-    const knownNodeIds = (JSON.parse(row.planJson ?? '{}').plan as JoinPlan | undefined)?.knownNodeIds;
+    const knownNodeIds = (JSON.parse(row.planJson ?? '{}').plan as AttemptPlan | undefined)?.knownNodeIds;
     if (!knownNodeIds) return [];
     return {
       cause: { actor: JSON.parse(actorJson), action, reason, operationId },
@@ -48,6 +46,9 @@ const readAttempts = async (sql: PreparedRead, clusterId: string, host: Host): P
     };
   });
 };
+
+const wasReported = (hosts: Hosts, { id, hostId }: ObservedNode): boolean =>
+  hostId !== null || hosts.findByMember(id) !== null || hosts.listByPastNode(id).length > 0;
 
 /** Whether the command can have made the node, and nothing that its host has said contradicts that. */
 const mayHaveMade = (attempt: Attempt, node: ObservedNode): boolean => {
@@ -68,7 +69,7 @@ const findSilentAttempt = async (
   node: ObservedNode,
 ): Promise<Attempt | undefined> => {
   const isCandidate = (other: ObservedNode): boolean =>
-    other.hostname === node.hostname && isUntouched(other) && !findHostOfNode(hosts, other);
+    other.hostname === node.hostname && isUntouched(other) && !wasReported(hosts, other);
   if (!isCandidate(node)) return undefined;
   const attempts: Attempt[] = [];
   for (const host of hosts.list()) {
@@ -93,7 +94,7 @@ export const findLineJoin = async (
   cluster: Pick<Cluster, 'id' | 'nodes'>,
   node: ObservedNode,
 ): Promise<(JoinExplanation & { isFinal: boolean }) | null> => {
-  const reporter = findHostOfNode(hosts, node);
+  const reporter = hosts.findByMember(node.id);
   const isClaimable = reporter?.autoJoin?.nodeId ? reporter.autoJoin.nodeId === node.id : isUntouched(node);
   const attempts = reporter?.autoJoin && isClaimable ? await readAttempts(sql, cluster.id, reporter) : [];
   const attempt =

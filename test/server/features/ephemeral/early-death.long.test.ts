@@ -107,14 +107,12 @@ it('keeps a machine that may have started a task with data, also after Docker ha
       container: { Mounts: [{ Type: 'volume', Target: '/data', ...mount }] },
       template: { Placement: { Constraints: [`node.id==${nodeId}`] } },
     });
-    const isAssigned = async () =>
-      (await listTasks(manager)).some(
-        ({ NodeID, Status }) => NodeID === nodeId && Status.State === 'assigned',
-      );
+    const isAssigned = async () => (await listTasks(manager)).some(({ NodeID }) => NodeID === nodeId);
     await until(isAssigned, 'the node has a task');
   };
   await system.whileHolding('nodeDown', async () => {
-    await Promise.all([named, anonymous, disposable].map(fixture.cut));
+    for (const { agent, host } of [named, anonymous, disposable])
+      await agent.stop().then(() => host.powerOff());
     await assign(named, { Source: 'uploads' });
     await assign(anonymous, {});
     await assign(disposable, { Source: 'cache' }, { 'skep.disposable-volumes': 'true' });

@@ -1,11 +1,12 @@
 // Decides whether a node can have come from the join that an install line made for a host.
 import type { Host } from '../../hosts/host.ts';
 import type { Operation } from '../../operations/operation.ts';
-import type { NodeObservation } from '../clusters/observe/observation.ts';
-import type { JoinPlan } from './join-plan.ts';
+import type { NodeObservation } from './observe/observation.ts';
 
 /** An operation that sent the join token to the host. `knownNodeIds` existed before it. */
 type TokenAttempt = { knownNodeIds: readonly string[]; endedAt: Date | null };
+/** The part of the plan of joinHosts that this reads. */
+export type AttemptPlan = { knownNodeIds?: readonly string[] };
 type FoundOperation = Pick<Operation, 'plan' | 'endedAt'> | null;
 
 /** The time at which a node was created comes from the leader's clock, which may differ from the server's. */
@@ -18,7 +19,7 @@ export const listTokenAttempts = async (
 ): Promise<TokenAttempt[]> => {
   const ids = [autoJoin?.operationId, autoJoin?.earlierOperationId].flatMap((id) => id ?? []);
   return (await Promise.all(ids.map((id) => findOperation(id)))).flatMap((operation) => {
-    const knownNodeIds = (operation?.plan as JoinPlan | null | undefined)?.knownNodeIds;
+    const knownNodeIds = (operation?.plan as AttemptPlan | null | undefined)?.knownNodeIds;
     return operation && knownNodeIds ? [{ knownNodeIds, endedAt: operation.endedAt }] : [];
   });
 };
