@@ -62,6 +62,10 @@ const mergeObservation = (
   };
 };
 
+/** Unlike `diffNode`, it also compares the fields that cause no event. */
+export const differs = (a: ObservedNode, b: ObservedNode | undefined): boolean =>
+  a !== b && JSON.stringify(a) !== JSON.stringify(b);
+
 export const diffNode = (old: ObservedNode | undefined, after: ObservedNode): NodeDifference[] => {
   if (!old) return [{ kind: 'ADDED', before: null, after, changes: [] }];
   const changes = diffValues(toComparable(old), toComparable(after));

@@ -25,6 +25,7 @@ import {
   compareNodeSubset,
   compareNodes,
   compareSwarm,
+  differs,
   hasNewerVersion,
   isOrderedByVersion,
   type NodeDifference,
@@ -396,6 +397,3 @@ export const createClusterPublisher = ({
     });
   }
 };
-
-const differs = (a: ObservedNode, b: ObservedNode | undefined): boolean =>
-  a !== b && JSON.stringify(a) !== JSON.stringify(b);
