@@ -96,9 +96,8 @@ export const testReusedAddress = (engines: EngineKind): void => {
     const risk = await until(
       async () => {
         const problem = await problems.find('QUORUM_AT_RISK');
-        return (
-          problem?.cause.includes(`another manager (node ${newId}) has the address of the old m3`) && problem
-        );
+        const cause = `another manager (node ${newId}) has the address of the old m3`;
+        return problem?.cause.includes(cause) ? problem : null;
       },
       'the risk is listed',
       timeoutMs,
