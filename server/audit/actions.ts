@@ -10,7 +10,7 @@ const describeObjectActions = (noun: string): Record<string, string> => ({
 export const recordedActions: Readonly<Record<string, string>> = {
   ...Object.assign({}, ...['node', 'service', 'network', 'secret', 'config'].map(describeObjectActions)),
   swarmChanged: 'The settings or tokens of a swarm were changed without Skep.',
-  updateRolledBack: 'Swarm rolled back a failed update of a service that no operation waited for.',
+  updateRolledBack: 'Swarm rolled back a failed update of a service.',
   clusterDiscovered: 'An agent reported a swarm that Skep did not know.',
   caRotated: 'A root CA rotation completed after its operation had ended.',
   enrolHost: 'An agent connected for the first time.',

@@ -13,7 +13,7 @@ export type ChangeAuthor = {
    * externally, and null if nothing is external.
    */
   external: readonly Change[] | null;
-  /** The changes with which the managers have taken back a failed update that no operation waits for. */
+  /** The changes with which the managers have taken back a failed update. */
   rollback?: readonly Change[];
 };
 

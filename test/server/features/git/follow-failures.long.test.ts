@@ -11,7 +11,7 @@ const webFile = (release: string, fields = {}): string => toStackFile({ web: ser
 /** The second replica stays pending, which stops nothing, so the commit does not wait. */
 const onePerNode = (replicas: number) => ({ deploy: { replicas, placement: { max_replicas_per_node: 1 } } });
 
-describe('a sync that fails', { timeout: 180_000 }, () => {
+describe('a sync that fails', () => {
   let fixture: FollowFixture;
   let channel: Receiver;
   const getEngine = () => at(fixture.system.machines.world?.engines() ?? [], 0);

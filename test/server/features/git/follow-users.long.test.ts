@@ -10,7 +10,7 @@ import { until } from '../../../support/until.ts';
 
 const webFile = (release: string, fields = {}): string => toStackFile({ web: service(release, fields) });
 
-describe('a followed stack', { timeout: 120_000 }, () => {
+describe('a followed stack', () => {
   let fixture: FollowFixture;
   const getEngine = () => at(fixture.system.machines.world?.engines() ?? [], 0);
 

@@ -8,7 +8,7 @@ import { until } from '../../../support/until.ts';
 
 const webFile = (release: string, fields = {}): string => toStackFile({ web: service(release, fields) });
 
-describe.concurrent('a sync that cannot run', { timeout: 180_000 }, () => {
+describe.concurrent('a sync that cannot run', () => {
   let fixture: FollowFixture;
   beforeAll(async () => {
     fixture = await startFollowFixture({ engines: { kind: 'simulated', version: '28.5', speed: 10 } });

@@ -191,7 +191,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     await perform('removeService', { cluster, service: 'both' });
   });
 
-  it('report an automatic rollback by the managers, which has no actor', async () => {
+  it('report an automatic rollback as the managers’ own, not as a change by a user', async () => {
     await perform('createService', {
       cluster,
       name: 'fragile',
@@ -210,7 +210,11 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
         event.service.updateStatus?.state === 'ROLLBACK_COMPLETED',
       'it is as it was',
     );
-    expect(await external(head)).toEqual([]);
+    const changes = [{ path: 'image', old: 'nosuch:9', new: 'bb:1' }];
+    // There is nothing to record if the update and its rollback both happen between two reads.
+    expect([[{ action: 'updateRolledBack', name: 'fragile', changes }], []]).toContainEqual(
+      await external(head),
+    );
     await perform('removeService', { cluster, service: 'fragile' });
   });
 
