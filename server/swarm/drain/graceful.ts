@@ -20,8 +20,8 @@ import { setAvailability } from '../nodes/availability.ts';
 import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
 import { requireNodes } from '../nodes/plan.ts';
 import { removeAllTemporary, retryRead } from '../services/remove-temporary.ts';
-import { addTemporary } from '../services/write-temporary.ts';
 import { waitForKnownNodes } from './await-known-nodes.ts';
+import { addAndAwaitRestarts } from './await-restarts.ts';
 import { type WorkloadDeps, warnOfPendingReplacements } from './await-workload.ts';
 import {
   type Baseline,
@@ -63,7 +63,7 @@ const isExclusionOf =
   (change: TemporaryChange): boolean =>
     change.kind === 'EXCLUSION' && change.nodeId === nodeId;
 
-/** @throws Failure like `addTemporary`. */
+/** @throws Failure like `addAndAwaitRestarts`. */
 export const addAffinity = async (
   deps: GracefulDeps,
   run: Run,
@@ -73,7 +73,7 @@ export const addAffinity = async (
   deadline: Date,
 ): Promise<void> => {
   const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
-  await addTemporary(deps, run, { clusterId: plan.clusterId, serviceId, change, deadline });
+  await addAndAwaitRestarts(deps, run, { clusterId: plan.clusterId, serviceId, change, deadline });
   if (run.cancel.aborted) return;
   plan.pins = { ...plan.pins, [nodeId]: [...new Set([...(plan.pins?.[nodeId] ?? []), serviceId])] };
 };
@@ -95,7 +95,7 @@ const addHold = async (
     (other) => other.kind === 'HOLD' && other.nodeId === nodeId && other.operationId === change.operationId,
   );
   if (!isWritten && changesPlacement(settings))
-    await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
+    await addAndAwaitRestarts(deps, run, { clusterId, serviceId, change, deadline });
   if (run.cancel.aborted) return;
   plan.heldServices = { ...plan.heldServices, [nodeId]: [...(plan.heldServices?.[nodeId] ?? []), serviceId] };
 };

@@ -25,7 +25,10 @@ const hasTaskOn = ({ tasks }: ServiceRead, nodeId: string): boolean =>
 const toReplacementFailure = (name: string | undefined, message: string): Failure =>
   new Failure('REPLACEMENT_FAILED', message, name ? `see its tasks: skep service ps ${name}` : null);
 
-const toUpdateFailure = ({ service, tasks }: ServiceRead, knownTaskIds: ReadonlySet<string>): Failure => {
+export const toUpdateFailure = (
+  { service, tasks }: ServiceRead,
+  knownTaskIds: ReadonlySet<string>,
+): Failure => {
   const causes = summarizeTaskErrors(
     service,
     tasks.filter(({ id }) => !knownTaskIds.has(id)),

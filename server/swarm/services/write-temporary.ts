@@ -32,6 +32,7 @@ import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
 import { hasNotEnded, type Task } from '../tasks/tasks.ts';
 import { hasOnlyUnstartedReplacements } from './contested-slots.ts';
 import { getServiceLock, type ServicesDeps } from './deps.ts';
+import { mayRestartUnder } from './engine-upgrade.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
 import type { ServiceRead } from './read.ts';
 import { housekeepingNeeds, toAccessRequest, writeSpec } from './write-housekeeping.ts';
@@ -57,6 +58,9 @@ export const isUpdatePaused = ({ service }: ServiceRead): boolean =>
 
 const listOutdatedTasks = ({ tasks, upToDate }: ServiceRead): Task[] =>
   tasks.filter((task) => task.desiredState === 'RUNNING' && hasNotEnded(task) && !upToDate.has(task.id));
+
+export const isUpdateUnfinished = (read: ServiceRead): boolean =>
+  isUpdateRunning(read) || isUpdatePaused(read) || listOutdatedTasks(read).length > 0;
 
 /** @throws Failure NOT_ALLOWED if no manager's agent can write temporary changes, or CLUSTER_UNREACHABLE. */
 export const assertAgentsCanWrite = ({ managers, clusters }: ServicesDeps, clusterId: string): void =>
@@ -186,8 +190,8 @@ const repeatUntilDone = async (
       ? () => undefined
       : await run.acquireLocks([lock], lockTimeoutMs);
     try {
-      // A removal takes two writes.
-      for (let reads = 0; reads < 3; reads += 1) {
+      // A removal takes up to three writes.
+      for (let reads = 0; reads < 4; reads += 1) {
         const read = await deps.services.one(clusterId, serviceId);
         run.setUnknown(false);
         const result = read ? await advance(read) : 'DONE';
@@ -214,7 +218,7 @@ const repeatUntilDone = async (
   if (!(await waitFor(run, poll, { deadline: until, intervalMs: pollIntervalMs }))) throw obstacle;
 };
 
-const updateInProgress = ({ service: { name } }: ServiceRead): Failure =>
+export const updateInProgress = ({ service: { name } }: ServiceRead): Failure =>
   new Failure('BUSY', `${name} is still being updated`, `see its tasks: skep service ps ${name}`);
 
 /**
@@ -270,6 +274,7 @@ export const addTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite
  */
 export const removeTemporary = async (deps: ServicesDeps, run: Run, write: TemporaryWrite): Promise<void> => {
   let affinity: TemporaryChange | undefined;
+  let isRewritten = false;
   await repeatUntilDone(
     deps,
     run,
@@ -286,6 +291,17 @@ export const removeTemporary = async (deps: ServicesDeps, run: Run, write: Tempo
         if (affinity || !isOwnWriteLast || isUpdatePaused(read)) return 'DONE';
         await writeSpec(deps, run, clusterId, read, {}, {});
         return 'WRITTEN';
+      }
+      // If the removal itself replaced the tasks, they could start away from their data. A write without a change
+      // lets that happen while the constraint still keeps them on their nodes.
+      if (!isRewritten && !isUpdateUnfinished(read) && mayRestartUnder(read, change.kind)) {
+        await writeSpec(deps, run, clusterId, read, {}, {});
+        isRewritten = true;
+        return 'WRITTEN';
+      }
+      if (isRewritten && isUpdateUnfinished(read)) {
+        if (isUpdatePaused(read)) throw findUnfinishedUpdate(read);
+        return updateInProgress(read);
       }
       if (!canRemoveNow(read, change)) {
         const unfinished = findUnfinishedUpdate(read);

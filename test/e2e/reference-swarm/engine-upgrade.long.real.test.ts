@@ -22,6 +22,13 @@ describe.skipIf(engines.kind !== 'real')('an engine upgrade with the server kill
       const installation = await startInstallation({ version: '20.10', isSingleNode });
       const { swarm, run } = installation;
       onTestFinished(() => swarm.down());
+      // The new engine restarts a service with a health check at its next write, such as the removal of a constraint.
+      await run(
+        `docker service create --name cache ${isSingleNode ? '' : '--constraint node.role==worker'} --mount source=cache,target=/data --health-cmd true --health-interval 2s --stop-grace-period 1s 10.88.0.254:5000/busybox:1 sh -c 'date >> /data/starts; sleep 86400'`,
+      );
+      const listCacheNodes = async () =>
+        new Set((await run("docker service ps --format '{{.Node}}' cache")).out.trim().split('\n'));
+      const cacheNodes = await listCacheNodes();
       await adoptWithCli(installation);
       const receiver = await startReceiver(swarm.lab.netns);
       onTestFinished(() => receiver.close());
@@ -60,6 +67,7 @@ describe.skipIf(engines.kind !== 'real')('an engine upgrade with the server kill
       expect(state, out).toBe('SUCCEEDED');
       const quietUntil = Date.now() + messageDueMs;
       expect(await listServices()).toEqual(before);
+      expect(await listCacheNodes()).toEqual(cacheNodes);
       await until(swarm.fetchPage, 'the proxy serves the app');
       const { acknowledged } = await swarm.checkRows();
       await until(() => Date.now() >= quietUntil, 'a message would be due', 2 * messageDueMs);
