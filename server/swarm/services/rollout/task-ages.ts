@@ -37,19 +37,20 @@ export const createTaskAges = (clock: Clock, predatesWatch: (task: Task) => bool
 
   return {
     record: (read) => {
-      readAtMs = clock.monotonicMs();
+      const nowMs = clock.monotonicMs();
+      // A slow read may show a state that ended just after the read began.
+      readAtMs = nowMs - Math.max(0, clock.now().getTime() - read.startedAt.getTime());
       const previous = entries;
       const initialAges = previous ? null : getInitialAges(read);
       entries = new Map(
         read.tasks.map(({ id, state }) => {
           const known = previous?.get(id);
-          return [
-            id,
-            known?.state === state ? known : { state, sinceMs: readAtMs - (initialAges?.get(id) ?? 0) },
-          ];
+          const initialAgeMs = initialAges?.get(id);
+          const sinceMs = initialAgeMs ? readAtMs - initialAgeMs : nowMs;
+          return [id, known?.state === state ? known : { state, sinceMs }];
         }),
       );
     },
-    getAgeMs: (taskId) => readAtMs - (entries?.get(taskId)?.sinceMs ?? readAtMs),
+    getAgeMs: (taskId) => Math.max(0, readAtMs - (entries?.get(taskId)?.sinceMs ?? readAtMs)),
   };
 };

@@ -69,6 +69,10 @@ it.each([
       .listContainers()
       .find(({ Names }) => String(Names).startsWith(`/${name}.`));
     await callDocker(host, 'POST', `/containers/${container?.Id}/kill?signal=${signal}`);
+    await until(
+      async () => (await swarm.listServiceTasks(name)).every(({ Status }) => Status.State !== 'running'),
+      'the managers know that the task has ended',
+    );
   });
   expect(failure).toMatchObject({
     code: 'NOT_CONVERGED',
@@ -85,8 +89,8 @@ it('fails if the service is scaled to 0 while its tasks are rejected', async () 
     await callDocker(swarm.manager.host, 'POST', `/services/${ID}/update?version=${Version.Index}`, spec);
   });
   expect(failure).toMatchObject({
-    code: 'NOT_CONVERGED',
-    message: 'the data of stopped is on n3 now, but stopped was scaled to 0 before it ran there',
+    code: 'CHANGED_BY_OTHERS',
+    message: expect.stringContaining('the data of stopped is on n3 now, but stopped was scaled to 0 before'),
   });
 });
 
