@@ -3,7 +3,9 @@ import { expect, it } from 'vitest';
 import type { Run } from '../../../../server/operations/action.ts';
 import type { ServiceRead } from '../../../../server/swarm/services/read.ts';
 import { isSettled, listRunWarnings } from '../../../../server/swarm/services/rollout/runs.ts';
+import { createTaskAges } from '../../../../server/swarm/services/rollout/task-ages.ts';
 import { createRolloutEvaluator } from '../../../../server/swarm/services/rollout/verdict.ts';
+import type { Clock } from '../../../../shared/clock.ts';
 import { buildService, parseHistory, type ServiceOptions, toDate } from '../../../support/task-history.ts';
 
 const changedAt = toDate(10_000);
@@ -45,7 +47,7 @@ it.each([
   ['gives up on a job that has no attempt left', { ...job, condition: 'none' }, crashedAgain, 'JOB_FAILED'],
 ])('after two reads that find only ended tasks, a change %s', (_, options, laterHistory, code) => {
   let nowMs = 0;
-  const run = { clock: { monotonicMs: () => nowMs }, resumed: false } as Run;
+  const run = { clock: { monotonicMs: () => nowMs, now: () => changedAt }, resumed: false } as Run;
   const evaluate = createRolloutEvaluator(
     run,
     { deadline: toDate(600), previousTaskIds: new Set() },
@@ -54,4 +56,15 @@ it.each([
   expect(evaluate(buildRead(options, crashed), false).failure).toBeNull();
   nowMs += 3_000;
   expect(evaluate(buildRead(options, laterHistory), false).failure?.code ?? null).toBe(code);
+});
+
+it('does not count the duration of a slow read as time in which a task stayed up', () => {
+  let nowMs = 0;
+  const clock = { monotonicMs: () => nowMs, now: () => new Date(changedAt.getTime() + nowMs) } as Clock;
+  const ages = createTaskAges(clock, () => false);
+  const read = buildRead({}, 'running 9999 10000');
+  ages.record(read);
+  nowMs = 8_000;
+  ages.record({ ...read, startedAt: new Date(changedAt.getTime() + 1_000) });
+  expect(read.tasks.map(({ id }) => ages.getAgeMs(id))).toEqual([1_000]);
 });
