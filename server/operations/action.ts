@@ -187,7 +187,7 @@ export type Action<Input, Plan, Secret = void, Transient extends object = object
   name: string;
   permission: Permission;
   input: z.ZodType<Input>;
-  /** Further permissions that its steps need. A caller without `permission` is told to get these too. */
+  /** The permissions of its steps. If the caller lacks `permission`, the hint lists these too. */
   stepPermissions?: readonly Permission[];
   /**
    * The input fields that contain secrets. They are redacted before anything is stored, hashed or published,

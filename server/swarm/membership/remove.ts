@@ -30,9 +30,9 @@ import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './deps.ts';
-import { warnAboutDownEngine } from './engine-not-told.ts';
 import { assertNoFormerNamesake } from './former-namesakes.ts';
 import { awaitDown, leaveHost } from './leave.ts';
+import { warnAboutDownEngine } from './unreachable-engine-warnings.ts';
 
 const inputSchema = nodesInputSchema.extend({
   force: optional(z.boolean(), false),

@@ -61,6 +61,9 @@ const pendingExpectationsSql = `${pendingSql} AND e."path" <> '${leftPath}' AND 
 const pendingLeavesSql = `${pendingSql} AND e."path" = '${leftPath}' AND e."subjectId" = ? ORDER BY e."id"`;
 const markSeenSql = 'UPDATE "Expectation" SET "seenAt" = ? WHERE "id" = ?';
 
+export const hasCommandFailed = (state: string | null): boolean =>
+  ['FAILED', 'REFUSED', 'EXPIRED'].includes(state ?? '');
+
 const explain = ({ operationId, actorJson, action, reason, detailsJson }: ExpectationRow): Explanation => {
   const ownCause: Cause = { actor: JSON.parse(actorJson), action, reason, operationId };
   if (detailsJson === null) return { cause: ownCause };
@@ -81,7 +84,7 @@ export const attributeLeave = async (
   const rows = await sql.all<ExpectationRow>(pendingLeavesSql, [clusterId, id]);
   for (const row of rows) sql.run(markSeenSql, [now, row.id]);
   const mayHaveRun = ({ commandState, endedAt }: ExpectationRow): boolean =>
-    !['FAILED', 'REFUSED', 'EXPIRED'].includes(commandState ?? '') &&
+    !hasCommandFailed(commandState) &&
     (endedAt === null || Date.parse(endedAt) > (lastSeenAt?.getTime() ?? 0) - lateEffectMs);
   const ofNode = rows.filter(
     ({ state, valueJson }) => state !== null && valueJson === JSON.stringify(nodeId),

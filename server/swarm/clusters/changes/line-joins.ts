@@ -4,7 +4,7 @@ import type { Hosts } from '../../../hosts/registry.ts';
 import type { PreparedRead } from '../../../platform/database/prepared-sql.ts';
 import type { Cluster, ObservedNode } from '../cluster.ts';
 import { type AttemptPlan, isFromAttempts, isUntouched } from '../line-attempts.ts';
-import type { JoinExplanation } from './attribution.ts';
+import { hasCommandFailed, type JoinExplanation } from './attribution.ts';
 
 type CommandRow = {
   operationId: string;
@@ -41,7 +41,7 @@ const readAttempts = async (sql: PreparedRead, clusterId: string, host: Host): P
       host,
       knownNodeIds,
       endedAt: row.endedAt === null ? null : new Date(row.endedAt),
-      hasFailed: ['FAILED', 'REFUSED', 'EXPIRED'].includes(row.state),
+      hasFailed: hasCommandFailed(row.state),
       nodeId: JSON.parse(row.resultJson ?? 'null')?.nodeId,
     };
   });
@@ -50,8 +50,8 @@ const readAttempts = async (sql: PreparedRead, clusterId: string, host: Host): P
 const wasReported = (hosts: Hosts, { id, hostId }: ObservedNode): boolean =>
   hostId !== null || hosts.findByMember(id) !== null || hosts.listByPastNode(id).length > 0;
 
-/** Whether the command can have made the node, and nothing that its host has said contradicts that. */
-const mayHaveMade = (attempt: Attempt, node: ObservedNode): boolean => {
+/** Whether the command can have created the node, and nothing that its host has said contradicts that. */
+const mayHaveCreated = (attempt: Attempt, node: ObservedNode): boolean => {
   const { host, endedAt, hasFailed, nodeId = node.id } = attempt;
   const isOutside = host.status === 'CONNECTED' && host.report?.swarm?.localState === 'INACTIVE';
   return !hasFailed && nodeId === node.id && !(endedAt && isOutside) && isFromAttempts([attempt], node);
@@ -77,10 +77,10 @@ const findSilentAttempt = async (
     if (autoJoin && !autoJoin.nodeId && report?.hostname === node.hostname && !report.swarm?.nodeId)
       attempts.push(...(await readAttempts(sql, clusterId, host)));
   }
-  const matches = attempts.filter((attempt) => mayHaveMade(attempt, node));
+  const matches = attempts.filter((attempt) => mayHaveCreated(attempt, node));
   const rivals = [...nodes.values()].filter(
     (other) =>
-      other.id !== node.id && isCandidate(other) && matches.some((attempt) => mayHaveMade(attempt, other)),
+      other.id !== node.id && isCandidate(other) && matches.some((attempt) => mayHaveCreated(attempt, other)),
   );
   const hostIds = new Set(matches.map(({ host }) => host.id));
   const actorIds = new Set(matches.map(({ cause }) => cause.actor.id));
