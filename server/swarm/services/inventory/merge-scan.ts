@@ -77,7 +77,9 @@ export const mergeScan = (
   const saved = [...records, ...discovered].flatMap((record): DataRecord[] => {
     const volume = volumesByName.get(record.source);
     if (!volume) return [];
-    const { copiedBy: _, ...unlabelled } = record;
+    const isInUse = earlierIds.has(record.id) && isMounted(volume);
+    if (record.isGivenUp && !isInUse) return [record];
+    const { copiedBy: _copiedBy, isGivenUp: _isGivenUp, ...unlabelled } = record;
     const labelled = { ...unlabelled, ...(volume.copiedBy && { copiedBy: volume.copiedBy }) };
     if (record.role === 'STALE') return [labelled];
     const updated = { ...labelled, ...(record.role !== 'HOME' && describeUse(state, clusterId, volume)) };

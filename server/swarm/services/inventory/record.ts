@@ -30,6 +30,8 @@ export type DataRecord = DataHome & {
   wasFilled?: true;
   /** Whether it is disposable, given up with its machine, or declared as network storage that no host reported. */
   isExempt: boolean;
+  /** A decommission has left the data behind on request. It stays exempt until a container runs on it again. */
+  isGivenUp?: true;
   /** Where an anonymous volume is mounted. Agents up to 0.2.0 do not report it. */
   path: string | null;
   /** The running task that has an anonymous volume. */

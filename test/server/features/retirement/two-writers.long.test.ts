@@ -29,7 +29,14 @@ it('reports two replicas on one volume after --leave-data, but not replicas that
   expect(findWarning(await swarm.dryRun('decommissionNodes', input), 'TWO_WRITERS').subjects).toMatchObject([
     { name: 'twins' },
   ]);
-  await swarm.succeed('decommissionNodes', input);
+  const engine = at(swarm.system.machines.world?.engines() ?? [], 2);
+  engine.fault({ match: 'POST /swarm/leave', kind: 'hold', times: 1 });
+  const decommission = swarm.succeed('decommissionNodes', input);
+  await until(() => engine.faultsLeft() === 0, 'the host is about to leave');
+  // The dry run scans the host, which still has the stopped containers of the abandoned volumes.
+  await swarm.dryRun('decommissionNodes', input);
+  engine.clearFaults();
+  await decommission;
   await swarm.waitForTasks('web', first, first, first, first);
 
   expect(await waitForProblem(swarm.system, 'TWO_WRITERS')).toMatchObject({
