@@ -2,11 +2,9 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { buildAgent } from './build-agent.mjs';
-import { buildCli } from './build-cli.mjs';
 import { buildClient } from './build-client.mjs';
 import { buildStamp, hashBuildInputs } from './build-inputs.mjs';
-import { buildAuditVerifier, buildServer } from './build-server.mjs';
+import { buildPrograms } from './build-programs.mjs';
 import { buildWeb } from './build-web.mjs';
 import { generateDocuments } from './generate-documents.mjs';
 import { createSbomFiles } from './sbom.mjs';
@@ -19,9 +17,8 @@ const inputHash = hashBuildInputs();
 rmSync(buildStamp, { force: true });
 
 await generateDocuments();
-const bundles = await Promise.all([buildServer(), buildAuditVerifier(), buildAgent(), buildCli()]);
+await buildPrograms();
 writeFilesAtomically([
-  ...bundles.flat(),
   { path: 'dist/schema.graphql', contents: readFileSync('schema.graphql') },
   // The server serves these files to hosts that install an agent.
   { path: 'dist/install-agent.sh', contents: readFileSync('packages/install/agent.sh') },

@@ -10,6 +10,7 @@ import { z } from 'zod';
 import { corePromises, furtherPromises, type PromiseTest } from './list.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
+const builtFolders = ['dist', 'prisma/generated', 'cli/generated', 'client/generated', 'web/generated'];
 
 const reportSchema = z.object({
   testResults: z.array(
@@ -18,7 +19,7 @@ const reportSchema = z.object({
 });
 
 /**
- * Copies the tracked and untracked files in their current state.
+ * Copies the tracked and untracked files in their current state, and what was built from them.
  * @returns the folder of the copy.
  */
 const copyCheckout = (): string => {
@@ -31,13 +32,13 @@ const copyCheckout = (): string => {
     mkdirSync(join(copy, dirname(path)), { recursive: true });
     cpSync(join(root, path), join(copy, path));
   }
-  cpSync(join(root, 'prisma/generated'), join(copy, 'prisma/generated'), { recursive: true });
+  for (const folder of builtFolders) cpSync(join(root, folder), join(copy, folder), { recursive: true });
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
   return copy;
 };
 
 /**
- * Builds the copy and runs a test.
+ * Builds the programs of the copy and runs a test. No break is in the console, which takes longest to build.
  * @returns `passed`, `failed`, `not built`, or `not run` if the title does not exist or the file cannot be
  * loaded.
  */
@@ -51,7 +52,7 @@ const runTest = async (copy: string, { test, name }: PromiseTest): Promise<strin
     });
   const report = join(copy, 'report.json');
   rmSync(report, { force: true });
-  if ((await run('scripts/build.mjs')) !== 0) return 'not built';
+  if ((await run('scripts/build-programs.mjs')) !== 0) return 'not built';
   // The entire file runs, because many tests depend on the ones before them.
   await run('node_modules/vitest/vitest.mjs', 'run', test, '--reporter=json', `--outputFile=${report}`);
   try {
