@@ -193,6 +193,14 @@ describe('a cluster that has lost two of three machines', () => {
     await Promise.all(lost.map(({ agent }) => agent.end()));
     await Promise.all(lost.map(({ host }) => host.powerOff()));
     for (const member of lost) await lab.waitForOutage(member, true, beforeMs);
+    // Outages begin before the loss of quorum is certain, and a forced leave is refused until then.
+    await until(
+      async () =>
+        (await lab.system.graphql(`{ cluster(id: "${lab.cluster}") { state } }`)).cluster.state ===
+        'QUORUM_LOST',
+      'the cluster has lost quorum',
+      120_000,
+    );
     await lab.succeed('leaveSwarm', { hosts: [lab.member(3).hostId], force: true });
     await lab.succeed('dissolveCluster', {
       cluster: lab.cluster,
