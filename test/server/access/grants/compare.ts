@@ -25,6 +25,7 @@ const fieldsWithoutTarget = new Set([
   'planFollow',
   'updateRepository',
   'removeRepository',
+  'removeStaleVolume',
 ]);
 
 const mayRead = (grants: readonly Grant[], { kind, place }: Marker): boolean =>
