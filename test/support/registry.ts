@@ -6,7 +6,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { ensureBusyboxArchive } from '../../lab/engines/busybox-image.ts';
 import { getLabFolder } from '../../lab/engines/lab.ts';
+import { prepareEngine, stableVersion } from '../../lab/engines/packages.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { until } from './until.ts';
 
@@ -27,6 +29,10 @@ export const getPassword = (name: PasswordName): string => `${name}-password`;
 const sha256 = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 
 export const startRegistry = async (port = 5_055) => {
+  const dir = getLabFolder();
+  const engineRoot = await prepareEngine({ dir, version: stableVersion });
+  const tar = readFileSync(await ensureBusyboxArchive(dir, engineRoot));
+  const layer = gzipSync(tar, { level: 1 });
   const folder = mkdtempSync(join(tmpdir(), 'skep-registry-'));
   const htpasswd = join(folder, 'htpasswd');
   const config = join(folder, 'config.yml');
@@ -67,8 +73,6 @@ auth: {htpasswd: {realm: test, path: ${htpasswd}}}
     const put = await call(uploadUrl.href, { method: 'PUT', body: new Uint8Array(bytes) });
     if (put.status !== 201) throw new Error(`blob: ${put.status} ${await put.text()}`);
   };
-  const tar = readFileSync(join(getLabFolder(), 'images/bb-1.tar'));
-  const layer = gzipSync(tar, { level: 1 });
 
   return {
     /** The registry as it appears in image references. */
