@@ -85,6 +85,7 @@ const createNode = (
   id: string,
   index: number,
   hostId: string,
+  availability: ObservedNode['availability'],
   at: string,
 ): Omit<ObservedNode, 'unexplained'> => ({
   id,
@@ -92,7 +93,7 @@ const createNode = (
   role: 'WORKER',
   observedRole: 'WORKER',
   managerStatus: null,
-  availability: 'DRAIN',
+  availability,
   status: { state: 'READY', message: '', address: `10.0.${index >> 8}.${index & 255}` },
   labels: { zone: 'z1' },
   engineLabels: {},
@@ -108,7 +109,10 @@ const createNode = (
   hostId,
 });
 
-/** Adds a cluster to the database of a stopped server. Every host is a drained worker; no manager has an agent. */
+/**
+ * Adds a cluster to the database of a stopped server. Every host is a worker, and no manager has an agent. A node has
+ * the availability of its last change, because the server names no actor for another value. Without one, it is drained.
+ */
 export const seedWorkers = (file: string, count: number): FleetHost[] => {
   const nodeIds = listNodeIds(count);
   const hosts = seedFleet(file, count, { nodeIds });
@@ -119,13 +123,19 @@ export const seedWorkers = (file: string, count: number): FleetHost[] => {
     'INSERT INTO Node (clusterId, id, observationJson, firstSeenAt) VALUES (?, ?, ?, ?)',
   );
   const setMembership = database.prepare('UPDATE Host SET membershipId = ?, clusterId = ? WHERE id = ?');
+  const selectAvailability = database
+    .prepare(
+      `SELECT changeJson ->> 'new' FROM NodeChange WHERE nodeId = ? AND field = 'AVAILABILITY' ORDER BY seq DESC LIMIT 1`,
+    )
+    .pluck<ObservedNode['availability']>();
   database.exec('BEGIN');
   database
     .prepare('INSERT INTO Cluster (id, name, adoptedAt, createdAt, observedAt) VALUES (?, ?, ?, ?, ?)')
     .run(clusterId, 'large', at, at, at);
   for (const [index, { host }] of hosts.entries()) {
     const id = nodeIds[index] ?? '';
-    insertNode.run(clusterId, id, JSON.stringify(createNode(id, index, host, now.toISOString())), at);
+    const node = createNode(id, index, host, selectAvailability.get(id) ?? 'DRAIN', now.toISOString());
+    insertNode.run(clusterId, id, JSON.stringify(node), at);
     setMembership.run(id, clusterId, host);
   }
   database.exec('COMMIT');

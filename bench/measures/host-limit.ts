@@ -29,11 +29,11 @@ const timePages = async (graphql: GraphQLRequester): Promise<number> => {
     const startedAt = performance.now();
     const { nodes }: Record<string, any> = await graphql(pageQuery, { after });
     durationsMs.push(performance.now() - startedAt);
-    // The log is random, so a few nodes may never have been drained in it.
+    // The log is random, so a few nodes may have no such change in it.
     const answered = nodes.edges.filter(
       ({ node }: { node: Record<string, unknown> }) => node.lastAvailabilityChange,
     );
-    if (answered.length < 45) throw new Error(`only ${answered.length} nodes say who drained them`);
+    if (answered.length < 45) throw new Error(`only ${answered.length} nodes say who set their availability`);
     after = nodes.pageInfo.hasNextPage ? nodes.pageInfo.endCursor : null;
   }
   return durationsMs.sort((a, b) => a - b)[pagesPerRound / 2] ?? 0;
@@ -56,7 +56,7 @@ export const hostLimit: Measure = {
     ),
     createRow(
       'drainedBy',
-      'A page of 50 of 5,000 nodes with who drained them, with a million audit records, p50',
+      'A page of 50 of 5,000 nodes with who set their availability, with a million audit records, p50',
       50,
     ),
     createRow(
