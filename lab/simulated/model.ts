@@ -338,6 +338,7 @@ export type Transition =
   | 'taskShutdown'
   | 'promotion'
   | 'demotion'
+  | 'workerRole'
   | 'workerCertificate'
   | 'raftCatchUp'
   | 'caRotation';

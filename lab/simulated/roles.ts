@@ -178,8 +178,13 @@ export const demote = (world: World, cluster: Cluster, node: SwarmNode): void =>
     if (engine && canReachLeader(world, cluster, engine))
       becomeWorker(world, cluster, node, wasLeader ? OLD_LEADER_FORWARDS_MS : 0);
     updateLeadership(world, cluster);
-    node.observedRole = 'worker';
-    writeNode(world, cluster, node, { 'role.new': 'worker', 'role.old': 'manager' });
-    if (engine && canReachLeader(world, cluster, engine)) renewCertificate(world, cluster, node);
+    const commitRole = (): void => {
+      node.observedRole = 'worker';
+      writeNode(world, cluster, node, { 'role.new': 'worker', 'role.old': 'manager' });
+      if (engine && canReachLeader(world, cluster, engine)) renewCertificate(world, cluster, node);
+    };
+    if (world.held.has('workerRole'))
+      node.cancelRoleChange = scheduleTransition(world, 'workerRole', 0, commitRole);
+    else commitRole();
   });
 };

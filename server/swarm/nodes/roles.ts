@@ -320,7 +320,7 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
         if (node && isWorker(node)) {
           reportAlreadyInRole(run, target, 'WORKER');
           run.observed(state.began);
-          if (run.resumed) await waitForWorkerCertificate(deps, run, clusterId, target.id);
+          if (run.resumed) await waitForWorkerCertificate(deps, run, clusterId, target.id, null);
           return;
         }
         if (!(await demoteNode(deps, run, clusterId, target.id)))
@@ -330,7 +330,7 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
               'the managers no longer list it, but its own engine still works as a manager; check the engine’s log',
             target: target.id,
           });
-        if (node && isReachable(node)) await waitForWorkerCertificate(deps, run, clusterId, target.id);
+        if (node && isReachable(node)) await waitForWorkerCertificate(deps, run, clusterId, target.id, node);
       });
     },
   });

@@ -11,6 +11,11 @@ import { createAdminCli } from '../../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
+const readCertificateSubject = async ({ host }: Member): Promise<string> => {
+  const pem = await host.exec?.(['cat', '/var/lib/docker/swarm/certificates/swarm-node.crt']);
+  return new X509Certificate(pem ?? '').subject;
+};
+
 describe.skipIf(engines.kind !== 'real')(`role changes (${enginesLabel})`, () => {
   let system: System;
   let cluster: string;
@@ -74,7 +79,23 @@ describe.skipIf(engines.kind !== 'real')(`role changes (${enginesLabel})`, () =>
   it('a demoted node has a worker’s certificate', async () => {
     const input = { nodes: [second.host.hostname], override: ['NO_FAULT_TOLERANCE'], reason: 'a test' };
     await perform('demoteNodes', input);
-    const pem = await second.host.exec?.(['cat', '/var/lib/docker/swarm/certificates/swarm-node.crt']);
-    expect(new X509Certificate(pem ?? '').subject).toContain('OU=swarm-worker');
+    expect(await readCertificateSubject(second)).toContain('OU=swarm-worker');
+  }, 120_000);
+
+  it('a demoted node has a worker’s certificate, also if the manager stalls its first renewal', async () => {
+    const input = { nodes: [third.host.hostname], override: ['NO_FAULT_TOLERANCE'], reason: 'a test' };
+    const stallManager = async (): Promise<void> => {
+      await until(
+        async () => (await listNodes(first.host)).filter(({ ManagerStatus }) => ManagerStatus).length === 1,
+        'it has left the raft group',
+        60_000,
+      );
+      await first.host.pause();
+      // The request for the certificate times out after five seconds.
+      await delay(4_500);
+      await first.host.resume();
+    };
+    await Promise.all([perform('demoteNodes', input), stallManager()]);
+    expect(await readCertificateSubject(third)).toContain('OU=swarm-worker');
   }, 120_000);
 });
