@@ -1,6 +1,7 @@
 // Shows an operation's progress: as a bar on a terminal, otherwise as one line per step.
 
 import type { SingleBar } from 'cli-progress';
+import { isFinal } from '../../shared/operation-states.ts';
 import { formatAction } from '../cli-wording.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
@@ -107,7 +108,8 @@ export const createProgressReporter = (
           if (!hasEnded) session.err(`${action}: waits: ${reason}`);
         }, queuedNoticeDelayMs);
       if (hasNamedSteps(operation)) printStartedSteps(operation);
-      if (!progress) return;
+      // The command prints the result. Its event races with the response, so a line for it would appear only sometimes.
+      if (!progress || isFinal(state)) return;
       if (session.isTerminal) {
         void draw(operation, progress);
         return;

@@ -115,6 +115,8 @@ it('reads an operation and shows why it waits', async () => {
   if (received) for (const steps of [[], received.steps]) progress.show({ ...received, steps });
   // Progress without anything to count prints no line.
   if (received) progress.show({ ...received, steps: [], progress: { done: 0, total: 0, unit: 'tasks' } });
+  // Neither does the end of the operation.
+  if (received) progress.show({ ...received, steps: [], state: 'SUCCEEDED' });
   expect(lines).toEqual(['skep service create: 0 of 2 tasks, RUNNING: no suitable node']);
 });
 
