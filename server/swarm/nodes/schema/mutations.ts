@@ -13,7 +13,7 @@ operationMutation(promoteNodesMutation, {
 });
 operationMutation(demoteNodesMutation, {
   description:
-    'Demotes managers to workers, one at a time: unreachable ones first, the leader last. Repeats the safety checks before each. Waits until each has left the raft group and its own engine confirms it, and until a reachable one has a worker’s certificate, usually within 15 seconds. Guards: NO_FAULT_TOLERANCE, UNREACHABLE_MANAGER. Codes: LAST_MANAGER, WOULD_LOSE_QUORUM, NO_LEADER, NO_OTHER_AGENT; DEMOTION_PUT_OFF if the managers do not demote it in time.',
+    'Demotes managers to workers, one at a time: unreachable ones first, the leader last. Repeats the safety checks before each. Waits until each has left the raft group and its own engine confirms it, and until a reachable one has a worker’s certificate, usually within 30 seconds. Guards: NO_FAULT_TOLERANCE, UNREACHABLE_MANAGER. Codes: LAST_MANAGER, WOULD_LOSE_QUORUM, NO_LEADER, NO_OTHER_AGENT; DEMOTION_PUT_OFF if the managers do not demote it in time.',
   fields: nodesFields,
 });
 operationMutation(setNodeAvailabilityMutation, {
