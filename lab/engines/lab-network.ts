@@ -13,7 +13,7 @@ export interface LabSwitch {
 
 /**
  * Runs a shell script of `ip` commands from an engine root in a named network namespace. The machine's /run and /dev
- * are bind-mounted into the root for that process only, because `ip` needs /run/netns and /dev/net/tun.
+ * are bind-mounted into the root for that process only, because `ip` needs the namespaces and /dev/net/tun.
  */
 function runInNetns(netnsName: string, root: string, script: string): Promise<string> {
   const enterScript =
@@ -50,7 +50,8 @@ export async function attachHost(
     // The port of a powered-off host may still exist, because the kernel destroys its namespace after a short
     // delay.
     `ip link del ${port} 2> /dev/null || true
-     ip link add ${port} type veth peer name eth0 netns ${host.netnsName}; ip link set ${port} master br0 up`,
+     ip link add ${port} type veth peer name eth0 netns ${getNetnsPath(host.netnsName)}
+     ip link set ${port} master br0 up`,
   );
   await runInNetns(
     host.netnsName,

@@ -4,12 +4,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isRunning, listNetnsProcesses, type ProcessIdentity } from './processes.ts';
 import { runCommand } from './run-command.ts';
 
-const netnsFolder = '/run/netns';
-
 /**
- * Returns the path of a named network namespace, for `nsenter --net=<path>`. `ip netns` uses the same
- * location.
+ * The lab avoids /run/netns, because the first `ip netns add` mounts that folder onto itself. The namespaces that
+ * existed before are then hidden, and can no longer be removed.
  */
+export const netnsFolder = '/run/skep-netns';
+
+/** Returns the path of a named network namespace, for `nsenter --net=<path>`. */
 export function getNetnsPath(name: string): string {
   return `${netnsFolder}/${name}`;
 }

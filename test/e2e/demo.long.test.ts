@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../lab/client.ts';
 import { callEngine } from '../../lab/engines/engine-http.ts';
+import { getNetnsPath, netnsFolder } from '../../lab/engines/net-namespaces.ts';
 import { isRunning, listNetnsProcesses, type ProcessIdentity } from '../../lab/engines/processes.ts';
 import { permissions } from '../../shared/permissions.ts';
 import { type Demo, startDemo } from '../support/demo.ts';
@@ -36,7 +37,7 @@ const tracesOf = async (demo: Demo): Promise<Traces> => {
   const folder = dirname((hosts[0]?.dockerHost ?? '').replace('unix://', ''));
   // A real engine's socket is /run/skep/PREFIX/INDEX/docker.sock, and its network namespace is PREFIX and INDEX.
   const prefix = basename(kind === 'real' ? dirname(folder) : folder);
-  const networks = kind === 'real' ? hosts.map((_, at) => `/run/netns/${prefix}${at + 1}`) : [];
+  const networks = kind === 'real' ? hosts.map((_, at) => getNetnsPath(`${prefix}${at + 1}`)) : [];
   const inside = await Promise.all(networks.map((path) => listNetnsProcesses(statSync(path).ino)));
   return {
     prefix,
@@ -63,7 +64,7 @@ const leftOnDisk = ({ prefix, folder }: Traces): string[] => {
         .filter((line) => line.includes(`/${prefix}1`) || line.includes(`/${prefix}/`))
     : [];
   return [
-    ...named('/run/netns'),
+    ...named(netnsFolder),
     ...named('/run/skep'),
     ...named('/sys/fs/cgroup'),
     ...mounts,

@@ -12,6 +12,7 @@ import { callEngine } from '../../lab/engines/engine-http.ts';
 import type { LabHost } from '../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../lab/engines/lab.ts';
 import { removeAbandonedLabs, removeLab } from '../../lab/engines/lab-claims.ts';
+import { getNetnsPath, netnsFolder } from '../../lab/engines/net-namespaces.ts';
 import { runCommand } from '../../lab/engines/run-command.ts';
 import { until } from '../support/until.ts';
 
@@ -57,11 +58,11 @@ function traces(prefix: string, networks: readonly number[] = []) {
     join('/sys/fs/cgroup', one, `skep-${prefix}`),
   );
   return {
-    namespaces: existsSync('/run/netns') ? readdirSync('/run/netns').filter(isOurs) : [],
+    namespaces: existsSync(netnsFolder) ? readdirSync(netnsFolder).filter(isOurs) : [],
     processes,
     mounts: readFileSync('/proc/mounts', 'utf8')
       .split('\n')
-      .filter((line) => line.includes(`/${prefix}/`) || line.includes(`/netns/${prefix}`)),
+      .filter((line) => line.includes(`/${prefix}/`) || line.includes(getNetnsPath(prefix))),
     folders: [`/run/skep/${prefix}`, join(getLabFolder(), 'labs', prefix), ...groups].filter((path) =>
       existsSync(path),
     ),
@@ -192,7 +193,7 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
     });
     try {
       await once(createInterface(run.stdout), 'line');
-      const networks = [`${doomed}sw`, `${doomed}1`].map((name) => holdNetns(`/run/netns/${name}`));
+      const networks = [`${doomed}sw`, `${doomed}1`].map((name) => holdNetns(getNetnsPath(name)));
       expect(await removeAbandonedLabs({ dir })).not.toContain(doomed);
       run.kill('SIGKILL');
       await once(run, 'exit');
@@ -203,5 +204,27 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
       run.kill('SIGKILL');
       await removeLab(doomed, dir);
     }
+  });
+
+  it('restarts a host and is removed after the first `ip netns add` of the machine', async () => {
+    const own = createProcessPrefix('tn');
+    const script = `
+      import { execFileSync } from 'node:child_process';
+      import { createLab } from './lab/engines/lab.ts';
+      const lab = createLab({ dir: ${JSON.stringify(dir)}, prefix: '${own}', subnet: '10.91.3' });
+      try {
+        const host = await lab.addHost();
+        // This is what ip does to the folder before it creates its first namespace.
+        execFileSync('sh', ['-ec', 'mkdir -p /run/netns; mount --rbind /run/netns /run/netns']);
+        await host.powerOff();
+        await host.start();
+      } finally {
+        await lab.down();
+      }
+    `;
+    // The script has a mount namespace of its own, so that this machine does not get the mount.
+    const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', script];
+    await runCommand('unshare', ['--mount', `--wd=${join(import.meta.dirname, '../..')}`, ...node]);
+    expect(traces(own)).toEqual(nothing);
   });
 });
