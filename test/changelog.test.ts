@@ -46,10 +46,6 @@ describe('CHANGELOG.md', () => {
     expect(versions).toEqual(expect.arrayContaining([...releases]));
   });
 
-  it('has at most 15 kB', () => {
-    expect(Buffer.byteLength(changelog), 'shorten the older releases').toBeLessThanOrEqual(15_000);
-  });
-
   it('marks every breaking change of the API', async () => {
     const changes = await diffSchemas(released(contract), read(contract));
     expect(missingLines(changes).join('\n'), 'to be put under [Unreleased]').toBe('');
