@@ -139,6 +139,7 @@ export const openFeatures = async ({
       services,
       registries,
       approvals: swarm.approvals,
+      boundVolumes: swarm.boundVolumes,
       pins: swarm.pins,
       versions,
       state,

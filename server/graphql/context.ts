@@ -59,6 +59,7 @@ export type Deps = Access &
     | 'workload'
     | 'registries'
     | 'approvals'
+    | 'boundVolumes'
     | 'pins'
     | 'versions'
     | 'services'

@@ -42,6 +42,7 @@ import { createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
 import { openOutages } from './outages/open.ts';
 import { createRegistries } from './registries/saved.ts';
+import { createBoundVolumeStore } from './services/bound-volumes.ts';
 import { getCachedImpactState } from './services/impact-state.ts';
 import { checkNodeChange } from './services/inventory/empty-start-warnings.ts';
 import { checkHold } from './services/inventory/hold.ts';
@@ -49,7 +50,7 @@ import { createDataTracker } from './services/inventory/tracker.ts';
 import { findPinHosts } from './services/pins/offer.ts';
 import { createPinStore } from './services/pins/store.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
-import { createReadServices } from './services/read.ts';
+import { createReadServices, type OnServiceRead } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
 import { createReadJobTasks } from './services/read-job-tasks.ts';
 import { createSwarmState, type SwarmState } from './services/state.ts';
@@ -145,6 +146,7 @@ export const openSwarm = async ({
   clusters.onForgotten(state.forget);
   const registries = await createRegistries({ db, clusters, seal, log });
   const approvals = await createApprovalStore({ db, clusters, log });
+  const boundVolumes = await createBoundVolumeStore({ db, clusters, log });
   const pins = await createPinStore({ db, clusters, hosts, log });
   const { maxVersions } = config;
   const versions = await createVersionStore({ db, clusters, seal: versionSeal, maxVersions, clock, log });
@@ -153,13 +155,17 @@ export const openSwarm = async ({
   const lastKnown = await createLastKnown({ db, seal: versionSeal, clusters, state, withValues, clock, log });
   for (const { id } of clusters.list())
     state.restoreTaskTimes(await loadTimedTasks({ db, seal: versionSeal }, id));
+  const onRead: OnServiceRead = (...read) => {
+    lastKnown.noteService(...read);
+    boundVolumes.noteService(...read);
+  };
   const readDeps = {
     clusters,
     managers,
     commands,
     explainKills,
     state,
-    onRead: lastKnown.noteService,
+    onRead,
     clock,
   };
   const readServices = createReadServices(readDeps);
@@ -229,6 +235,7 @@ export const openSwarm = async ({
     dataTracker,
     registries,
     approvals,
+    boundVolumes,
     pins,
     versions,
     lastKnown,

@@ -118,6 +118,7 @@ export const wireApi = ({
     workload: swarm.workload,
     registries: swarm.registries,
     approvals: swarm.approvals,
+    boundVolumes: swarm.boundVolumes,
     pins: swarm.pins,
     versions: swarm.versions,
     lastKnown: swarm.lastKnown,

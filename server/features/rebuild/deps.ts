@@ -9,6 +9,7 @@ import type { Operations } from '../../operations/operations.ts';
 import type { ApprovalStore } from '../../swarm/approvals/store.ts';
 import type { MembershipDeps } from '../../swarm/membership/deps.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
+import type { BoundVolumeStore } from '../../swarm/services/bound-volumes.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { PinStore } from '../../swarm/services/pins/store.ts';
 import type { Declarations } from '../fleet/declarations.ts';
@@ -30,6 +31,7 @@ export type RebuildDeps = MembershipDeps &
     users: Users;
     registries: Registries;
     approvals: ApprovalStore;
+    boundVolumes: BoundVolumeStore;
     pins: PinStore;
     dataTracker: DataTracker;
     declarations: Declarations;

@@ -132,6 +132,7 @@ export const takeOver = async (deps: RebuildDeps, run: Run, context: RebuildCont
   await markDissolved(deps, run, from.id);
   await retireLostHosts(deps, run, context);
   await deps.versions.move(from.id, into.id, (json) => JSON.stringify(replaceIds(json, newIds)));
+  await deps.boundVolumes.copy(from.id, into.id);
   await moveApprovals(deps, context);
   await movePins(deps, run, context);
   await extendWebhooks(deps, run, context);

@@ -16,6 +16,7 @@ import { mapInSlices } from '../../../platform/time-slices.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import type { ManagerDeps } from '../../../swarm/clusters/managers/query-manager.ts';
 import { formatExclusionReasons } from '../../../swarm/nodes/explain-placement.ts';
+import type { BoundVolumeStore } from '../../../swarm/services/bound-volumes.ts';
 import type { ServicesDeps } from '../../../swarm/services/deps.ts';
 import {
   emptyOptionsInput,
@@ -32,7 +33,7 @@ import { getTaskRequirements } from '../../../swarm/tasks/task-requirements.ts';
 import type { StackState } from '../stack-state.ts';
 import { type StackStep, withLocation } from './step.ts';
 
-export type StacksDeps = { state: SwarmState } & ServicesDeps &
+export type StacksDeps = { state: SwarmState; boundVolumes: BoundVolumeStore } & ServicesDeps &
   ManagerDeps & { explainTask: TaskExplainer; principals: Pick<Principals, 'mayUseFormerObjects'> };
 
 /**

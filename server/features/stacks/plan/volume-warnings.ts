@@ -42,21 +42,21 @@ const matchesSettings = ({ driver, optionsDigest }: NodeVolume, desired: VolumeS
   return driver === desired.driver || null;
 };
 
-/** `isComplete` is false if a node could not be read. */
+/** `unreadable` has the hostnames of the nodes that could not be read. */
 export const readNodeVolumes = async (
   deps: ResourceDeps,
   { nodes }: Cluster,
   volumes: string[],
-): Promise<{ copies: Map<string, NodeVolume[]>; isComplete: boolean }> => {
+): Promise<{ copies: Map<string, NodeVolume[]>; unreadable: string[] }> => {
   const copies = new Map(volumes.map((name): [string, NodeVolume[]] => [name, []]));
-  let isComplete = true;
+  const unreadable: string[] = [];
   await startInSlices([...nodes.values()], async ({ id, hostname }) => {
     const found = await readNodeResources(deps, id, { volumes, paths: [], images: [] });
-    isComplete &&= found !== null;
+    if (found === null) unreadable.push(hostname);
     for (const volume of found?.volumes ?? [])
       copies.get(volume.name)?.push({ ...volume, nodeId: id, hostname });
   });
-  return { copies, isComplete };
+  return { copies, unreadable };
 };
 
 /** Where the nodes do not show a volume's settings, those of the deployed service are used instead. */
@@ -82,7 +82,7 @@ export const warnOfChangedVolumes = async (
   });
   const volumes = indexByName(mounts.flat());
   if (volumes.size === 0) return [];
-  const { copies, isComplete } = await readNodeVolumes(deps, cluster, [...volumes.keys()]);
+  const { copies, unreadable } = await readNodeVolumes(deps, cluster, [...volumes.keys()]);
   const warnings = await mapInSlices(volumes.values(), ({ name, service, desired, before }): Diagnostic[] => {
     const warn = (message: string): Diagnostic[] => [
       {
@@ -98,7 +98,9 @@ export const warnOfChangedVolumes = async (
         `the volume ${name} exists on ${formatSortedNames(different.map(({ hostname }) => hostname))} with another driver or other options, and docker does not change it`,
       );
     const isVerified =
-      isComplete && !name.includes('{{') && found.every((copy) => matchesSettings(copy, desired));
+      unreadable.length === 0 &&
+      !name.includes('{{') &&
+      found.every((copy) => matchesSettings(copy, desired));
     return !isVerified && before && !isDeepStrictEqual(before, desired)
       ? warn(`nodes that have the volume ${name} keep it as it was made, with its earlier options`)
       : [];

@@ -1,5 +1,7 @@
 // What approvals let teams and pipelines do, and who may give them, on SIMULATED engines.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { waitForAgents } from '../../../support/operations.ts';
 import { type StackSystem, service, startStackSystem } from '../../../support/stack-system.ts';
 
 type Fields = Record<string, any>;
@@ -338,6 +340,44 @@ it('approves no template or missing object, and revokes no unknown approval', as
   expect((await approve('shop', [{ kind: 'NETWORK', name: 'nosuch' }])).failure?.code).toBe('NOT_FOUND');
   const { failure } = await perform(undefined, 'revokeStackApprovals', { stack: 'shop', ids: ['nosuch'] });
   expect(failure?.code).toBe('NOT_FOUND');
+});
+
+it('keeps a revoked folder from its team while the agent of the node with the volume is away', async () => {
+  const pair = await startStackSystem({
+    engines: { kind: 'simulated', version: '28.5', speed: 10 },
+    hosts: 2,
+    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services,services:privileged' }),
+  });
+  onTestFinished(pair.system.stop);
+  const { cluster, system } = pair;
+  const worker = at(system.members, 1);
+  const grants = [{ role: 'OPERATOR', stacks: ['notes'] }];
+  const { key } = (await pair.perform('createApiKey', { name: 'team', grants })).payload;
+  const services = { web: service('1', { volumes: ['data:/data'] }) };
+  const deploy = (data: Fields) => pair.tryDeploy('notes', services, { top: { volumes: { data } } }, key);
+  const options = { type: 'none', o: 'bind', device: '/srv/notes' };
+  await pair.perform('approveStack', { cluster, stack: 'notes', resources: [path('/srv/notes')] });
+  expect(await deploy({ driver_opts: options })).toMatchObject(succeeded);
+  // Simulated tasks create no volumes.
+  const volumes = system.machines.world?.engines()[1]?.disk.volumes;
+  volumes?.set('notes_data', { bytes: 0, options, labels: { 'com.docker.stack.namespace': 'notes' } });
+  const { stackApprovals } = await system.graphql('{ stackApprovals(stack: "notes") { id } }');
+  await pair.perform('revokeStackApprovals', { cluster, stack: 'notes', ids: [stackApprovals[0].id] });
+  expect(await pair.perform('removeStack', { cluster, stack: 'notes' }, key)).toMatchObject(succeeded);
+
+  await worker.agent.stop();
+  await system.server.stop();
+  await system.server.start();
+  expect((await deploy({})).failure).toMatchObject({
+    code: 'NAME_TAKEN',
+    message: expect.stringContaining(`cannot read whether it still exists on ${worker.host.hostname};`),
+  });
+  expect(await deploy({ name: 'notes_empty' })).toMatchObject(succeeded);
+
+  volumes?.delete('notes_data');
+  await worker.agent.start();
+  await waitForAgents(system.graphql);
+  expect(await deploy({})).toMatchObject(succeeded);
 });
 
 it('leaves the last word to the hosts', async () => {
