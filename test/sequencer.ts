@@ -15,6 +15,7 @@ const longestFiles = [
   'docs/two-servers.long',
   'api/slow-connections.long',
   'restart/takeover.slow',
+  'restart/server-killed.slow',
   'audit/denials.long',
   'reference-swarm/alerts.long.real',
   'notifications/outage.long.real',

@@ -29,7 +29,8 @@ jobs:
       matrix:
         command:
           - bash .ci/run --long
-          - bash .ci/run --long-real
+          - bash .ci/run --long-real --shard=1/2
+          - bash .ci/run --long-real --shard=2/2
           - bash .ci/run --mesh
           - SKEP_TEST_REPETITIONS=all bash .ci/run
           - bash .ci/run --unit && npm test -- --postgres

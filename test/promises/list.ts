@@ -82,7 +82,7 @@ export const corePromises: readonly ProductPromise[] = [
         },
       },
       {
-        test: 'test/e2e/restart/server-killed.long.test.ts',
+        test: 'test/e2e/restart/server-killed.slow.test.ts',
         name: 'leaves a consistent audit log: no command started twice, nothing EXTERNAL, one outcome each',
         broken: {
           file: 'server/operations/operations.ts',

@@ -1,6 +1,6 @@
 // The fixtures of earlier releases (see test/fixtures/make-release.ts), and a simulated release that is newer
 // than this checkout.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   copyFileSync,
   cpSync,
@@ -28,6 +28,10 @@ export const getReleaseFile = (name: string, file: string): string =>
 
 export const readReleaseInfo = (name: string): ReleaseInfo =>
   JSON.parse(readFileSync(getReleaseFile(name, 'about.json'), 'utf8'));
+
+/** A shallow clone or an exported tree lacks the commits that `buildRelease` needs. */
+export const hasReleaseCommit = (release: string): boolean =>
+  spawnSync('git', ['cat-file', '-e', readReleaseInfo(release).revision], { cwd: checkout }).status === 0;
 
 /** Builds a release from the git history, in the empty folder `tree`. */
 export const buildRelease = (release: string, tree: string): void => {
