@@ -98,7 +98,11 @@ describe('the current server on a restored backup of the last release', () => {
     await start();
     await expectAuditLogIntact(graphql, name);
     expect(await readAudit(graphql, { action: 'restored' })).toHaveLength(1);
-    for (const id of [about.openOperation, about.openMaintenance])
+    for (const id of [
+      about.openOperation,
+      about.openMaintenance,
+      ...(about.data ? [about.data.openMove.id] : []),
+    ])
       expect(await readOperation(graphql, id)).toMatchObject({ failure: { code: 'RESTORED' } });
   });
 

@@ -11,9 +11,6 @@ import { splitArgs } from '../../support/skep.ts';
 
 type Permission = { name: string; roles: string[] };
 
-/** The role owner includes the permissions that were added after the newest release. */
-const newOwnerPermissions = ['volume:move'];
-
 const listNames = (items: readonly { name: string }[]): string[] => items.map(({ name }) => name).sort();
 const listRolePermissions = (permissions: readonly Permission[], role: string): string[] =>
   listNames(permissions.filter(({ roles }) => roles.includes(role)));
@@ -43,11 +40,8 @@ export const testReleaseAccess = (name: string, getServer: () => ServerProcess):
     for (const { id, role, isOwner = false, clusters, stacks = null, permissions } of oldKeys) {
       const key = apiKeys.find((other: { id: string }) => other.id === id);
       expect(key).toMatchObject({ role, isOwner, clusters, stacks });
-      const allowed = [
-        ...listNames(permissions),
-        ...(stacks ? [] : listRolePermissions(releasedSince, role)),
-        ...(isOwner ? newOwnerPermissions : []),
-      ];
+      const added = isOwner ? listNames(releasedSince) : listRolePermissions(releasedSince, role);
+      const allowed = [...listNames(permissions), ...(stacks ? [] : added)];
       expect(listNames(key.permissions)).toEqual(allowed.sort());
     }
   });

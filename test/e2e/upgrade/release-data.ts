@@ -27,6 +27,7 @@ import { subscribeSse } from '../../support/sse.ts';
 import { findUnreadableSummaries, readSummaries } from '../../support/summaries.ts';
 import { until } from '../../support/until.ts';
 import { testReleaseAccess } from './release-access.ts';
+import { expectMoveToFail, testReleaseMachines } from './release-machines.ts';
 import { testReleaseTeam } from './release-team.ts';
 
 /** Checks that the audit log verifies and still contains the last signed record of the release. */
@@ -114,7 +115,8 @@ export const testReleaseData = (
   });
 
   // Problems are not stored data: they depend on how long the server has run without its agents.
-  const stored = responses.filter(({ query }) => !query.startsWith('query Problems'));
+  // The same holds for the newest gaps, so release-machines.ts compares only the earlier ones.
+  const stored = responses.filter(({ query }) => !/^query (Problems|ObservationGaps)/.test(query));
   it.each(stored.map((response) => [/\w+ (\w+)/.exec(response.query)?.[1], response] as const))(
     'gives the same response to the query %s',
     async (_, { query, variables, data }) => {
@@ -277,6 +279,7 @@ export const testReleaseData = (
 
   testReleaseTeam(name, () => server);
   testReleaseAccess(name, () => server);
+  testReleaseMachines(name, () => server);
 
   const { enrolment } = release;
   if (enrolment)
@@ -356,6 +359,9 @@ export const testReleaseData = (
     expect(await waitForOperation(graphql, openOperation)).toMatchObject({ state: 'CANCELLED' });
     expect(await readAudit(graphql, { operation: openOperation, phase: ['OUTCOME'] })).toHaveLength(1);
   });
+
+  const { data } = release;
+  if (data) it('resumes the open move, and says where the data is', () => expectMoveToFail(graphql, data));
 
   return () => ({ data: join(dir, 'data'), server });
 };
