@@ -18,6 +18,7 @@ import type { HostAddress } from '../protocol/report.ts';
 import { withAgentPath } from '../shared/agent-address.ts';
 import { getErrorMessage } from '../shared/error-message.ts';
 import { isLoopbackHost } from '../shared/loopback.ts';
+import { quoteForShell } from '../shared/shell-quote.ts';
 import type { Enrolment } from './link/connection-loop.ts';
 import type { ServerAddress } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
@@ -177,7 +178,7 @@ function readCa(file: string): string[] {
   // Node ignores anything else without an error.
   if (!/-----BEGIN (?:TRUSTED )?CERTIFICATE-----/.test(pem))
     throw new ConfigError(
-      `SKEP_AGENT_CA_FILE: ${file} has no PEM certificate. Convert a DER file with: openssl x509 -inform der -in ${file}`,
+      `SKEP_AGENT_CA_FILE: ${file} has no PEM certificate. Convert a DER file with: openssl x509 -inform der -in ${quoteForShell(file)}`,
     );
   // The module is not imported, so that an agent without this setting starts without loading it.
   return [...process.getBuiltinModule('node:tls').rootCertificates, pem];

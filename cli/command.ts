@@ -2,6 +2,7 @@
 import { type Command, Option } from 'commander';
 import { usageError } from './cli-error.ts';
 import { type ExitStatus, exitCodes } from './exit-codes.ts';
+import { restoreDashesInArguments, restoreDashesInOptions } from './leading-dashes.ts';
 import type { ActionOptions } from './run-action.ts';
 import { suggestServices, suggestStack } from './service-names.ts';
 import { openSession, type Session } from './session.ts';
@@ -152,7 +153,10 @@ export const addSubcommand = <Options extends object>(
   addCommonOptions(command, template !== false, template === 'short');
   command.addHelpText('after', formatExamples(examples));
   command.action(async () => {
-    const flags = { ...getRootOptions(command), ...command.opts<Options & ActionOptions & CommonOptions>() };
+    const flags = restoreDashesInOptions({
+      ...getRootOptions(command),
+      ...command.opts<Options & ActionOptions & CommonOptions>(),
+    });
     if (flags.override !== undefined && flags.reason === undefined)
       throw usageError('--override requires a reason.', "Add --reason '…'; it is saved in the audit log");
     const session = openSession(resolveSettings(flags, runtime.env), {
@@ -161,7 +165,7 @@ export const addSubcommand = <Options extends object>(
       signal: runtime.signal,
     });
     try {
-      runtime.exit.status = await run(session, command.processedArgs.flat() as string[], flags);
+      runtime.exit.status = await run(session, restoreDashesInArguments(command), flags);
       // A refused change has printed its error. Of several services, it may have removed some itself.
       if (runtime.exit.status === 'failed' && command.args.length === 1) {
         const hint = await suggestServices(session, command);

@@ -1,4 +1,6 @@
 // Prompts for confirmation before an irreversible change.
+
+import { toSingleLine } from '../shared/printable.ts';
 import { interruptedBeforeChange, usageError } from './cli-error.ts';
 
 /** @throws CliError BAD_USAGE if standard input is not a terminal, INTERRUPTED after Ctrl-C or Ctrl-D */
@@ -10,7 +12,7 @@ export const confirm = async (question: string, hint: string, signal: AbortSigna
   const closed = new AbortController();
   terminal.once('close', () => closed.abort());
   try {
-    const answer = await terminal.question(`${question} [y/N] `, {
+    const answer = await terminal.question(`${toSingleLine(question)} [y/N] `, {
       signal: AbortSignal.any([signal, closed.signal]),
     });
     return /^y(es)?$/i.test(answer.trim());

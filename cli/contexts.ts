@@ -2,6 +2,7 @@
 import { chmodSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { sh } from '../shared/shell-quote.ts';
 import { usageError } from './cli-error.ts';
 
 export type Context = {
@@ -32,7 +33,7 @@ export const readContexts = (
   try {
     // Windows protects the user's folder with access lists, and Node reports mode 666 for every writable file there.
     if (platform !== 'win32' && (statSync(path).mode & 0o077) !== 0)
-      throw usageError(`${path} contains keys, and other users can read it.`, `Run: chmod 600 ${path}`);
+      throw usageError(`${path} contains keys, and other users can read it.`, sh`Run: chmod 600 ${path}`);
     text = readFileSync(path, 'utf8');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { current: null, contexts: {} };

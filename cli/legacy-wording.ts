@@ -1,5 +1,7 @@
 // The fallback for messages and hints without a title or next steps, as older servers and stored records have them.
 // It rewrites the names of mutations and their inputs to commands and flags.
+
+import { quoteForShell, sh } from '../shared/shell-quote.ts';
 import { commandByMutation, formatAction } from './cli-wording.ts';
 import { legacyHints, legacySentences } from './legacy-sentences.ts';
 
@@ -10,9 +12,9 @@ import { legacyHints, legacySentences } from './legacy-sentences.ts';
 const toCliArgument = (text: string): string => {
   const [key = '', value = ''] = text.split(/:\s*/);
   const unquoted = value.replace(/[["\]]/g, '');
-  if (key === 'role') return unquoted.toLowerCase();
-  const flag = { hosts: 'host', enabled: 'enable' }[key] ?? key;
-  return unquoted === 'true' ? `--${flag}` : `--${flag} ${unquoted}`;
+  if (key === 'role') return quoteForShell(unquoted.toLowerCase());
+  const flag = sh`--${{ hosts: 'host', enabled: 'enable' }[key] ?? key}`;
+  return unquoted === 'true' ? flag : `${flag} ${quoteForShell(unquoted)}`;
 };
 
 /** Input fields that messages name, with their flags. */
@@ -49,7 +51,7 @@ const rewriteOlderServerHint = (text: string): string =>
 const replaceOverrides = (text: string): string =>
   text.replace(
     /\boverride: \[([A-Z_, ]+)\]/g,
-    (_, names: string) => `--override ${names.toLowerCase().replaceAll('_', '-').replaceAll(' ', '')}`,
+    (_, names: string) => sh`--override ${names.toLowerCase().replaceAll('_', '-').replaceAll(' ', '')}`,
   );
 
 /** The groups alternate between the server's own words and the text of a `*`. */
@@ -82,6 +84,6 @@ export const translateLegacyText = (text: string): string => {
 export const translateLegacyFailure = (message: string, action: string): string => {
   const [, mutation = '', name, cause = ''] = /^([a-z]+[A-Z]\w+) (\S+): (.*)$/s.exec(message) ?? [];
   return action === 'applyFleet' && name
-    ? `${formatAction(mutation)} ${name}: ${translateLegacyText(cause)}`
+    ? `${formatAction(mutation)} ${quoteForShell(name)}: ${translateLegacyText(cause)}`
     : translateLegacyText(message);
 };

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { quoteForShell } from '../shared/shell-quote.ts';
 import {
   encodeRegistryAuth,
   getDockerConfigKey,
@@ -92,7 +93,9 @@ export const readRegistryCredentials = (
     const login = readInlineLogin(envConfig, registry) ?? findLogin(config, registry);
     if (login) return [{ registry, auth: encodeRegistryAuth(registry, login) }];
     if (registry !== 'docker.io')
-      warn(`Warning: No login for ${registry} in ${path}. Log in first: docker login ${registry}`);
+      warn(
+        `Warning: No login for ${registry} in ${path}. Log in first: docker login ${quoteForShell(registry)}`,
+      );
     return [];
   });
 };

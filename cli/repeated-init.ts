@@ -1,5 +1,5 @@
 // Compares a repeated `skep swarm init` with the swarm, for the options that the command applies after initCluster.
-import { quoteForShell } from '../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../shared/shell-quote.ts';
 import { CliError } from './cli-error.ts';
 import {
   type Availability,
@@ -37,7 +37,7 @@ const findSettingDifferences = async (
     .filter(([, value, requested]) => requested !== undefined && requested !== value)
     .map(([flag, value, requested, unit]) => ({
       text: `${flag} is ${value}${unit}, not ${requested}${unit}`,
-      command: `${update} ${flag} ${requested}${unit}`,
+      command: `${update} ${flag} ${quoteForShell(`${requested}${unit}`)}`,
     }));
   if (!options.externalCa) return differences;
   const input = { cluster: cluster.id, externalCas: options.externalCa };
@@ -59,7 +59,7 @@ const findAvailabilityDifference = async (
   return [
     {
       text: `--availability is ${node?.availability.toLowerCase()}, not ${word}`,
-      command: `skep node update --availability ${word} ${nodeId}`,
+      command: sh`skep node update --availability ${word} ${nodeId}`,
     },
   ];
 };

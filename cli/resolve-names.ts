@@ -1,6 +1,7 @@
 // Resolves the names that users type to the objects and ids that the API expects.
 
 import { isLoopbackHost } from '../shared/loopback.ts';
+import { toSingleLine } from '../shared/printable.ts';
 import { isSameMachine } from '../shared/similar-names.ts';
 import { CliError, notFoundError, usageError } from './cli-error.ts';
 import {
@@ -17,7 +18,6 @@ import {
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from './generated/documents.ts';
-import { toSingleLine } from './output/printable.ts';
 import { fetchAllPages } from './pagination.ts';
 import type { Session } from './session.ts';
 
@@ -40,7 +40,10 @@ export const ambiguousNameError = <Item extends { id: string }>(
   describe: (item: Item) => readonly (string | null | undefined)[],
 ): CliError => {
   const descriptions = found.map((item) => `${item.id} (${describe(item).filter(Boolean).join(', ')})`);
-  return usageError(`'${name}' matches several: ${formatNames(descriptions)}`, 'Use the full id');
+  return usageError(
+    `'${name}' matches several: ${toSingleLine(formatNames(descriptions))}`,
+    'Use the full id',
+  );
 };
 
 /** Finds one item by full id, exact name, id prefix, or name ignoring case and domain, in that order. */
@@ -258,7 +261,7 @@ export const resolveHostsOrSelected = async (
 export const resolveSelfNodeId = async (session: Session): Promise<string> => {
   const host = await getSelectedHost(session);
   if (host) {
-    if (!host.node) throw notFoundError(`Host ${host.name} is not in a swarm.`);
+    if (!host.node) throw notFoundError(`Host ${toSingleLine(host.name)} is not in a swarm.`);
     return host.node.id;
   }
   const { id, name } = await resolveCluster(session);

@@ -1,6 +1,8 @@
 // Sends a mutation, waits for its operation to finish and reports the result.
 import { randomUUID } from 'node:crypto';
 import { isFinal } from '../shared/operation-states.ts';
+import { hasControlCharacters, toSingleLine } from '../shared/printable.ts';
+import { sh } from '../shared/shell-quote.ts';
 import { CliError, interruptedBeforeChange } from './cli-error.ts';
 import { type ExitStatus, exitStatusFromOperation } from './exit-codes.ts';
 import { createOperationFinder } from './find-operation.ts';
@@ -224,8 +226,14 @@ const createInterruptedError = async (operation: OperationFieldsFragment | null)
         'interrupted',
         'INTERRUPTED',
         `Stopped waiting. Operation ${operation.id} continues (${operation.state}).`,
-        `Follow it: skep op wait ${operation.id}; cancel it: skep op cancel ${operation.id}`,
+        sh`Follow it: skep op wait ${operation.id}; cancel it: skep op cancel ${operation.id}`,
       );
+
+/** A result can be a table, so only the line breaks of the names in it are escaped. */
+const escapeTargetNames = (text: string, { targets }: OperationFieldsFragment): string =>
+  targets
+    .filter(({ name }) => hasControlCharacters(name))
+    .reduce((escaped, { name }) => escaped.replaceAll(name, () => toSingleLine(name)), text);
 
 /**
  * Prints the result of an action.
@@ -242,7 +250,7 @@ export const reportResult = async <Payload>(
   if (session.format === 'json') session.out(formatJson(payload));
   else if (status === 'succeeded') {
     if (operation.dryRun) session.out(describeDryRun(operation, !session.quiet));
-    else for (const line of lines(operation, payload)) session.out(line);
+    else for (const line of lines(operation, payload)) session.out(escapeTargetNames(line, operation));
   }
   if (status === 'succeeded') return status;
   session.err(formatFailureCauses(operation).join('\n'));

@@ -1,7 +1,7 @@
 // The session that a command runs in: its server connection and its output streams.
 import type { SkepClient, TypedDocument } from '../client/client.ts';
+import { toPrintable, toSingleLine } from '../shared/printable.ts';
 import { inferServerAge, type ServerAge } from './older-server.ts';
-import { toPrintable } from './output/printable.ts';
 import { scrubSecrets } from './output/scrub.ts';
 import { getPlaintextWarning, type Settings } from './settings.ts';
 import { withLargestFiles } from './too-large.ts';
@@ -91,7 +91,7 @@ export const openSession = (
     out: (text) => void process.stdout.write(`${toPrintable(text)}\n`),
     err,
     hint: (text) => {
-      if (!quiet && format === 'table' && template === undefined) err(`Hint: ${text}`);
+      if (!quiet && format === 'table' && template === undefined) err(`Hint: ${toSingleLine(text)}`);
     },
     request: async (document, variables) => {
       // A mutation may take effect once it is sent, so it is not aborted here. Its caller handles Ctrl-C.

@@ -1,5 +1,6 @@
 // Settings that `swarm init`, `swarm update` and `swarm ca` have in common.
 import type { Command } from 'commander';
+import { sh } from '../shared/shell-quote.ts';
 import { usageError } from './cli-error.ts';
 import { parsedOption, repeatableParsedOption } from './command.ts';
 import type { ExternalCaInput, UpdateClusterInput } from './generated/documents.ts';
@@ -32,7 +33,7 @@ const parseExternalCa = (text: string): ExternalCaInput => {
   const addOption = (value: string, name: string): void => void ca.options.push(`${name}=${value}`);
   parseCsvFields(text, fieldHandlers, () => null, addOption);
   if (ca.url === '')
-    throw usageError(`--external-ca ${text} has no url.`, 'Example: protocol=cfssl,url=https://ca');
+    throw usageError(sh`--external-ca ${text} has no url.`, 'Example: protocol=cfssl,url=https://ca');
   return ca;
 };
 

@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
 import { getErrorMessage } from '../shared/error-message.ts';
+import { quoteForShell, sh } from '../shared/shell-quote.ts';
 import { sendLocalRequest } from './api/local-requests.ts';
 import { BackupError } from './features/backup/backup-error.ts';
 import { createBackup } from './features/backup/create-backup.ts';
@@ -110,7 +111,7 @@ const backup = async (options: BackupOptions, command: Command, migrations: stri
   const serverRecipients = recordResponseSchema.safeParse(response).data?.recipients.join(',');
   if (serverRecipients && !report.isEncrypted)
     printToStderr(
-      `note: this backup is not encrypted; to encrypt it as the server does, add --recipient ${serverRecipients}`,
+      sh`note: this backup is not encrypted; to encrypt it as the server does, add --recipient ${serverRecipients}`,
     );
 };
 
@@ -183,7 +184,7 @@ const resetPassword = async (
 
 const formatNextSteps = (data: string, { madeAt }: Manifest): string => `
 Next:
-  1. Make sure that the old server is stopped for good. Then start this one: SKEP_DATA_DIR=${data} skep-server
+  1. Make sure that the old server is stopped for good. Then start this one: SKEP_DATA_DIR=${quoteForShell(data)} skep-server
      Open operations end as UNRESOLVED and are not repeated. Old event cursors get CURSOR_TOO_OLD.
      Stacks that follow git wait for a confirmation if their files changed after the backup: see skep problems.
   2. Check the audit records restored and commandsOfLostTime, and run: skep audit verify
@@ -211,7 +212,7 @@ const createProgram = (migrations: string): Command => {
     const command = program.command(syntax).summary(summary).description(description);
     const lines = Object.entries({ ...codes, [exitCodes.usage]: 'wrong usage' });
     return command
-      .showHelpAfterError(`For help, run: skep-server ${command.name()} --help`)
+      .showHelpAfterError(sh`For help, run: skep-server ${command.name()} --help`)
       .addHelpText('after', examples.length > 0 ? `\nExamples\n  ${examples.join('\n  ')}` : '')
       .addHelpText(
         'after',

@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { fullAccessNotice } from '../shared/allow-presets.ts';
-import { quoteForShell } from '../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../shared/shell-quote.ts';
 import { type ApiKeys, firstKey, newKeyId } from './access/api-keys.ts';
 import type { Tickets } from './access/tickets.ts';
 import { listenLocally } from './api/local-requests.ts';
@@ -116,7 +116,7 @@ export const bootstrapAdmin = async (deps: Deps): Promise<() => void> => {
 const formatConnectCommand = (consoleUrl: string, pin: string | null): string => {
   // `skep` adds /graphql only to a URL without a path.
   const server = new URL(consoleUrl).pathname === '/' ? consoleUrl : `${consoleUrl}/graphql`;
-  return `skep context create main --server ${quoteForShell(server)}${pin === null ? '' : ` --pin ${pin}`}`;
+  return `skep context create main --server ${quoteForShell(server)}${pin === null ? '' : sh` --pin ${pin}`}`;
 };
 
 export const formatFirstStart = ({ console, key, link, pin }: FirstStart): string => `

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { computePin } from '../shared/certificate-pin.ts';
 import { createClock } from '../shared/clock.ts';
+import { sh } from '../shared/shell-quote.ts';
 import { generateReplacement, readSelfSigned } from './api/certificate.ts';
 import { toBackupError } from './features/backup/backup-error.ts';
 import { databaseFileName, serverKeyFileName } from './features/backup/data-folder.ts';
@@ -104,7 +105,7 @@ const formatReport = (
     postgresUrl === null
       ? 'Start the server.'
       : `Copy ${join(data, '*.pem')} to every other server, then start them all.`,
-    pin && `If skep connects with a pin: skep context update NAME --pin ${pin}`,
+    pin && sh`If skep connects with a pin: skep context update NAME --pin ${pin}`,
     'Agents refuse the server until you paste a new line on each host: skep host add',
     'Make a new backup. Older ones restore the old key.',
     'If a backup leaked, change the passwords and tokens in it: see docs/key-rotation.md.',

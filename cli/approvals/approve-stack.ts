@@ -1,4 +1,6 @@
 // Runs `skep stack approve`: lists what a stack uses outside of itself, asks, and approves that list.
+
+import { sh } from '../../shared/shell-quote.ts';
 import { CliError, notFoundError, usageError } from '../cli-error.ts';
 import type { FileOptions } from '../commands/stack-options.ts';
 import { confirm } from '../confirm.ts';
@@ -63,7 +65,7 @@ const fetchRequirements = async (
   if (requirements === null || (requirements.length === 0 && !(await exists())))
     throw notFoundError(
       `Nothing found in stack: ${stack}`,
-      requirements && `For a new stack, name its file: skep stack approve ${stack} -c stack.yml`,
+      requirements && sh`For a new stack, name its file: skep stack approve ${stack} -c stack.yml`,
     );
   return { cluster, requirements };
 };

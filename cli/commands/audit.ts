@@ -1,6 +1,7 @@
 // `skep audit`: lists, follows and verifies the audit log.
 
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
 import { toActionFilter } from '../action-filter.ts';
 import { formatTargets } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions, parsedOption, repeatableOption } from '../command.ts';
@@ -24,7 +25,6 @@ import {
 import { formatError } from '../output/format-finding.ts';
 import { formatJson } from '../output/format-json.ts';
 import { type Column, formatValue, printList } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parsePositiveCount, parseTime } from '../values.ts';

@@ -1,11 +1,11 @@
 // `skep backup`: shows the last and the next backup of the server.
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
 import { CliError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { BackupStatusDocument, type BackupStatusFieldsFragment } from '../generated/documents.ts';
 import { isUnknownQueryError } from '../older-server.ts';
 import { formatTimeAgo } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import type { Session } from '../session.ts';
 
 const fetchStatus = async (session: Session): Promise<BackupStatusFieldsFragment> => {

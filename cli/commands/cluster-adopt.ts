@@ -1,5 +1,6 @@
 // `skep cluster adopt`: lets Skep change an existing swarm, and prints what it found there.
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import {
   AdoptClusterDocument,
@@ -7,7 +8,6 @@ import {
   type AdoptionReportFieldsFragment,
 } from '../generated/documents.ts';
 import { isUnknownQueryError } from '../older-server.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { performAction, reportResult, reportUnchanged } from '../run-action.ts';
 import type { Session } from '../session.ts';

@@ -1,10 +1,10 @@
 // `skep cluster rebuild`, for a cluster whose managers are all lost.
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
 import { CliError, notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, repeatableOption, repeatableParsedOption } from '../command.ts';
 import { RebuildClusterDocument, StepsAfterRebuildDocument } from '../generated/documents.ts';
 import { formatSteps } from '../output/format-recovery.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { printWarnings } from '../output/warnings.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';

@@ -1,5 +1,7 @@
 // `skep cluster`: manages the swarms that a server knows.
 import type { Command } from 'commander';
+import { escapeLineBreaks } from '../../shared/printable.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
@@ -68,9 +70,11 @@ const formatCluster = (cluster: ClusterDetails): string =>
     ),
     ...cluster.cleanup.map(
       ({ kind, advice, node, mutation }) =>
-        `Clean up:\t\t${node?.hostname ?? 'host'}: ${translateLegacyText(advice)} (${kind})${node && mutation ? `; skep decommission ${node.id}` : ''}`,
+        `Clean up:\t\t${node?.hostname ?? 'host'}: ${translateLegacyText(advice)} (${kind})${node && mutation ? sh`; skep decommission ${node.id}` : ''}`,
     ),
-  ].join('\n');
+  ]
+    .map(escapeLineBreaks)
+    .join('\n');
 
 export const addCluster = (runtime: CliRuntime, program: Command): void => {
   const cluster = addGroup(program, 'cluster', 'Manage clusters');

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Command } from 'commander';
 import { findSuccessorInUse } from '../../shared/rotation.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { ConfigContentDocument, ConfigsDocument, RotateConfigDocument } from '../generated/documents.ts';
@@ -34,7 +35,7 @@ const checkNotReplaced = async (session: Session, cluster: string, name: string)
   if (successor)
     throw usageError(
       `No service uses ${name}, because it was rotated to ${successor.name}.`,
-      `Edit the current version: skep config edit ${successor.name}`,
+      sh`Edit the current version: skep config edit ${successor.name}`,
     );
   return configs.filter(({ rotationOf }) => rotationOf === name).map((config) => config.name);
 };
@@ -101,7 +102,7 @@ export const addConfigContent = (runtime: CliRuntime, parent: Command): void => 
         if (concurrent)
           throw usageError(
             `${config.name} was rotated to ${concurrent} during your edit, so nothing was changed.`,
-            `Edit the current version: skep config edit ${concurrent}`,
+            sh`Edit the current version: skep config edit ${concurrent}`,
           );
         if (isUnused) session.err(`Warning: No service uses ${config.name}.`);
         for (const name of earlierRotations)

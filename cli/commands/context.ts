@@ -1,6 +1,6 @@
 // `skep context`: manages named servers and their keys.
 import type { Command } from 'commander';
-import { quoteForShell } from '../../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { usageError } from '../cli-error.ts';
 import { addGroup, type CliRuntime, formatExamples, getRootOptions, repeatableOption } from '../command.ts';
 import {
@@ -74,7 +74,7 @@ const formatReplaceCommand = (
   const flag = (option: string, value: string | undefined): string[] =>
     value === undefined ? [] : [option, quoteForShell(value)];
   return [
-    `skep context create ${name} --replace`,
+    sh`skep context create ${name} --replace`,
     ...flag('--server', server),
     ...pin.flatMap((value) => flag('--pin', value)),
     ...flag('--key-file', keyFile),
@@ -172,7 +172,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
         ...(confirm !== undefined && { confirm }),
       };
       writeContexts(env, { ...stored, contexts: { ...stored.contexts, [name]: updated } });
-      await testContext(name, env, `skep context update ${name} --key-file ${quoteForShell(keyFile ?? '-')}`);
+      await testContext(name, env, sh`skep context update ${name} --key-file ${keyFile ?? '-'}`);
       print(name);
     });
 

@@ -1,5 +1,6 @@
 // `skep fleet`: compares a swarm with its declared state, and applies that state.
 import type { Command } from 'commander';
+import { quoteForShell } from '../../shared/shell-quote.ts';
 import { notFoundError } from '../cli-error.ts';
 import { formatTargetName } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -36,7 +37,7 @@ const describePartialApply = async (session: Session, cluster: string): Promise<
     const done = node.targets.filter(({ state }) => state === 'SUCCEEDED').length;
     const hasStarted = node.targets.some(({ state }) => state === 'FAILED' || state === 'RUNNING');
     if (done > 0 || (hasStarted && node.state !== 'REFUSED'))
-      return `${done} of ${node.targets.length} steps are done (skep op show ${node.id})`;
+      return `${done} of ${node.targets.length} steps are done (skep op show ${quoteForShell(node.id)})`;
   }
   return null;
 };

@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander';
 import { shortenCommitId } from '../../shared/git-wording.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { shortenDigest } from '../../shared/short-digest.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
@@ -52,9 +53,9 @@ const formatDriftWarning = (
 ): string => {
   // Skep saves an outside change as a version a few seconds later. Only then is there a version to compare with.
   const compare = isNewest
-    ? `rollback ${stack} --to ${number} --dry-run`
-    : `history ${stack} --diff ${number}`;
-  const command = cause === 'REMOVE' ? `services ${stack}` : compare;
+    ? sh`rollback ${stack} --to ${number} --dry-run`
+    : sh`history ${stack} --diff ${number}`;
+  const command = cause === 'REMOVE' ? sh`services ${stack}` : compare;
   return `Warning: version ${number} is not what runs now. These services differ: ${services.join(', ')}. See: skep stack ${command}`;
 };
 
@@ -131,7 +132,7 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
       );
       const notStored = notFoundError(
         `Version ${missing ?? number} of ${name} is not stored.`,
-        `List its versions: skep ${noun} history ${name}`,
+        sh`List its versions: skep ${noun} history ${name}`,
       );
       if (missing !== undefined) throw notStored;
       const subject = { cluster, kind: noun === 'stack' ? 'STACK' : 'SERVICE', name } as const;

@@ -3,6 +3,7 @@
 
 import type { Command } from 'commander';
 import { formatBytes } from '../../shared/format-bytes.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { confirm } from '../confirm.ts';
@@ -13,7 +14,6 @@ import {
   type PruneHostsMutation,
 } from '../generated/documents.ts';
 import { formatTable, pluralize, printList } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { printWarnings } from '../output/warnings.ts';
 import { resolveHost, resolveHosts } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
@@ -94,7 +94,9 @@ const printLogUsage = (session: Session, logs: HostLogs | null | undefined, host
   // An older server does not know this field.
   if (logs === undefined) return;
   if (logs === null) {
-    session.err(`Warning: The agent of ${host} does not measure logs. Update it, or allow ReadLogSizes.`);
+    session.err(
+      `Warning: The agent of ${toSingleLine(host)} does not measure logs. Update it, or allow ReadLogSizes.`,
+    );
     return;
   }
   const { byService, omittedContainers } = logs;
@@ -136,7 +138,7 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
     async (session, [ref = '']) => {
       const { id, name } = await resolveHost(session, ref);
       const disk = (await session.request(HostDiskDocument, { id })).host?.disk;
-      if (!disk) throw usageError(`Host ${name} cannot tell what is on its disk.`);
+      if (!disk) throw usageError(`Host ${toSingleLine(name)} cannot tell what is on its disk.`);
       if (session.format === 'json') {
         session.out(JSON.stringify(disk, null, 2));
         return 'succeeded';
@@ -207,7 +209,8 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
       const hostPreviews = 'hosts' in preview.payload ? preview.payload.hosts : [];
       if (!force || options.dryRun)
         for (const item of hostPreviews)
-          for (const line of formatPrunePreview(item, getHostName(item.host))) session.err(line);
+          for (const line of formatPrunePreview(item, getHostName(item.host)))
+            session.err(toSingleLine(line));
       if (options.dryRun) return reportResult(session, preview);
       if (hostPreviews.every(hasNothingToPrune)) {
         if (force && !session.quiet) session.err('Nothing to remove.');
@@ -243,8 +246,8 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
         for (const item of payload.hosts) {
           const name = getHostName(item.host);
           const listed = force ? undefined : hostPreviews.find(({ host }) => host === item.host);
-          session.err(formatPruneResult(item, name, hasRetained));
-          for (const line of formatSkipped(listed, item, name)) session.err(line);
+          session.err(toSingleLine(formatPruneResult(item, name, hasRetained)));
+          for (const line of formatSkipped(listed, item, name)) session.err(toSingleLine(line));
         }
       }
       return status;

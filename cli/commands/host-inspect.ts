@@ -1,5 +1,6 @@
 // `skep host inspect`: shows a host with the nodes that it has been.
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
   ClusterNamesDocument,
@@ -8,7 +9,6 @@ import {
   type HostPastQuery,
 } from '../generated/documents.ts';
 import { capitalize, formatTable, formatTimeAgo } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { getHostAddress, resolveHosts } from '../resolve-names.ts';
 
 /** Servers up to 0.3.0 do not have the past of a host. */

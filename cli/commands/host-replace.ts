@@ -1,5 +1,6 @@
 // `skep host replace`: a new machine takes the place of one that is gone.
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
 import { CliError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import {
@@ -10,7 +11,6 @@ import {
   ReplaceHostDocument,
 } from '../generated/documents.ts';
 import { formatTimeAgo } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { fetchAllHosts, getHostAddress, pickHostToRemove } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';

@@ -3,6 +3,8 @@
 import type { Command } from 'commander';
 import { fullAccessNotice, restrictedRefusals } from '../../shared/allow-presets.ts';
 import { isLoopbackHost } from '../../shared/loopback.ts';
+import { toSingleLine } from '../../shared/printable.ts';
+import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption } from '../command.ts';
 import {
   AddHostsDocument,
@@ -74,7 +76,7 @@ const printRevokeCommand = async (session: Session, hostId: string, warning: str
     .catch(() => ({ enrolments: [] }));
   const line = enrolments.find(({ hosts }) => hosts.some(({ id }) => id === hostId));
   if (line && !warning.includes(line.id))
-    session.err(`To revoke the install line: skep enrolment revoke ${line.id}`);
+    session.err(sh`To revoke the install line: skep enrolment revoke ${line.id}`);
 };
 
 export const addHost = (runtime: CliRuntime, program: Command): void => {
@@ -99,14 +101,16 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       for (const { name, quarantine } of hosts)
         if (quarantine)
           session.err(
-            `Host ${name} is in quarantine: ${quarantine.message}. If this is the right machine, run: skep host release ${name}${quarantine.reason === 'ENGINE_CHANGED' ? ', with --engine ID if you reinstalled Docker' : ''}`,
+            `Host ${toSingleLine(name)} is in quarantine: ${quarantine.message}. If this is the right machine, run: skep host release ${quoteForShell(name)}${quarantine.reason === 'ENGINE_CHANGED' ? ', with --engine ID if you reinstalled Docker' : ''}`,
           );
       // Older servers do not support this query.
       const rejected = await session
         .request(RejectedAgentsDocument, {})
         .catch(() => ({ rejectedAgents: [] }));
       for (const { hostname, sourceAddress, message, remedy, at } of rejected.rejectedAgents)
-        session.err(`Rejected ${formatTimeAgo(at)}: ${hostname} (${sourceAddress}): ${message}; ${remedy}`);
+        session.err(
+          `Rejected ${formatTimeAgo(at)}: ${toSingleLine(hostname)} (${sourceAddress}): ${message}; ${remedy}`,
+        );
       return 'succeeded';
     },
   );
@@ -157,7 +161,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
                 'Keep this line secret: anyone who has it can add a worker, and read the secrets of its tasks.',
               ]
             : []),
-          `To revoke the install line: skep enrolment revoke ${enrolment?.id}`,
+          sh`To revoke the install line: skep enrolment revoke ${enrolment?.id ?? 'ID'}`,
           ...(allow?.length
             ? []
             : [
@@ -195,7 +199,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
         outputSecret(session, secret, options.output, [
           `Valid for one agent until ${enrolment?.expiresAt}.`,
           'Save it on the host in a file that only root can read, and start the agent:',
-          `    SKEP_AGENT_SERVER=${parseServerUrl(command)} SKEP_AGENT_ENROLMENT_FILE=FILE skep-agent`,
+          sh`    SKEP_AGENT_SERVER=${parseServerUrl(command)} SKEP_AGENT_ENROLMENT_FILE=FILE skep-agent`,
           `Or run this in a checkout of Skep, with the file as standard input: ${command}`,
         ]),
       );

@@ -1,5 +1,6 @@
 // `skep service logs` and its equivalents for nodes and stacks, with Docker's flags and output format.
 import type { Command } from 'commander';
+import { toPrintableLogLine, toSingleLine } from '../../shared/printable.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import type { ExitStatus } from '../exit-codes.ts';
@@ -9,7 +10,6 @@ import {
   type LogLinesSubscription,
   type LogLinesSubscriptionVariables,
 } from '../generated/documents.ts';
-import { toPrintableLogLine, toSingleLine } from '../output/printable.ts';
 import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { isUnreadableError } from '../stale.ts';

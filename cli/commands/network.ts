@@ -1,5 +1,6 @@
 // `skep network`: manages overlay networks, with the commands and flags of the Docker CLI.
 import type { Command } from 'commander';
+import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { notFoundError, showFound, usageError } from '../cli-error.ts';
 import {
   addGroup,
@@ -137,10 +138,10 @@ const assertSupportedNetwork = ({
 }: CreateOptions): void => {
   if (driver !== 'overlay')
     throw usageError(
-      `--driver ${driver} is not supported; use overlay.`,
+      sh`--driver ${driver} is not supported; use overlay.`,
       'Other networks belong to one host',
     );
-  if (scope !== 'swarm') throw usageError(`--scope ${scope} is not supported; use swarm.`);
+  if (scope !== 'swarm') throw usageError(sh`--scope ${scope} is not supported; use swarm.`);
   if (configFrom !== undefined || configOnly)
     throw usageError(
       `--config-${configOnly ? 'only' : 'from'} is not supported.`,
@@ -283,7 +284,7 @@ const addUnsupportedCommands = (runtime: CliRuntime, network: Command): void => 
       async (_, [networkName = '', container = '']) => {
         throw usageError(
           `\`network ${name}\` changes one container of one host, which Skep does not manage.`,
-          `For a service: skep service update --network-${name === 'connect' ? 'add' : 'rm'} ${networkName} ${container}`,
+          `For a service: skep service update --network-${name === 'connect' ? 'add' : 'rm'} ${quoteForShell(networkName)} ${quoteForShell(container)}`,
         );
       },
     );

@@ -1,6 +1,8 @@
 // `skep node history`: lists who changed nodes, or their outages, and warns of gaps in what Skep saw.
 import { type Command, Option } from 'commander';
 import { formatActor } from '../../shared/activity/describe-record.ts';
+import { toSingleLine } from '../../shared/printable.ts';
+import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { plural } from '../../shared/wording.ts';
 import { CliError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, listOption, parsedOption } from '../command.ts';
@@ -16,7 +18,6 @@ import {
 } from '../generated/documents.ts';
 import { isUnknownQueryError } from '../older-server.ts';
 import { type Column, printList } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { fetchFirstNodes, type Page } from '../pagination.ts';
 import { getSelectedClusterId, resolveNodeRefs } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
@@ -134,7 +135,9 @@ const warnOfGaps = async (
   );
   const oldestPrinted = gaps[maxPrintedGaps - 1];
   if (oldestPrinted && gaps.length > maxPrintedGaps)
-    session.err(`  ${gaps.length - maxPrintedGaps} earlier: add --until ${oldestPrinted.startedAt}`);
+    session.err(
+      `  ${gaps.length - maxPrintedGaps} earlier: add --until ${quoteForShell(oldestPrinted.startedAt)}`,
+    );
   for (const { startedAt, endedAt, summary } of gaps.slice(0, maxPrintedGaps).reverse())
     session.err(`  ${startedAt} to ${endedAt ?? 'now'}  ${toSingleLine(summary)}`);
 };
@@ -240,7 +243,7 @@ export const addNodeHistory = (runtime: CliRuntime, node: Command): void => {
           'failed',
           'UNSUPPORTED',
           'The history of nodes needs a server newer than 0.3.0.',
-          `Upgrade the server, or read its audit log: skep audit --summary${names[0] ? ` --node ${names[0]}` : ''}`,
+          `Upgrade the server, or read its audit log: skep audit --summary${names[0] ? sh` --node ${names[0]}` : ''}`,
         );
       });
       return 'succeeded';

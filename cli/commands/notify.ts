@@ -1,6 +1,7 @@
 // `skep notify`: manages the channels that problems are sent to. Their URLs, tokens and passwords are read from
 // files or standard input.
 import { type Command, Option } from 'commander';
+import { sh } from '../../shared/shell-quote.ts';
 import { usageError } from '../cli-error.ts';
 import {
   addGroup,
@@ -170,7 +171,7 @@ export const addNotify = (runtime: CliRuntime, program: Command): void => {
         secret: type === 'JSON',
       });
       return reportResult(session, result, (_, { secret, channel }) => {
-        const hint = `Send a test message: skep notify test ${channel?.id ?? name}`;
+        const hint = sh`Send a test message: skep notify test ${channel?.id ?? name}`;
         if (type === 'JSON')
           return outputSecret(session, secret, output, ['The signing secret is not shown again.', hint]);
         if (!session.quiet) session.err(hint);

@@ -2,6 +2,8 @@
 import type { Command } from 'commander';
 import { appendValues, summarizeRecord } from '../../shared/activity/describe-record.ts';
 import { isFinal, isProgressMisleading } from '../../shared/operation-states.ts';
+import { escapeLineBreaks, flattenLines, toSingleLine } from '../../shared/printable.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { getOwnReason } from '../../shared/step-reason.ts';
 import { toActionFilter } from '../action-filter.ts';
 import { CliError, notFoundError } from '../cli-error.ts';
@@ -32,7 +34,6 @@ import { describeFailure } from '../output/format-failure.ts';
 import { formatSteps, formatSubjects, getCause } from '../output/format-finding.ts';
 import { formatJson } from '../output/format-json.ts';
 import { type Column, formatTimeAgo, printList } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { createProgressReporter } from '../output/progress.ts';
 import { fetchFirstNodes } from '../pagination.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
@@ -95,7 +96,7 @@ const formatOperation = (operation: NonNullable<OperationWithChildrenQuery['oper
     'Objects:',
     ...operation.targets.map(({ kind, name, state, failure }) => {
       // If the whole operation failed, the failure printed below already includes this message.
-      const detail = failure && !operation.failure ? ` (${getCause(failure)})` : '';
+      const detail = failure && !operation.failure ? ` (${flattenLines(getCause(failure))})` : '';
       return ` ${kind} ${formatTargetName(name, operation.action)}:\t${state}${detail}`;
     }),
     'Steps:',
@@ -110,8 +111,10 @@ const formatOperation = (operation: NonNullable<OperationWithChildrenQuery['oper
       ...formatSubjects(warning),
       ...formatSteps(warning),
     ]),
-    ...(operation.failure ? [describeFailure(operation)] : []),
-  ].join('\n');
+  ]
+    .map(escapeLineBreaks)
+    .concat(operation.failure ? describeFailure(operation) : [])
+    .join('\n');
 
 export const addOperation = (runtime: CliRuntime, program: Command): void => {
   const op = addGroup(program, 'op', 'Manage operations: running and past changes');
@@ -261,7 +264,7 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
           'interrupted',
           'INTERRUPTED',
           `Stopped waiting. Operation ${id} continues (${latest.state}).`,
-          `Cancel it: skep op cancel ${id}`,
+          sh`Cancel it: skep op cancel ${id}`,
         );
       const { action, state } = latest;
       return reportResult(session, { operation: latest, payload: latest, printedWarnings }, () =>

@@ -1,6 +1,7 @@
 // `skep problems`: lists each problem with its cause and next step. Exits with 0 only if there is nothing
 // worse than a note.
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
 import { capitalizeUnlessName } from '../../shared/wording.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import {
@@ -12,7 +13,6 @@ import {
 import { formatStep, formatStepText, type Step } from '../output/format-finding.ts';
 import { formatJson } from '../output/format-json.ts';
 import { formatTable, formatTimeAgo } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 

@@ -2,13 +2,13 @@
 
 import type { Command } from 'commander';
 import { formatCommit } from '../../shared/git-wording.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import { PlanRepositoryDocument, type PlanRepositoryQuery } from '../generated/documents.ts';
 import { formatHint } from '../output/format-finding.ts';
 import { formatStackPlan, formatStackWarnings } from '../output/format-stack-plan.ts';
 import { pluralize } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
 
 type RepositoryPlan = NonNullable<PlanRepositoryQuery['planRepository']>;

@@ -1,5 +1,7 @@
 // `skep secret` and `skep config`. Values are read from a file or from standard input.
 import type { Command } from 'commander';
+import { escapeLineBreaks } from '../../shared/printable.ts';
+import { quoteForShell } from '../../shared/shell-quote.ts';
 import { isSopsEncrypted, sopsWarning } from '../../stack-file/sops.ts';
 import { notFoundError, showFound } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableParsedOption } from '../command.ts';
@@ -77,7 +79,9 @@ const formatPretty = ({ id, name, createdAt, updatedAt, labels }: SecretOrConfig
     ...(labels.length > 0 ? ['Labels:', ...labels.map(({ key, value }) => ` - ${key}=${value}`)] : []),
     `Created at:      ${formatDockerTime(createdAt)}`,
     `Updated at:      ${formatDockerTime(updatedAt)}`,
-  ].join('\n');
+  ]
+    .map(escapeLineBreaks)
+    .join('\n');
 
 const addReadCommands = (kind: 'secret' | 'config', runtime: CliRuntime, parent: Command): void => {
   addSubcommand<ListOptions>(
@@ -123,7 +127,7 @@ const addReadCommands = (kind: 'secret' | 'config', runtime: CliRuntime, parent:
       const results = names.map(
         (ref) =>
           all.find(({ id, name }) => [id, name].includes(ref)) ??
-          notFoundError(`There is no ${kind} ${ref}.`, `List ${kind}s: skep ${kind} ls`),
+          notFoundError(`There is no ${kind} ${ref}.`, `List ${kind}s: skep ${quoteForShell(kind)} ls`),
       );
       await showFound(results, (found) =>
         printInspected(session, found, options, toDockerObject, formatPretty, toDockerObject),

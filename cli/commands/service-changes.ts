@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
 import type { InspectedService, ServiceSpec } from '../../shared/service-spec.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import {
@@ -156,7 +157,7 @@ const addUpdate = (runtime: CliRuntime, service: Command): void => {
       if (rollback && (flagValues.size > 0 || force || image !== undefined))
         throw usageError(
           '--rollback does not go together with other changes.',
-          `Run: skep service rollback ${name}`,
+          sh`Run: skep service rollback ${name}`,
         );
       const environment = toEnvironmentInput(flagValues, createWarn(session));
       const { id: cluster } = await resolveCluster(session);

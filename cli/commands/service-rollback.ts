@@ -1,5 +1,6 @@
 // `skep service rollback`: returns to the previous spec of a service, or to a stored version.
 import type { Command } from 'commander';
+import { sh } from '../../shared/shell-quote.ts';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import { RollbackServiceDocument } from '../generated/documents.ts';
@@ -38,7 +39,7 @@ export const addServiceRollback = (runtime: CliRuntime, service: Command): void 
       if (withRegistryAuth && to === undefined)
         throw usageError(
           '--with-registry-auth requires --to.',
-          `List versions: skep service history ${name}`,
+          sh`List versions: skep service history ${name}`,
         );
       const { id: cluster } = await resolveCluster(session);
       const readCredentials = async () => {

@@ -1,5 +1,6 @@
 // The `skep stack` commands that approve, list and revoke what a stack may use outside of itself.
 import type { Command } from 'commander';
+import { sh } from '../../shared/shell-quote.ts';
 import type { ApproveOptions } from '../approvals/approve-stack.ts';
 import { hasName } from '../approvals/proposal.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
@@ -29,7 +30,7 @@ const columns: Column<Approval>[] = [
 const selectApprovals = (approvals: readonly Approval[], stack: string, ref: string): Approval[] => {
   const matches = approvals.filter((approval) => approval.id === ref || hasName(approval, ref));
   if (matches.length === 0)
-    throw notFoundError(`${stack} has no approval ${ref}.`, `List them: skep stack approvals ${stack}`);
+    throw notFoundError(`${stack} has no approval ${ref}.`, sh`List them: skep stack approvals ${stack}`);
   if (new Set(matches.map(({ kind }) => kind)).size > 1)
     throw usageError(
       `${ref} fits several approvals.`,
@@ -96,7 +97,7 @@ export const addStackApprovals = (runtime: CliRuntime, parent: Command): void =>
     (command) => command.option('--all', 'all approvals of the stack'),
     async (session, [stack = '', ...refs], options) => {
       if (refs.length > 0 === (options.all === true))
-        throw usageError('Name the resources, or use --all.', `List them: skep stack approvals ${stack}`);
+        throw usageError('Name the resources, or use --all.', sh`List them: skep stack approvals ${stack}`);
       const { id: cluster } = await resolveCluster(session);
       const { stackApprovals: all } = await session.request(StackApprovalsDocument, { cluster, stack });
       const selected = options.all

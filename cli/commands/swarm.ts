@@ -1,6 +1,7 @@
 // The `skep swarm` commands that create, join and leave a swarm, with the flags of the Docker CLI. Each
 // host's agent does the work on that host.
 import type { Command } from 'commander';
+import { sh } from '../../shared/shell-quote.ts';
 import { secretAlreadyShownError, usageError } from '../cli-error.ts';
 import {
   addGroup,
@@ -175,7 +176,7 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
         const input = { cluster, nodes: [node], availability };
         // The guards are overridden because a new swarm has no tasks that this could stop.
         const changed = await performAction(session, SetNodeAvailabilityDocument, input, {
-          reason: options.reason ?? `swarm init --availability ${availability.toLowerCase()}`,
+          reason: options.reason ?? sh`swarm init --availability ${availability.toLowerCase()}`,
           override: ['LAST_ACTIVE_NODE', 'HOSTS_SKEP'],
         });
         if (changed.operation.state !== 'SUCCEEDED') return reportResult(session, changed);

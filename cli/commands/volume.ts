@@ -2,12 +2,12 @@
 
 import type { Command } from 'commander';
 import { formatBytes } from '../../shared/format-bytes.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime } from '../command.ts';
 import { RemoveStaleVolumeDocument, VolumesDocument, type VolumesQuery } from '../generated/documents.ts';
 import { addFilterOption, filterRows, type ListOptions } from '../list-filters.ts';
 import { type Column, printList } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 

@@ -1,5 +1,7 @@
 // `skep watch`: streams changes as they are observed, starting now or after a cursor.
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import {
   ClusterChangedDocument,
@@ -10,7 +12,6 @@ import {
 } from '../generated/documents.ts';
 import { formatJson } from '../output/format-json.ts';
 import { formatValue } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseEnum, parsePositiveCount } from '../values.ts';
@@ -131,7 +132,8 @@ export const addWatch = (runtime: CliRuntime, program: Command): void => {
         remaining -= 1;
         if (remaining <= 0) break;
       }
-      if (cursor !== undefined && !session.quiet) session.err(`To continue from here, use --after ${cursor}`);
+      if (cursor !== undefined && !session.quiet)
+        session.err(sh`To continue from here, use --after ${cursor}`);
       return 'succeeded';
     },
   );

@@ -1,5 +1,6 @@
 // The options and subcommands that `skep webhook` and `skep notify` have in common.
 import type { Command } from 'commander';
+import { sh } from '../../shared/shell-quote.ts';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import { RotateWebhookSecretDocument } from '../generated/documents.ts';
@@ -73,5 +74,5 @@ export const addRotateSecret = (
 /** @throws CliError if no option changes anything. */
 export const requireChanges = (group: Command, changes: object): void => {
   if (Object.values(changes).every((value) => value === undefined))
-    throw usageError('Nothing to change.', `List the options: skep ${group.name()} update --help`);
+    throw usageError('Nothing to change.', sh`List the options: skep ${group.name()} update --help`);
 };

@@ -1,6 +1,7 @@
 // `skep cluster what-if`: shows what the loss of nodes would do, and changes nothing.
 
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { describeQuorumAfter, summarizeHarm } from '../../shared/what-if-wording.ts';
 import { notFoundError } from '../cli-error.ts';
@@ -8,7 +9,6 @@ import { addSubcommand, type CliRuntime, parsedOption, repeatableOption } from '
 import { SingleFailuresDocument, WhatIfDocument, type WhatIfQuery } from '../generated/documents.ts';
 import { formatServiceImpacts } from '../output/format-impact.ts';
 import { formatTable } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseLabel, parsePositiveCount } from '../values.ts';

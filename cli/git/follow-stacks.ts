@@ -1,12 +1,12 @@
 // Runs `skep stack follow`: shows the plan of all stacks, asks once, and sends exactly what was shown.
 import { getFollowAction, listNeededApprovals, toFollowedStack } from '../../shared/follow-plan.ts';
+import { toPrintable, toSingleLine } from '../../shared/printable.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { hasName } from '../approvals/proposal.ts';
 import { CliError, notFoundError, usageError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
 import type { ExitStatus } from '../exit-codes.ts';
 import { FollowStackDocument, PlanFollowDocument } from '../generated/documents.ts';
-import { toPrintable, toSingleLine } from '../output/printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { type ActionOptions, performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';

@@ -6,12 +6,12 @@ import {
   listNeededApprovals,
 } from '../../shared/follow-plan.ts';
 import { formatCommit } from '../../shared/git-wording.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 import type { FollowPlanFieldsFragment } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
 import { formatHint } from '../output/format-finding.ts';
 import { formatStackPlan, formatStackWarnings } from '../output/format-stack-plan.ts';
 import { formatTable } from '../output/print.ts';
-import { toSingleLine } from '../output/printable.ts';
 
 export type FollowPlan = FollowPlanFieldsFragment;
 export type FollowPreview = FollowPlan['stacks'][number];

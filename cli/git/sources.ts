@@ -1,5 +1,6 @@
 // Fetches and prints the state of the stacks that follow git.
 import { describeSyncIssue, shortenCommitId } from '../../shared/git-wording.ts';
+import { toPrintable, toSingleLine } from '../../shared/printable.ts';
 import type { ExitStatus } from '../exit-codes.ts';
 import {
   type GitSourceFieldsFragment,
@@ -9,7 +10,6 @@ import {
 import { isUnknownQueryError } from '../older-server.ts';
 import { formatSteps, formatSubjects, getCause } from '../output/format-finding.ts';
 import { type Column, capitalize } from '../output/print.ts';
-import { toPrintable, toSingleLine } from '../output/printable.ts';
 import { printWarnings } from '../output/warnings.ts';
 import { type ActionResult, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';

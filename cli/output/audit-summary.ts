@@ -6,6 +6,7 @@ import {
   summarizeRecord,
 } from '../../shared/activity/describe-record.ts';
 import { isMutation } from '../../shared/activity/verbs.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { getOwnReason } from '../../shared/step-reason.ts';
 import {
   type AuditFilter,
@@ -44,7 +45,7 @@ export const createStepFolder = () => {
       return !isFolded;
     },
     formatHint: ({ operationId }: AuditRecord): string =>
-      parentIds.has(operationId) ? ` [steps: skep op show ${operationId}]` : '',
+      operationId && parentIds.has(operationId) ? sh` [steps: skep op show ${operationId}]` : '',
   };
 };
 

@@ -1,5 +1,6 @@
 // Explains why an operation is still queued, naming the operation that blocks it if that is known.
 
+import { quoteForShell } from '../../shared/shell-quote.ts';
 import { formatAction } from '../cli-wording.ts';
 import { type OperationFieldsFragment, OperationsDocument } from '../generated/documents.ts';
 import type { Session } from '../session.ts';
@@ -28,6 +29,6 @@ export const explainQueued = async (
 ): Promise<string> => {
   const blocker = await findBlockingOperation(session, operation).catch(() => undefined);
   return blocker
-    ? `${formatAction(blocker.action)} by ${blocker.actor.name} runs first. Cancel that one: skep op cancel ${blocker.id}`
+    ? `${formatAction(blocker.action)} by ${blocker.actor.name} runs first. Cancel that one: skep op cancel ${quoteForShell(blocker.id)}`
     : 'another change runs first, or the managers are slow to answer: skep op ls --open';
 };

@@ -4,10 +4,10 @@ import {
   describeLateFailure,
   describeRolledBackUpdates,
 } from '../../shared/failed-deployment.ts';
-import { sh } from '../../shared/shell-quote.ts';
+import { toSingleLine } from '../../shared/printable.ts';
+import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { OperationByIdDocument, type StacksQuery } from '../generated/documents.ts';
 import type { Session } from '../session.ts';
-import { toSingleLine } from './printable.ts';
 
 type Stack = NonNullable<StacksQuery['stacks']>[number];
 
@@ -19,11 +19,11 @@ const listFailures = ({
 }: Stack): string[] =>
   failed && latestVersion
     ? [
-        `${describeFailedDeployment(failed, latestVersion, rolledBackUpdates)}. See: skep op show ${failed.operationId}`,
+        `${describeFailedDeployment(failed, latestVersion, rolledBackUpdates)}. See: skep op show ${quoteForShell(failed.operationId)}`,
       ]
     : rolledBackUpdates.map(
         (update) =>
-          `${describeRolledBackUpdates([update])}${update.cause ? `. Cause: ${update.cause}` : ''}. See: skep service ps ${update.serviceName}`,
+          `${describeRolledBackUpdates([update])}${update.cause ? `. Cause: ${update.cause}` : ''}. See: skep service ps ${quoteForShell(update.serviceName)}`,
       );
 
 /** Returns null unless the deployment had succeeded, or if the caller may not read its operation. */

@@ -1,12 +1,12 @@
 // Prints the last log lines of the tasks that made an operation fail. The server does not store them.
 import { failedTaskLineCount, formatFailedTaskTitle, listFailedTasks } from '../../shared/failed-tasks.ts';
+import { toPrintableLogLine } from '../../shared/printable.ts';
 import {
   FailedTasksOfOperationDocument,
   LastTaskLinesDocument,
   type OperationFieldsFragment,
 } from '../generated/documents.ts';
 import type { Session } from '../session.ts';
-import { toPrintableLogLine } from './printable.ts';
 
 const maxLineLength = 1_000;
 

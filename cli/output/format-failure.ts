@@ -1,5 +1,6 @@
 // Describes an operation that did not succeed: the cause and its subjects, then the steps, then its id and codes.
 import { isOpen } from '../../shared/operation-states.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { formatAction, formatTargetName } from '../cli-wording.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
 import { translateLegacyFailure } from '../legacy-wording.ts';
@@ -97,10 +98,10 @@ export const formatFailureAdvice = (operation: Operation): string[] => {
   if (blocking.length > 0) {
     // The next call needs the earlier overrides too.
     const names = [...new Set(guards.map(({ guard }) => toKebabCase(guard)))].join(',');
-    lines.push(`To do it anyway: --override ${names} --reason '…'`);
+    lines.push(sh`To do it anyway: --override ${names} --reason '…'`);
   }
   if (!dryRun && isOpen(state))
-    lines.push(`The operation continues. Follow it: skep op wait ${id}; cancel it: skep op cancel ${id}`);
+    lines.push(sh`The operation continues. Follow it: skep op wait ${id}; cancel it: skep op cancel ${id}`);
   return lines;
 };
 

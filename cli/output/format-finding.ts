@@ -1,7 +1,8 @@
 // Lays out a warning, guard or failure: the cause, one line for each subject, then the steps. Codes come last.
+
+import { toSingleLine } from '../../shared/printable.ts';
 import type { StepDetailsFragment, SubjectDetailsFragment } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
-import { toSingleLine } from './printable.ts';
 
 export type Subject = SubjectDetailsFragment;
 

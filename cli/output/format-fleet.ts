@@ -1,5 +1,6 @@
 // Formats a fleet's plan and status for the terminal.
 
+import { toSingleLine } from '../../shared/printable.ts';
 import { formatTargetName } from '../cli-wording.ts';
 import type {
   ClusterFleetQuery,
@@ -7,7 +8,6 @@ import type {
   PlanFleetQuery,
 } from '../generated/documents.ts';
 import { capitalize, formatTable, formatTimeAgo, formatValue } from './print.ts';
-import { toSingleLine } from './printable.ts';
 
 export type FleetPlan = NonNullable<PlanFleetQuery['planFleet']>;
 type Difference = FleetDifferenceFieldsFragment;

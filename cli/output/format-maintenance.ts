@@ -1,5 +1,7 @@
 // Formats the status of a rolling maintenance for the terminal.
 
+import { toSingleLine } from '../../shared/printable.ts';
+import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import type { MaintenanceByIdQuery } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
 import { describeFailure } from './format-failure.ts';
@@ -41,21 +43,21 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
     `ID:\t\t${id}`,
     `State:\t\t${state}`,
     ...(cluster ? [`Cluster:\t${cluster.name}`] : []),
-    ...(reason ? [`Reason:\t\t${reason}`] : []),
+    ...(reason ? [`Reason:\t\t${toSingleLine(reason)}`] : []),
     ...(progress ? [`Progress:\t${progress.done} of ${progress.total} ${progress.unit}`] : []),
     ...(maintenance ? [`At a time:\t${maintenance.maxUnavailable}`] : []),
-    ...(maintenance?.pausedBy ? [`Paused by:\t${maintenance.pausedBy}`] : []),
+    ...(maintenance?.pausedBy ? [`Paused by:\t${toSingleLine(maintenance.pausedBy)}`] : []),
     ...(nextNodeDetail === '' ? [] : [`Next node:\t${nextNodeDetail}`]),
     '',
     formatTable(['NODE ID', 'NODE', 'STATE', 'PHASE', 'RETURNS TO', 'NOW'], rows),
     ...(getWaitingNodeIds(operation).length > 0
-      ? ['', `Nodes are waiting for your go-ahead: skep maintenance proceed --operation ${id}`]
+      ? ['', sh`Nodes are waiting for your go-ahead: skep maintenance proceed --operation ${id}`]
       : []),
     ...targets
       .filter((target) => target.state === 'RUNNING' && isWaitingForServices(target.id))
       .map(
         ({ name }) =>
-          `\nTo stop waiting for the services of ${name}: skep maintenance proceed ${name} --override WORKLOAD_INCOMPLETE --reason REASON`,
+          `\nTo stop waiting for the services of ${toSingleLine(name)}: skep maintenance proceed ${quoteForShell(name)} --override WORKLOAD_INCOMPLETE --reason REASON`,
       ),
     ...(failure ? ['', describeFailure(operation)] : []),
   ].join('\n');

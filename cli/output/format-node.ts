@@ -2,10 +2,10 @@
 
 import { formatBytes } from '../../shared/format-bytes.ts';
 import { describeNodeChange } from '../../shared/node-change-verbs.ts';
+import { escapeLineBreaks, toSingleLine } from '../../shared/printable.ts';
 import { withoutParentId } from '../../shared/step-reason.ts';
 import type { NodeChangeFieldsFragment, NodeFieldsFragment } from '../generated/documents.ts';
 import { capitalize } from './print.ts';
-import { toSingleLine } from './printable.ts';
 
 const toLabelMap = (labels: readonly { key: string; value: string }[]): Record<string, string> =>
   Object.fromEntries(labels.map(({ key, value }) => [key, value]));
@@ -121,9 +121,11 @@ export const formatPrettyNode = (
       ? [
           'TLS Info:',
           ' TrustRoot:',
-          node.tlsInfo.trustRoot,
+          ...node.tlsInfo.trustRoot.split('\n'),
           ` Issuer Subject:\t${node.tlsInfo.certIssuerSubject}`,
           ` Issuer Public Key:\t${node.tlsInfo.certIssuerPublicKey}`,
         ]
       : []),
-  ].join('\n');
+  ]
+    .map(escapeLineBreaks)
+    .join('\n');

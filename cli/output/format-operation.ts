@@ -1,5 +1,6 @@
 // Formats the result of an operation for the terminal.
 
+import { toSingleLine } from '../../shared/printable.ts';
 import { formatAction, formatTargetName } from '../cli-wording.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
 import { formatServiceImpacts } from './format-impact.ts';
@@ -62,7 +63,7 @@ const formatTargetLines = ({ targets, action }: OperationFieldsFragment): string
 export const describeDryRun = (operation: OperationFieldsFragment, hasWarnings = true): string =>
   [
     `Dry run: ${formatAction(operation.action)} would run. Nothing was changed.`,
-    ...formatTargetLines(operation),
+    ...formatTargetLines(operation).map(toSingleLine),
     ...formatManagerLines(operation),
     ...formatTaskLines(operation, hasWarnings),
   ].join('\n');

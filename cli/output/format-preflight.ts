@@ -1,9 +1,9 @@
 // Formats a preflight result for the terminal: the hosts, the connectivity matrix and the findings.
 
+import { toSingleLine } from '../../shared/printable.ts';
 import type { ReadinessFieldsFragment } from '../generated/documents.ts';
 import { deriveOlderServerGroupKey } from '../older-server.ts';
 import { formatTable } from './print.ts';
-import { toSingleLine } from './printable.ts';
 
 type Link = ReadinessFieldsFragment['links'][number];
 

@@ -1,7 +1,8 @@
 // Formats the ways out for a cluster that has lost all managers.
+
+import { toSingleLine } from '../../shared/printable.ts';
 import type { ClusterAdviceQuery } from '../generated/documents.ts';
 import { formatTimeAgo } from './print.ts';
-import { toSingleLine } from './printable.ts';
 
 type RecoveryPlan = NonNullable<NonNullable<ClusterAdviceQuery['cluster']>['recoveryPlan']>;
 

@@ -1,10 +1,10 @@
 // Formats a stack deployment plan as a table, followed by its problems.
 
 import { formatValueChange, toValueChanges } from '../../shared/activity/value-changes.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 import type { PlanStackQuery, StackStepFieldsFragment } from '../generated/documents.ts';
 import { formatHint } from './format-finding.ts';
 import { formatTable } from './print.ts';
-import { toSingleLine } from './printable.ts';
 
 type Plan = NonNullable<PlanStackQuery['planStack']>;
 

@@ -1,8 +1,8 @@
 // Formats the content of a version, and the differences between two versions.
 import { diffLines } from '../../shared/line-diff.ts';
+import { toPrintable, toSingleLine } from '../../shared/printable.ts';
 import type { VersionContentQuery, VersionDiffQuery } from '../generated/documents.ts';
 import { formatValue } from './print.ts';
-import { toPrintable, toSingleLine } from './printable.ts';
 
 type Content = NonNullable<VersionContentQuery['versionContent']>;
 type Difference = NonNullable<VersionDiffQuery['versionDiff']>[number];

@@ -1,9 +1,9 @@
 // Prints tables in Docker's plain style, and JSON for scripts.
 
+import { toSingleLine } from '../../shared/printable.ts';
 import { capitalize as capitalizeText, formatEnum } from '../../shared/wording.ts';
 import type { Session } from '../session.ts';
 import { formatJson } from './format-json.ts';
-import { toSingleLine } from './printable.ts';
 import { renderRowsWithTemplate } from './template-rows.ts';
 
 /** Each column is as wide as its widest cell. Columns are three spaces apart, without borders or colors. */

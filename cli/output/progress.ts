@@ -2,13 +2,13 @@
 
 import type { SingleBar } from 'cli-progress';
 import { isFinal } from '../../shared/operation-states.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 import { formatAction } from '../cli-wording.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
 import { parseOlderServerWaitReason } from '../older-server.ts';
 import type { Session } from '../session.ts';
 import { explainQueued } from './explain-queued.ts';
-import { toSingleLine } from './printable.ts';
 import { listWarningsToPrint, type PrintedWarnings, printWarnings } from './warnings.ts';
 
 type OperationProgress = NonNullable<OperationFieldsFragment['progress']>;

@@ -1,6 +1,7 @@
 // Removes secrets from error output, because a user may have typed one where none belongs.
+
+import { toPrintable } from '../../shared/printable.ts';
 import { scrubSecrets as scrubKnownFormats } from '../../shared/secrets.ts';
-import { toPrintable } from './printable.ts';
 
 /** A truncated or mistyped secret matches no known format, so everything after its prefix is hidden too. */
 const secretPrefix = /\b(skep_(?:key|enr|ticket|session|signin|hook)_|SWMTKN-|SWMKEY-|whsec_)[^\s'"]+/g;

@@ -1,5 +1,6 @@
 // Outputs a one-time secret: to a file that only its owner can read, or as the only line of standard output.
 import { existsSync, writeFileSync } from 'node:fs';
+import { toSingleLine } from '../../shared/printable.ts';
 import { CliError, usageError } from '../cli-error.ts';
 import type { Session } from '../session.ts';
 
@@ -30,7 +31,7 @@ export const outputSecret = (
       'The secret was shown before, or its answer was lost on the way.',
       'Create another one, without --idempotency-key or with a new one, and remove this one',
     );
-  if (!session.quiet) for (const line of messages) session.err(line);
+  if (!session.quiet) for (const line of messages) session.err(toSingleLine(line));
   if (path === undefined) return [secret];
   try {
     writeFileSync(path, `${secret}\n`, { mode: 0o600, flag: 'wx' });

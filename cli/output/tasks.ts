@@ -2,6 +2,7 @@
 
 import { formatTime } from '../../shared/format-time.ts';
 import { groupBy } from '../../shared/group-by.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 import {
   type ServiceRowFragment,
   ServicesDocument,
@@ -14,7 +15,6 @@ import { resolveSelfNodeId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { formatStep } from './format-finding.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from './print.ts';
-import { toSingleLine } from './printable.ts';
 
 /** @param clusters the clusters in which service names are resolved */
 const createTaskColumns = async (

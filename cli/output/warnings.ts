@@ -1,5 +1,6 @@
 // Prints the warnings of a change, each once, although its dry run, progress and result all contain them.
 import { groupBy } from '../../shared/group-by.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 import type { OperationFieldsFragment } from '../generated/documents.ts';
 import type { Session } from '../session.ts';
 import {
@@ -56,7 +57,7 @@ export const printWarnings = (
     const newLines = lines.filter((line) => markPrinted(`${key}\n${line}`));
     if (!isNew && newLines.length === 0) continue;
     const [heading, ...subjects] = withHeading(getCause(warning), newLines);
-    err(`Warning: ${heading} (${[...new Set(codes)].join(', ')})`);
+    err(`Warning: ${toSingleLine(heading)} (${[...new Set(codes)].join(', ')})`);
     for (const line of [...subjects, ...formatSteps(warning).filter(markPrinted)]) err(line);
   }
 };

@@ -1,9 +1,9 @@
 // Sends GET requests to Portainer. The import has no other way to reach it, so it cannot change anything there.
 import { get as getHttp, type IncomingMessage } from 'node:http';
 import { get as getHttps } from 'node:https';
+import { toSingleLine } from '../../shared/printable.ts';
 import { findProxy } from '../../shared/proxy.ts';
 import { CliError, usageError } from '../cli-error.ts';
-import { toSingleLine } from '../output/printable.ts';
 import { createServerAgent } from '../server-agent.ts';
 
 export type PortainerConnection = {

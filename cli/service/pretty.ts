@@ -1,6 +1,7 @@
 // Formats a service like `docker service inspect --pretty`.
 
 import { formatBytes } from '../../shared/format-bytes.ts';
+import { escapeLineBreaks } from '../../shared/printable.ts';
 import type {
   FileReference,
   InspectedService,
@@ -165,5 +166,8 @@ export const formatPrettyService = (service: InspectedService, kind: string | un
       ),
     ]),
   ];
-  return lines.filter((line) => typeof line === 'string').join('\n');
+  return lines
+    .filter((line) => typeof line === 'string')
+    .map(escapeLineBreaks)
+    .join('\n');
 };

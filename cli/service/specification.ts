@@ -1,6 +1,7 @@
 // Builds a service spec, or a change to one, from flag values.
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json } from '../../shared/json.ts';
+import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { usageError } from '../cli-error.ts';
 import { containerSpecPath, getListAtPath, type SpecDraft, setAtPath } from './draft.ts';
 import type { FlagValues } from './flag.ts';
@@ -23,7 +24,7 @@ const applyFlags = (commandName: 'create' | 'update', before: Json, flagValues: 
     try {
       change(draft, texts, flagValues);
     } catch (error) {
-      throw usageError(`--${name}: ${(error as Error).message}`, `See: skep service ${commandName} --help`);
+      throw usageError(`--${name}: ${(error as Error).message}`, sh`See: skep service ${commandName} --help`);
     }
   }
   return draft;
@@ -75,7 +76,7 @@ export const getNoOpRemovalWarnings = (before: Json, flagValues: FlagValues): st
       .filter((text) => isDeepStrictEqual(applyRemoval([text]), unchanged))
       .map(
         (text) =>
-          `--${name} ${text} removes nothing: the service has no such ${value?.slice(1, -1).replace('-', ' ')}`,
+          `--${name} ${quoteForShell(text)} removes nothing: the service has no such ${value?.slice(1, -1).replace('-', ' ')}`,
       );
   });
 };

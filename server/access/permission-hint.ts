@@ -1,6 +1,6 @@
 // Tells a key or user how to get a missing permission, with a command to paste.
 import { coversPlace, formatGrant, type GrantSpec, type Place } from '../../shared/grants.ts';
-import { quoteForShell } from '../../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { findSimpleGrant, type Grants } from './grants.ts';
 import { roles, stackPermissions } from './permissions.ts';
 import { nameRole } from './step-access.ts';
@@ -11,11 +11,8 @@ export type HintRecipient = { kind: 'key' | 'account' | 'oidc'; name: string; gr
 const includes = (permissions: readonly string[], permission: string): boolean =>
   permissions.includes(permission);
 
-const formatCommand = (command: string, name: string, flag: string, values: readonly string[]): string => {
-  const flags = values.flatMap((value) => [flag, value]);
-  const args = name.startsWith('-') ? [...flags, '--', name] : [name, ...flags];
-  return `skep ${command} ${args.map(quoteForShell).join(' ')}`;
-};
+const formatCommand = (group: string, name: string, flag: string, values: readonly string[]): string =>
+  [sh`skep ${group} update ${name}`, ...values.map((value) => `${flag} ${quoteForShell(value)}`)].join(' ');
 
 const addPermissions = (grant: GrantSpec, added: readonly string[]): GrantSpec => ({
   ...grant,
@@ -82,8 +79,8 @@ export const formatPermissionHint = (
   }
   const command =
     kind === 'account' && isSimple
-      ? formatCommand('account update', name, '--permission', extra)
-      : formatCommand(`${kind} update`, name, '--grant', texts);
+      ? formatCommand('account', name, '--permission', extra)
+      : formatCommand(kind, name, '--grant', texts);
   const remedy = `update your ${kind}: ${command}`;
   if (extra.every((permission) => includes(roles.admin, permission))) return `an admin can ${remedy}`;
   return ownerSetupHint === null ? `an owner can ${remedy}` : `${ownerSetupHint}. That owner can ${remedy}`;

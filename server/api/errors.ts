@@ -1,5 +1,6 @@
 // Converts errors to what clients receive: a code and a message. Unexpected errors are masked and logged.
 import { GraphQLError } from 'graphql';
+import { toSingleLine } from '../../shared/printable.ts';
 import { redactText } from '../../shared/redact.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { FindingDetails } from '../platform/finding.ts';
@@ -18,7 +19,7 @@ const toHttpExtension = ({ code, retryAfterSeconds }: Failure): HttpExtension | 
 };
 
 const toStepExtension = (step: NextStep) => ({
-  text: step.text,
+  text: toSingleLine(step.text),
   command: step.command,
   mutation: completeMutation(step, null),
   view: step.view ?? null,
@@ -34,7 +35,7 @@ const toFindingExtensions = ({ title, subjects, nextSteps }: FindingDetails) => 
       kind,
       subjectId: id,
       name,
-      detail: detail ?? null,
+      detail: detail === undefined ? null : toSingleLine(detail),
       code: code ?? null,
       nextStep: nextStep ? toStepExtension(nextStep) : null,
     })),
@@ -89,7 +90,7 @@ const maxMessageLength = 500;
  * is invalid, because the variable can contain secrets and messages end up in logs.
  */
 const sanitizeMessage = (message: string): string => {
-  const sanitized = redactText(message)
+  const sanitized = toSingleLine(redactText(message))
     .replace(/ ?Did you mean [^?]*\?/g, keepCaseSuggestion)
     .replace(/ got invalid value .*?( at "[^"]*")?; (?=[^;]*$)/s, ' got an invalid value$1: ');
   return sanitized.length > maxMessageLength ? `${sanitized.slice(0, maxMessageLength)}…` : sanitized;

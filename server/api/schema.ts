@@ -39,7 +39,10 @@ import '../features/webhooks/schema.ts';
 import '../features/notifications/schema.ts';
 import type { GraphQLSchema } from 'graphql';
 import { builder } from '../graphql/builder.ts';
+import { escapeMessages } from './escape-messages.ts';
 import { acceptNames } from './references.ts';
 import { scopeRootFields } from './root-scope.ts';
 
-export const schema: GraphQLSchema = acceptNames(scopeRootFields(builder.toSchema({ sortSchema: false })));
+export const schema: GraphQLSchema = escapeMessages(
+  acceptNames(scopeRootFields(builder.toSchema({ sortSchema: false }))),
+);

@@ -1,5 +1,6 @@
 // The fields that `Warning`, `GuardResult` and `Failure` share: a title, subjects and next steps.
 import type { Place } from '../../shared/grants.ts';
+import { toPrintableLines, toSingleLine } from '../../shared/printable.ts';
 import type { Subject } from '../platform/finding.ts';
 import { getServicePlace } from '../swarm/clusters/object-rules/stack-scope.ts';
 import { builder } from './builder.ts';
@@ -27,7 +28,9 @@ const SubjectRef = builder.objectRef<SubjectSource>('Subject').implement({
     detail: t.string({
       nullable: true,
       description: 'One line on what happens to this object, without its name and without advice.',
-      resolve: ({ detail }, _, context) => detail && filterEngineMessage(context, detail),
+      // A subject with a code repeats a failure, whose line breaks are Skep's own.
+      resolve: ({ detail, code }, _, context) =>
+        detail && (code ? toPrintableLines : toSingleLine)(filterEngineMessage(context, detail)),
     }),
     code: t.string({
       nullable: true,

@@ -1,6 +1,7 @@
 // The actions on hosts themselves: rename, revoke, release and forget.
 
 import * as z from 'zod';
+import { quoteForShell } from '../../shared/shell-quote.ts';
 import type { Requester } from '../audit/actor.ts';
 import { defineAction, type ValidationResult } from '../operations/action.ts';
 import { optional } from '../operations/input.ts';
@@ -11,12 +12,11 @@ import { remedies } from '../platform/remedies.ts';
 import type { AgentConnections } from './agents/agent-connections.ts';
 import type { HostDeps } from './deps.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from './host.ts';
+import { hostNameSchema } from './host-name.ts';
 import { toHostReference } from './host-reference.ts';
 import type { Hosts } from './registry.ts';
 import type { RemovedHosts } from './removed-hosts.ts';
 import { listRevokedHostWarnings, type RevocationWarningDeps } from './revocation-warnings.ts';
-
-export const hostNameSchema = z.string().trim().min(1).max(100);
 
 /** Returns the clusters that a requester may see. Null means all of them, plus hosts without a cluster. */
 export type GetClusterScope = (requester: Requester) => readonly string[] | null;
@@ -198,7 +198,7 @@ export const releaseHostAction = (deps: HostActionDeps) =>
         throw new Failure(
           'ENGINE_CLAIMED',
           `engine ${engine} belongs to host ${owner.name}`,
-          `check the id; if ${owner.name} is an outdated entry for this machine, run: skep host revoke ${toHostReference(owner, deps.hosts.list())}`,
+          `check the id; if ${owner.name} is an outdated entry for this machine, run: skep host revoke ${quoteForShell(toHostReference(owner, deps.hosts.list()))}`,
         );
       const reported = host.quarantine.engineId;
       if (engine === null || reported === null || [reported, host.engineId].includes(engine))
@@ -227,7 +227,7 @@ export const forgetHostAction = (deps: HostActionDeps & { agentConnections: Agen
       throw new Failure(
         'HOST_CONNECTED',
         `the agent of host ${name} is still connected`,
-        `if you mean ${name}, stop its agent; to lock that agent out for good, run: skep host revoke ${id}`,
+        `if you mean ${name}, stop its agent; to lock that agent out for good, run: skep host revoke ${quoteForShell(id)}`,
       );
     },
     work: ({ id }, operationId) => deps.hosts.remove(id, { operationId }),

@@ -11,6 +11,7 @@ import { nextStep } from '../platform/next-step.ts';
 import type { ServerIdentity } from './agents/server-identity.ts';
 import { createAutoJoin } from './auto-join.ts';
 import type { Host } from './host.ts';
+import { toHostName } from './host-name.ts';
 import { type JoinLineSettings, type JoinLines, parseJoinSettings } from './join-lines.ts';
 import { createHost, findFreeName } from './new-host.ts';
 import type { Hosts } from './registry.ts';
@@ -277,7 +278,7 @@ export const createEnrolments = ({
           const host: Host = {
             ...createHost({
               id: deriveHostId(id, publicKey),
-              name: findFreeName(hosts, enrolment.hostName ?? hostname),
+              name: findFreeName(hosts, toHostName(enrolment.hostName ?? hostname)),
               publicKey,
               engineId,
               enrolmentId: id,

@@ -1,4 +1,6 @@
 // The warnings about access that outlives the revocation of a host or an enrolment.
+
+import { sh } from '../../shared/shell-quote.ts';
 import type { Principals } from '../access/principals.ts';
 import type { Operation, Warning } from '../operations/operation.ts';
 import { formatNames } from '../platform/format-names.ts';
@@ -51,7 +53,7 @@ export const listRevokedHostWarnings = async (
   const id = await enrolments.findOpenIdByHost(host);
   if (id === null) return tokenWarnings;
   const remedy = mayNameEnrolments(principals, operation)
-    ? `Revoke it: skep enrolment revoke ${id}`
+    ? sh`Revoke it: skep enrolment revoke ${id}`
     : 'An admin of all clusters can find and revoke it: skep enrolment ls';
   const message = `the install line that added ${host.name} is still open, so the machine can return with it. ${remedy}`;
   return [{ code: 'OPEN_ENROLMENTS', message, target: host.id }, ...tokenWarnings];

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import { redactText } from '../../shared/redact.ts';
+import { quoteForShell } from '../../shared/shell-quote.ts';
 import { plural } from '../../shared/wording.ts';
 import type { Principals } from '../access/principals.ts';
 import { type Action, defineAction } from '../operations/action.ts';
@@ -128,7 +129,7 @@ export const withOpenEnrolmentsWarning = <Input, Plan extends { id: string }>(
       if (open.length === 0) return validation;
       const creator = operation.targets[0]?.name ?? plan.id;
       const message = mayNameEnrolments(principals, operation)
-        ? `${creator} created ${plural(open.length, 'install line')} that can still add hosts: ${formatEnrolments(open)}. To revoke ${open.length === 1 ? 'it' : 'them'}, run: skep enrolment revoke ${open.map(({ id }) => id).join(' ')}`
+        ? `${creator} created ${plural(open.length, 'install line')} that can still add hosts: ${formatEnrolments(open)}. To revoke ${open.length === 1 ? 'it' : 'them'}, run: skep enrolment revoke ${open.map(({ id }) => quoteForShell(id)).join(' ')}`
         : `${creator} created install lines that can still add hosts. Ask an admin of all clusters to check them: skep enrolment ls`;
       return {
         ...validation,

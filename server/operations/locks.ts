@@ -3,6 +3,7 @@
 
 import { describeAction } from '../../shared/activity/verbs.ts';
 import type { Clock } from '../../shared/clock.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { Failure } from '../platform/failure.ts';
 import { nextStep } from '../platform/next-step.ts';
 import { describeBlocker } from '../platform/remedies.ts';
@@ -35,7 +36,7 @@ const createBusyFailure = (id: string, owner: LockOwner | null): Failure =>
   new Failure(
     'BUSY',
     `${owner ? `${owner.action} of ${owner.targets.map(({ name }) => name).join(', ')}` : 'another change'} is still running: operation ${id}`,
-    `wait for it: skep op wait ${id}; or cancel it: skep op cancel ${id}`,
+    sh`wait for it: skep op wait ${id}; or cancel it: skep op cancel ${id}`,
     owner
       ? describeBlocker(
           id,

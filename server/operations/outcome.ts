@@ -23,6 +23,7 @@ const describePartialFailure = (failed: readonly Target[], first: FailureInfo | 
       };
     }),
     nextSteps: first?.nextSteps ?? [],
+    isMultiline: first?.isMultiline,
   };
 };
 

@@ -1,4 +1,6 @@
 // Marks targets as skipped after a cancellation or after another target failed.
+
+import { toSingleLine } from '../../shared/printable.ts';
 import type { Run } from './action.ts';
 import type { Target } from './operation.ts';
 
@@ -8,7 +10,7 @@ export const skipTarget = (
   code: 'CANCELLED' | 'NOT_BEGUN' = 'CANCELLED',
 ): void => {
   target.state = 'SKIPPED';
-  target.failure = { code, message, hint: null, retryable: false };
+  target.failure = { code, message: toSingleLine(message), hint: null, retryable: false };
 };
 
 /**

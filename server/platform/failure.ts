@@ -1,8 +1,10 @@
 // The server's error type. Its code determines what the caller sees, what is recorded and whether a retry can
 // help.
+
+import { toPrintableLines, toSingleLine } from '../../shared/printable.ts';
 import { redact, redactText } from '../../shared/redact.ts';
 import { type FindingDetails, pickFindingDetails } from './finding.ts';
-import type { NextStep } from './next-step.ts';
+import { formatNextStep, type NextStep } from './next-step.ts';
 
 /**
  * Every value of an operation's `failure.code` or an error's `extensions.code`, with its meaning. Guard names
@@ -231,7 +233,16 @@ export type FailureDetails = FindingDetails & {
 /** What to do about a failure: in the words of the API, and as steps for clients that lay them out. */
 export type Remedy = { hint: string; nextSteps: readonly NextStep[] };
 
-export const remedy = (hint: string, ...nextSteps: readonly NextStep[]): Remedy => ({ hint, nextSteps });
+export const remedy = (hint: string, ...nextSteps: readonly NextStep[]): Remedy => ({
+  hint: toSingleLine(hint),
+  nextSteps,
+});
+
+/** A remedy whose hint has a line for each step. */
+export const remedyFromSteps = (nextSteps: readonly NextStep[]): Remedy => ({
+  hint: nextSteps.map(formatNextStep).join('\n'),
+  nextSteps,
+});
 
 /** An expected error. Any error that is not a Failure is a bug and is masked. */
 export class Failure extends Error {
@@ -297,19 +308,29 @@ export const ignoreFailure = (error: unknown): null => {
   throw error;
 };
 
-/** Converts an error to its reported form. An unexpected error becomes INTERNAL and loses its message. */
-export const toFailureInfo = (error: unknown): FailureInfo =>
-  error instanceof Failure
-    ? {
-        code: error.code,
-        message: redactText(error.message),
-        hint: error.hint,
-        retryable: retryableCodes.has(error.code) && !error.details.isPermanent,
-        ...redact(pickFindingDetails(error.details)),
-        ...(error.details.task && { task: error.details.task }),
-        ...(error.details.missingAccess && { missingAccess: error.details.missingAccess }),
-      }
-    : { code: 'INTERNAL', message: 'a defect of Skep', hint: 'the log has it', retryable: false };
+/**
+ * Converts an error to its reported form. An unexpected error becomes INTERNAL and loses its message. Control characters
+ * are escaped after the redaction, whose patterns match the original text.
+ */
+export const toFailureInfo = (error: unknown): FailureInfo => {
+  if (!(error instanceof Failure))
+    return { code: 'INTERNAL', message: 'a defect of Skep', hint: 'the log has it', retryable: false };
+  const { code, message, hint, details } = error;
+  const finding = redact(pickFindingDetails(details));
+  const escapeText = details.isMultiline ? toPrintableLines : toSingleLine;
+  // A hint that repeats the steps has a line for each of them.
+  const escapeHint = finding.nextSteps ? toPrintableLines : escapeText;
+  return {
+    code,
+    message: escapeText(redactText(message)),
+    hint: hint && escapeHint(hint),
+    retryable: retryableCodes.has(code) && !details.isPermanent,
+    ...finding,
+    ...(finding.title !== undefined && { title: escapeText(finding.title) }),
+    ...(details.task && { task: details.task }),
+    ...(details.missingAccess && { missingAccess: details.missingAccess }),
+  };
+};
 
 /** Passes a failure on with its subjects and steps. `extend` adds context to its message and to its title. */
 export const extendFailure = (

@@ -22,6 +22,11 @@ export type FindingDetails = {
   subjects?: readonly Subject[];
   /** The step that keeps the data comes first. */
   nextSteps?: readonly NextStep[];
+  /**
+   * The line breaks in a failure's message, title and hint are Skep's own, because the names in them are already escaped.
+   * Without this, `toFailureInfo` escapes the line breaks.
+   */
+  isMultiline?: boolean;
 };
 
 const maxMergedTitles = 3;
@@ -68,7 +73,13 @@ export const withMessage = <const Finding extends FindingDetails & { title: stri
 });
 
 /** Returns only the details that have a value, to be spread into another finding. */
-export const pickFindingDetails = ({ title, subjects, nextSteps }: FindingDetails): FindingDetails => ({
+export const pickFindingDetails = ({
+  title,
+  subjects,
+  nextSteps,
+  isMultiline,
+}: FindingDetails): FindingDetails => ({
+  ...(isMultiline && { isMultiline }),
   ...(title !== undefined && { title }),
   ...(subjects?.length && { subjects }),
   ...(nextSteps?.length && { nextSteps }),

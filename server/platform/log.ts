@@ -1,5 +1,6 @@
 // The server's log: JSON lines written by pino, with secrets redacted before they reach the destination.
 import { pino } from 'pino';
+import { toSingleLine } from '../../shared/printable.ts';
 import { redactLogLine } from '../../shared/redact.ts';
 
 /** A pino logger. Levels are pino's: trace, debug, info, warn, error, fatal. */
@@ -32,5 +33,5 @@ const formatPretty = (line: string): string => {
   const { time, level, msg, err, ...rest }: Record<string, unknown> = JSON.parse(line);
   const stack = typeof err === 'object' && err !== null && 'stack' in err ? `\n${err.stack}` : '';
   const details = Object.entries(rest).map(([key, value]) => ` ${key}=${JSON.stringify(value)}`);
-  return `${String(time).slice(11, 23)} ${String(level).toUpperCase().padEnd(5)} ${msg ?? ''}${details.join('')}${stack}\n`;
+  return `${String(time).slice(11, 23)} ${String(level).toUpperCase().padEnd(5)} ${toSingleLine(String(msg ?? ''))}${details.join('')}${stack}\n`;
 };

@@ -1,6 +1,7 @@
 // A suggested fix, as text, as a command to paste, and as a mutation or a view to open.
 import type { Json } from '../../shared/json.ts';
 import type { MutationName } from '../../shared/mutation-names.ts';
+import { toSingleLine } from '../../shared/printable.ts';
 
 export const stepViewKinds = [
   'SERVICE',
@@ -79,4 +80,4 @@ export const completeMutation = ({ mutation }: NextStep, cluster: string | null)
 
 /** Formats the step as one human-readable line. */
 export const formatNextStep = ({ text, command }: NextStep): string =>
-  command ? `${text}: ${command}` : text;
+  toSingleLine(command ? `${text}: ${command}` : text);

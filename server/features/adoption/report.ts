@@ -4,6 +4,7 @@ import { engineControlGrant } from '../../../protocol/allow.ts';
 import { fullAccessNotice } from '../../../shared/allow-presets.ts';
 import { wholeCluster } from '../../../shared/grants.ts';
 import { groupBy } from '../../../shared/group-by.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { classifyService, listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -81,8 +82,8 @@ const suggestInstall = (
   const text = `Run this command, and paste its line on ${formatSortedNames(names)}`;
   // If restricted hosts are enough for this swarm, the new ones get no more than that.
   return refusing.length > 0 || managers.some(({ report }) => report?.allow.includes(engineControlGrant))
-    ? nextStep(`${fullAccessNotice} ${text}`, `skep host add --allow full --hosts ${names.length}`)
-    : nextStep(text, `skep host add --hosts ${names.length}`);
+    ? nextStep(`${fullAccessNotice} ${text}`, sh`skep host add --allow full --hosts ${names.length}`)
+    : nextStep(text, sh`skep host add --hosts ${names.length}`);
 };
 
 export const readAdoptionReport = async (

@@ -2,6 +2,7 @@
 // found by its idempotency key after a restart.
 import { hash } from 'node:crypto';
 import { isFinal } from '../../../shared/operation-states.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { formatStepReason } from '../../../shared/step-reason.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
@@ -152,7 +153,7 @@ const listOverrideSteps = ({ state, guards, overrides }: Operation): NextStep[] 
   return [
     repeatStep(
       'To do it anyway, repeat it with an override and a reason',
-      `--override ${[...names].join(',')} --reason '…'`,
+      sh`--override ${[...names].join(',')} --reason '…'`,
     ),
   ];
 };
@@ -168,6 +169,7 @@ export const toChildFailure = (child: Operation): Failure | null => {
     failure
       ? {
           title: `${failure.title ?? failure.message} (operation ${id})`,
+          isMultiline: failure.isMultiline,
           subjects: failure.subjects ?? [],
           nextSteps: [...(failure.nextSteps ?? []), ...listOverrideSteps(child)],
         }

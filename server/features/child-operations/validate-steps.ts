@@ -1,6 +1,7 @@
 // Validates planned child operations by a dry run of each step that does not depend on an earlier one.
 
 import { describeAction } from '../../../shared/activity/verbs.ts';
+import { toSingleLine } from '../../../shared/printable.ts';
 import type { ValidationWithEffect } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
 import { findForbiddenPlace, type OperationPrincipals } from '../../operations/operation-access.ts';
@@ -106,7 +107,9 @@ export const validateSteps = async (
     if (!failure || guardNames.some((name) => name === failure.code)) continue;
     const { code, hint, missingAccess } = failure;
     const cause = failure.title ?? failure.message;
-    const message = namesStep ? `${step.mutation} ${step.name}: ${failure.message}` : failure.message;
+    const message = namesStep
+      ? `${step.mutation} ${toSingleLine(step.name)}: ${failure.message}`
+      : failure.message;
     const title = namesStep ? `cannot ${describeAction(step.mutation, [step], 'base')}: ${cause}` : cause;
     if (missingAccess) denials.push({ code, message, title, missingAccess });
     else refusal ??= new Failure(code, message, hint, { ...pickFindingDetails(failure), title });

@@ -1,5 +1,7 @@
 // Waits for a drained node's go-ahead: a user's confirmation, a hook's response, or an observed restart of
 // its engine.
+
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
@@ -75,12 +77,12 @@ const describeWait = (
   if (availability !== 'DRAIN' && !keepsTasks) {
     const message = `someone set ${name} to ${availability} during its maintenance, so it may run tasks again`;
     run.warn({ code: 'NOT_DRAINED', message, target: nodeId });
-    return `${message}; before you work on it, run: docker node update --availability drain ${name}`;
+    return `${message}; before you work on it, run: docker node update --availability drain ${quoteForShell(name.startsWith('-') ? nodeId : name)}`;
   }
   const { absence, engineStart } = works[nodeId] ?? {};
   const prefix = absence ? `${name} was unreachable, but its engine did not restart; it` : name;
   return proceed === 'GO_AHEAD'
-    ? `${name} ${state}; when its maintenance is done, run: skep maintenance proceed ${name}`
+    ? `${name} ${state}; when its maintenance is done, run: skep maintenance proceed ${quoteForShell(name)}`
     : `${prefix} ${state} and continues after a restart of its engine, or after skep maintenance proceed${run.resumed && !engineStart?.isReliable ? '; an engine restart while this server was down may go unnoticed' : ''}`;
 };
 

@@ -44,7 +44,7 @@ const findHostProblem = async (
   if (readError !== null) return readError;
   const swarm = hosts.find(host.id)?.report?.swarm;
   return swarm && swarm.localState !== 'ACTIVE'
-    ? `the engine of ${host.name} is not active in the swarm yet: ${swarm.localState}${swarm.localState === 'LOCKED' ? `; run: skep swarm unlock --host ${host.name}` : ''}`
+    ? `the engine of ${host.name} is not active in the swarm yet: ${swarm.localState}${swarm.localState === 'LOCKED' ? sh`; run: skep swarm unlock --host ${host.name}` : ''}`
     : null;
 };
 
@@ -103,7 +103,7 @@ export const waitForRecovery = (
       throw new Failure(
         'NOT_BACK',
         `${name} did not come back within ${plan.backDeadlineSeconds} seconds${work.skipsDrain ? '' : ' and stays in drain'}: ${reason}`,
-        `bring it back${work.skipsDrain ? '' : `, then run: skep node update --availability active ${name}`}. Start the maintenance again for the remaining nodes`,
+        `bring it back${work.skipsDrain ? '' : sh`, then run: skep node update --availability active ${name}`}. Start the maintenance again for the remaining nodes`,
       );
     if (observedAt === 'cancelled') return false;
     run.observed(observedAt);

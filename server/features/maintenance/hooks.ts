@@ -1,6 +1,7 @@
 // Calls the HTTP hooks from the server's configuration. Callers and records see only their names, never their
 // addresses.
 import { ProxyError } from '../../../shared/proxy.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
 import { fetchWithProxy } from '../../platform/proxy-fetch.ts';
 
@@ -54,7 +55,7 @@ export const createMaintenanceHooks = ({
             `hook ${name} ${reason}; ${call.node.hostname} ${isDrained ? 'stays in drain' : 'was not drained'}`,
             !isDrained
               ? 'check the hook, then start the maintenance again'
-              : `check the hook, then run: skep node update --availability active ${call.node.hostname}; after that, start the maintenance again`,
+              : sh`check the hook, then run: skep node update --availability active ${call.node.hostname}; after that, start the maintenance again`,
           );
     if (address === undefined) throw hookFailure('is no longer in the server’s configuration');
     const timeout = AbortSignal.timeout(timeoutSeconds * 1_000);

@@ -2,6 +2,7 @@
 // that does not reconnect in time as Down, and Swarm then starts that node's tasks elsewhere
 // (swarmkit manager/dispatcher, markNodesUnknown).
 
+import { flattenLines } from '../../../shared/printable.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { isTemporaryConstraint } from '../../../shared/temporary-changes.ts';
 import type { Actor } from '../../audit/actor.ts';
@@ -87,7 +88,7 @@ const checkAffinity = async (
   };
   const result = await check().catch(catchFailure);
   return result instanceof Failure
-    ? toWarnings([result.message, result.hint].filter(Boolean).join('; '))
+    ? toWarnings(flattenLines([result.message, result.hint].filter(Boolean).join('; ')))
     : result;
 };
 

@@ -50,7 +50,7 @@ export const assertIdle = (deps: MoveDeps, { id, name, read }: Member): void => 
     throw new Failure(
       'BUSY',
       `operation ${owner.operationId} is still moving ${name}`,
-      `wait for it: skep op wait ${owner.operationId}`,
+      sh`wait for it: skep op wait ${owner.operationId}`,
       describeBlocker(owner.operationId, `another operation is still moving ${name}`),
     );
   const isUnfinished = deps.moves

@@ -5,10 +5,10 @@ import { pinLabelValue, toPinLabel } from '../../../shared/service-pins.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { allowsVolumes, assertAllowsVolumes } from '../../hosts/agents/volume-access.ts';
 import type { Host } from '../../hosts/host.ts';
-import { catchFailure, Failure, remedy } from '../../platform/failure.ts';
+import { catchFailure, Failure, remedyFromSteps } from '../../platform/failure.ts';
 import { formatSubject, nodeSubject } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { formatNextStep, type NextStep, nextStep } from '../../platform/next-step.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { createObstacleFinder } from '../../swarm/nodes/impact/obstacles.ts';
 import { computeCapacities, findRefusals, type PlacedTask } from '../../swarm/tasks/placement.ts';
@@ -179,7 +179,7 @@ const createNoTarget = (deps: MoveDeps, title: string, misfits: readonly Misfit[
   return new Failure(
     'NO_TARGET',
     misfits.length > 0 ? `${title}: ${reasons}` : title,
-    remedy(steps.map(formatNextStep).join('\n'), ...steps),
+    remedyFromSteps(steps),
     { title, subjects },
   );
 };

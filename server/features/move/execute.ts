@@ -1,4 +1,6 @@
 // Executes a move: records it, copies the data, switches, and settles. README.md describes each step.
+
+import { toSingleLine } from '../../../shared/printable.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import { OperationStoppedError } from '../../operations/run.ts';
@@ -148,7 +150,7 @@ const describeFailure = (cause: Failure, { phase, services, source, target }: Mo
     phase === 'SWITCHED'
       ? `the data of ${name} is on ${target.hostname} now, but`
       : `${name} stays on ${source.hostname} with its data, because`;
-  const message = `${state} ${cause.message}`;
+  const message = `${toSingleLine(state)} ${cause.message}`;
   return new Failure(cause.code, message, cause.hint ?? sh`see its tasks: skep service ps ${name}`, {
     ...cause.details,
     title: message,

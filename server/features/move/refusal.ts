@@ -1,7 +1,7 @@
 // The failure for a service whose data Skep cannot move.
-import { Failure, remedy } from '../../platform/failure.ts';
+import { Failure, remedyFromSteps } from '../../platform/failure.ts';
 import { serviceSubject } from '../../platform/finding.ts';
-import { formatNextStep, type NextStep } from '../../platform/next-step.ts';
+import type { NextStep } from '../../platform/next-step.ts';
 
 type Named = { id: string; name: string };
 
@@ -17,7 +17,7 @@ export const createNotMovable = (
   return new Failure(
     'NOT_MOVABLE',
     `${title}: ${subject} ${detail}`,
-    nextSteps.length > 0 ? remedy(nextSteps.map(formatNextStep).join('\n'), ...nextSteps) : null,
+    nextSteps.length > 0 ? remedyFromSteps(nextSteps) : null,
     {
       title: culprit.id === requested.id ? title : `${title}, because ${culprit.name} would have to move too`,
       subjects: [serviceSubject({ serviceId: culprit.id, name: culprit.name }, detail)],

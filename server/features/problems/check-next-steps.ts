@@ -2,7 +2,7 @@
 // data behind says so, and a promotion avoids it.
 
 import { requiresConfirmation } from '../../../shared/confirmation.ts';
-import { quoteForShell } from '../../../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { getLineNodeId } from '../../hosts/auto-join.ts';
 import { hasJoinedAnotherNode } from '../../hosts/host.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -107,7 +107,7 @@ const choosePromotion = async (
   for (const name of await listHarmedServices(model, together)) harmed.add(name);
   return nextStep(
     `Add ${count === 1 ? 'a machine as a manager' : 'two machines as managers'}, because promoting workers would stop or move ${formatNames([...harmed].sort(), 3)}. Enrol ${count === 1 ? 'it' : 'them'} with an install line, then join ${count === 1 ? 'it' : 'them'} with the role manager`,
-    `skep host add --hosts ${count} --allow full`,
+    sh`skep host add --hosts ${count} --allow full`,
     stepView('ADD_HOST'),
   );
 };

@@ -1,5 +1,6 @@
 // Names the tasks on a cut-off node that write to shared storage, as their replacements do.
 
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
@@ -42,7 +43,10 @@ export const addCutOffWriters = (
     )}`,
     next: nextStep(
       `Stop the old tasks on ${node.hostname}`,
-      `docker stop ${writers.flatMap(({ containers }) => containers).join(' ')}`,
+      `docker stop ${writers
+        .flatMap(({ containers }) => containers)
+        .map(quoteForShell)
+        .join(' ')}`,
     ),
     alternative: diagnosis.next,
   };

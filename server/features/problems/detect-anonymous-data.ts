@@ -38,7 +38,7 @@ export const detectAnonymousData = (
       cause: `its next task starts without the ${formatNames([...new Set(data.map(formatAnonymousData))], 3)}`,
       next: nextStep(
         `Copy the data to a named volume, and mount that at the same path. Find it on ${first.hostname}`,
-        `docker volume inspect ${first.source}`,
+        sh`docker volume inspect ${first.source}`,
       ),
       alternative: nextStep(
         'Mark the data as disposable',

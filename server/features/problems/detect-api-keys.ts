@@ -1,6 +1,7 @@
 // Detects API keys that expire soon. Only a key that is in use gets a warning; any other is a note.
 
 import { formatTime } from '../../../shared/format-time.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { type ApiKey, isSignInLinkKey } from '../../access/api-keys.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Finding } from './problem.ts';
@@ -37,7 +38,7 @@ const detectExpiringKey = (key: ApiKey, now: Date): Finding[] => {
         remainingMs > 0 ? `it ${usage}, and cannot be extended` : 'it was in use, and is refused from now on',
       next: nextStep(
         'Create a new key, put it wherever this one is used, then revoke this one',
-        `skep key revoke ${id}`,
+        sh`skep key revoke ${id}`,
         stepView('API_KEYS'),
       ),
       graceMs: 0,

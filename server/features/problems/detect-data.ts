@@ -1,7 +1,7 @@
 // Detects tasks that run on another node than the one with their data.
 
 import { followsPin } from '../../../shared/service-pins.ts';
-import { sh } from '../../../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -74,7 +74,7 @@ const suggestReplicaReturn = (
   if (rivals.length > 0)
     return nextStep(
       `Pause ${listNames(rivals.map(({ hostname }) => hostname))} until ${replica} is back on ${home.hostname}. This problem then shows the next step`,
-      `skep node update --availability pause ${rivals.map(({ id }) => id).join(' ')}`,
+      `skep node update --availability pause ${rivals.map(({ id }) => quoteForShell(id)).join(' ')}`,
       {
         name: 'setNodeAvailability',
         input: { cluster: cluster.id, nodes: rivals.map(({ id }) => id), availability: 'PAUSE' },
@@ -84,7 +84,7 @@ const suggestReplicaReturn = (
   const verb = service.restartPolicy?.condition === 'on-failure' ? 'kill' : 'stop';
   return nextStep(
     `Stop ${replica} on ${home.move?.hostname}. Docker then starts it on ${home.hostname}`,
-    `docker ${verb} ${container}`,
+    `docker ${verb} ${quoteForShell(container)}`,
   );
 };
 

@@ -1,6 +1,7 @@
 // Detects joining install lines that are broken or expire soon. Machines run them unattended, so no user would see the
 // error.
 import { formatTime } from '../../../shared/format-time.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import type { LineTrust } from '../../hosts/agents/line-trust.ts';
 import type { JoinLine, JoinLines } from '../../hosts/join-lines.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
@@ -35,7 +36,7 @@ const toFinding = (
   cause,
   next: nextStep(
     'Create a new line, put it wherever this one is used, then revoke this one',
-    `skep enrolment revoke ${id}`,
+    sh`skep enrolment revoke ${id}`,
     stepView('ADD_HOST'),
   ),
   graceMs: 0,

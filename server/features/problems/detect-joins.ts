@@ -38,7 +38,7 @@ const detectFailedJoin = ({ hosts, clusters }: HoldDeps, host: Host, autoJoin: A
   const retry = cause.operationId
     ? nextStep(
         'Remove the cause, and Skep joins it within 5 minutes. See the last attempt',
-        `skep op show ${cause.operationId}`,
+        sh`skep op show ${cause.operationId}`,
         stepView('OPERATION', cause.operationId),
       )
     : nextStep('Remove the cause, and Skep joins it by itself');

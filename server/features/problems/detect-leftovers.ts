@@ -79,7 +79,7 @@ const describeHold = (
   const node = cluster.nodes.get(hold.nodeId);
   const flags = [
     ...listHoldConstraints(hold).map((constraint) => sh`--constraint-rm ${constraint}`),
-    `--replicas-max-per-node ${hold.userMaxReplicas} --label-rm ${toTemporaryLabel(hold)}`,
+    sh`--replicas-max-per-node ${hold.userMaxReplicas} --label-rm ${toTemporaryLabel(hold)}`,
   ];
   const { within, without } = toHoldParts(hold, addTemporaryChange({}, hold));
   const release = nextStep(

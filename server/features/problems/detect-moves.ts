@@ -23,7 +23,7 @@ const intermediateKinds: ReadonlySet<ProblemKind> = new Set([
 ]);
 
 const suggestWaiting = ({ operationId: id, services }: MoveRecord): NextStep =>
-  nextStep(`Wait for the move of ${services[0]?.name}`, `skep op wait ${id}`, stepView('OPERATION', id));
+  nextStep(`Wait for the move of ${services[0]?.name}`, sh`skep op wait ${id}`, stepView('OPERATION', id));
 
 const describeRunning = (move: MoveRecord, { name }: MovedService): Description => ({
   severity: 'WARNING',
@@ -120,7 +120,7 @@ const describePartialCopy = (move: MoveRecord, name: string): Description => {
     ),
     alternative: nextStep(
       'If the machine is gone for good, remove it',
-      `skep decommission --forget ${target.nodeId}`,
+      sh`skep decommission --forget ${target.nodeId}`,
       stepView('NODE_DECOMMISSION', target.nodeId),
     ),
   };

@@ -65,7 +65,7 @@ export const detectDataPathProblems = (
       what: `overlay networks of ${cluster.name} lose large packets between some nodes`,
       cause: `they send packets of ${requiredMtu} bytes, but the last check found an MTU of ${mtu} ${directions}`,
       next: nextStep(
-        `Raise the MTU to ${requiredMtu}, or create the networks again with --opt ${mtuOption}=${mtu}. Then check again`,
+        `Raise the MTU to ${requiredMtu}, or create the networks again with --opt ${mtuOption}=${quoteForShell(mtu)}. Then check again`,
         command,
         stepView('PREFLIGHT'),
       ),

@@ -1,4 +1,6 @@
 // Detects what is left to do during and after a rebuild, and withdraws the advice that would harm one.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Log } from '../../platform/log.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
@@ -23,7 +25,7 @@ const findRebuild = (operations: readonly Operation[], into: string | null): Ope
   operations.find(({ action, clusterId }) => action === 'rebuildCluster' && clusterId === into);
 
 const suggestWaiting = ({ id }: Operation, text = 'Wait for the rebuild'): NextStep =>
-  nextStep(text, `skep op wait ${id}`, stepView('OPERATION', id));
+  nextStep(text, sh`skep op wait ${id}`, stepView('OPERATION', id));
 
 const toFinding = (
   { clusters }: RemainingWorkDeps,

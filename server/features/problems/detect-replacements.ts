@@ -47,7 +47,7 @@ const suggestRemoving = ({ id, name }: Host, node: ObservedNode | undefined): Ne
         sh`skep decommission ${node.id}`,
         stepView('NODE_DECOMMISSION', node.id),
       )
-    : nextStep(`Forget ${name}, if nothing replaces it`, `skep host forget ${id}`, {
+    : nextStep(`Forget ${name}, if nothing replaces it`, sh`skep host forget ${id}`, {
         name: 'forgetHost',
         input: { id },
       });

@@ -1,4 +1,6 @@
 // Detects git repositories that cannot be fetched.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { GitSource } from '../git/follow/source.ts';
 import {
@@ -22,8 +24,8 @@ const permanentKinds: readonly FetchErrorKind[] = [
 ];
 
 const getNextStep = ({ name, url, secrets }: StoredRepository, kind: FetchErrorKind): NextStep => {
-  const update = `skep repo update ${name}`;
-  const show = `skep repo show ${name}`;
+  const update = sh`skep repo update ${name}`;
+  const show = sh`skep repo show ${name}`;
   const settings = stepView('REPOSITORIES');
   switch (kind) {
     case 'NOT_INSTALLED':
@@ -75,7 +77,7 @@ export const detectOverdueFetches = (
         followers: sources.flatMap(({ repositoryId, stack }) => (repositoryId === id ? stack : [])),
         stackExplanation: {
           cause: describeFetchErrorKind(kind),
-          next: nextStep('Check the repository', `skep repo show ${name}`, stepView('REPOSITORIES')),
+          next: nextStep('Check the repository', sh`skep repo show ${name}`, stepView('REPOSITORIES')),
         },
         graceMs: permanentKinds.includes(kind) ? 0 : 4 * connectionGraceMs,
       },

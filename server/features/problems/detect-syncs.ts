@@ -1,6 +1,8 @@
 // Detects stacks whose sync failed or waits. What a bad commit does to its services is listed under that problem.
 
 import { shortenCommitId } from '../../../shared/git-wording.ts';
+import { flattenLines } from '../../../shared/printable.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { capitalize } from '../../../shared/wording.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
@@ -34,7 +36,7 @@ const suggestFix = (deps: Deps, source: GitSource, { kind, failure, command }: S
   if (kind === 'CANNOT_RUN' && failure.nextSteps?.[0])
     return failure.subjects?.find((subject) => subject.nextStep)?.nextStep ?? failure.nextSteps[0];
   if (failure.hint && (source.status.inputIssue || kind === 'NEEDS_OBJECT' || kind === 'NEEDS_APPROVAL'))
-    return nextStep(capitalize(failure.hint));
+    return nextStep(capitalize(flattenLines(failure.hint)));
   return createSyncStep(
     deps,
     source,
@@ -50,7 +52,7 @@ const describeIssue = (deps: Deps, source: GitSource, issue: SyncIssue): Details
     severity: kind === 'FAILED' ? 'ERROR' : 'WARNING',
     what: `the sync of ${source.stack} to ${describeCommit(issue)} ${kind === 'FAILED' ? outcome : 'is waiting'}`,
     since: new Date(issue.since),
-    cause: `${origin}${failure.message.replaceAll('\n', '; ')}`,
+    cause: `${origin}${flattenLines(failure.message)}`,
     next: suggestFix(deps, source, issue),
     graceMs: kind === 'RETRYING' || kind === 'NEEDS_OBJECT' ? 4 * deps.connectionGraceMs : 0,
   };
@@ -90,7 +92,7 @@ const describeFailingSync = (
     cause: (hasFailed ? failure.message : stalled?.detail) ?? 'its new tasks do not start',
     next: nextStep(
       'Push a fix, or wait for the result',
-      `skep op wait ${operation.id}`,
+      sh`skep op wait ${operation.id}`,
       stepView('OPERATION', operation.id),
     ),
     graceMs: hasFailed ? 0 : stallGraceMs,

@@ -15,7 +15,7 @@ type AwaitedNode = { id: string; hostname: string; operation: Operation };
 export const suggestWaiting = ({ hostname, operation: { id, action } }: AwaitedNode): NextStep =>
   action === 'rollMaintenance'
     ? nextStep(`Wait for the maintenance of ${hostname}`, 'skep maintenance show', stepView('MAINTENANCE'))
-    : nextStep(`Wait until ${hostname} is decommissioned`, `skep op wait ${id}`, stepView('OPERATION', id));
+    : nextStep(`Wait until ${hostname} is decommissioned`, sh`skep op wait ${id}`, stepView('OPERATION', id));
 
 /** @returns null unless the maintenance waits for a user. */
 export const suggestContinuing = ({ id, hostname, operation }: AwaitedNode): NextStep | null => {

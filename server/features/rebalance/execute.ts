@@ -1,4 +1,6 @@
 // Rebalances services one task at a time, for `rebalanceCluster` and at the end of a maintenance.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import { listTemporaryChanges, type TemporaryReplica } from '../../../shared/temporary-changes.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
@@ -61,7 +63,7 @@ const spreadTasks = async (
       throw new Failure(
         'REPLACEMENT_FAILED',
         `${name} stays uneven, because its new tasks failed: ${errors.join('; ')}`,
-        `see its tasks: skep service ps ${name}`,
+        sh`see its tasks: skep service ps ${name}`,
       );
     }
     current = next;

@@ -1,4 +1,6 @@
 // Moves one task of a service: adds a replica, waits until it runs, and removes a replica again.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import { isInEffect, type TemporaryReplica } from '../../../shared/temporary-changes.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -91,7 +93,7 @@ const scaleDown = async (deps: ServicesDeps, run: Run, move: Move): Promise<void
       new Failure(
         'NOT_OBSERVED',
         `${move.name} still has its extra task`,
-        `see: skep service ps ${move.name}`,
+        sh`see: skep service ps ${move.name}`,
       ),
     { intervalMs: pollIntervalMs },
   );
@@ -128,7 +130,7 @@ export const moveTask = async (
     throw new Failure(
       'REPLACEMENT_FAILED',
       `${name} keeps its extra replica, because Swarm would remove a healthy task instead: ${cause}`,
-      `fix the cause (skep service ps ${name}), then run: skep cluster rebalance`,
+      sh`fix the cause (skep service ps ${name}), then run: skep cluster rebalance`,
     );
   await scaleDown(deps, run, move);
   if (result instanceof Failure)

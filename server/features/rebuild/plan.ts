@@ -1,5 +1,5 @@
 // Plans what is still missing in the new cluster. A rebuild plans again before each stage, and when it is run again.
-import { Failure } from '../../platform/failure.ts';
+import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import { type RebuildContext, readContext } from './context.ts';
 import { listDataPlaces, readSourceStates } from './data-places.ts';
 import type { RebuildDeps } from './deps.ts';
@@ -15,14 +15,15 @@ const maxListedRefusals = 20;
 
 /** Joins the refusals, one on each line, so that the user can resolve all of them at once. */
 export const joinRefusals = (refusals: readonly Failure[]): Failure | null => {
-  const listed = refusals.slice(0, maxListedRefusals);
+  const listed = refusals.slice(0, maxListedRefusals).map(toFailureInfo);
   const more = refusals.length > listed.length ? `\nand ${refusals.length - listed.length} more` : '';
   const hints = [...new Set(listed.flatMap(({ hint }) => hint ?? []))];
-  if (!listed[0] || refusals.length === 1) return listed[0] ?? null;
+  if (!listed[0] || refusals.length === 1) return refusals[0] ?? null;
   return new Failure(
     listed[0].code,
     listed.map(({ message }) => message).join('\n') + more,
     hints.join('\n'),
+    { isMultiline: true },
   );
 };
 

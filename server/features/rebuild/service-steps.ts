@@ -1,5 +1,6 @@
 // Plans the services of the new cluster.
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
@@ -87,7 +88,11 @@ const listLeftOut = ({ lost, newIds, options, current }: RebuildContext): Warnin
   lost.services.flatMap(({ id, name, obstacle, runningTasks }) => {
     const existing = current.services.find((service) => service.id === newIds.get(id));
     if (existing?.runningTasks === 0 && runningTasks > 0)
-      return [notRestored(`${name} exists, but has no running task; see why: skep service ps ${name}`)];
+      return [
+        notRestored(
+          `${name} exists, but has no running task; see why: skep service ps ${quoteForShell(name)}`,
+        ),
+      ];
     const reason = options.skip.includes(name) ? 'it is skipped' : obstacle;
     return existing || reason === null ? [] : [notRestored(`${name} is not created, because ${reason}`)];
   });

@@ -1,10 +1,12 @@
 // Checks a rebuild before its first change. The old tasks still run then, so secrets and data can still be rescued.
+
+import { toSingleLine } from '../../../shared/printable.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { ValidationResult } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, type FailureInfo, toFailureInfo } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -64,8 +66,8 @@ const dryRunStep = async (
   parent: Operation,
   step: RebuildStep,
 ): Promise<Failure | Guard[]> => {
-  const toRefusal = ({ code, message, hint }: Pick<Failure, 'code' | 'message' | 'hint'>): Failure =>
-    new Failure(code, `cannot ${step.name}: ${message}`, hint);
+  const toRefusal = ({ code, message, hint, isMultiline }: FailureInfo): Failure =>
+    new Failure(code, `cannot ${toSingleLine(step.name)}: ${message}`, hint, { isMultiline });
   try {
     const input = { ...step.input, dryRun: true };
     const { failure, guards } = (await deps.operations().perform(getRequester(parent), step.mutation, input))
@@ -74,7 +76,7 @@ const dryRunStep = async (
     if (failure && !guardNames.some((name) => name === failure.code)) return toRefusal(failure);
     return guards.filter(({ guard }) => !step.overrides?.includes(guard));
   } catch (error) {
-    if (error instanceof Failure) return toRefusal(error);
+    if (error instanceof Failure) return toRefusal(toFailureInfo(error));
     throw error;
   }
 };

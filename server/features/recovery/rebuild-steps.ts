@@ -22,8 +22,8 @@ const formatInitFlags = ({ swarm }: Cluster): string[] => {
     defaultAddrPool.join() === defaults.defaultAddrPool.join() && subnetSize === defaults.subnetSize;
   return [
     ...(hasDefaultPool ? [] : defaultAddrPool.map((pool) => sh`--default-addr-pool ${pool}`)),
-    ...(subnetSize === defaults.subnetSize ? [] : [`--default-addr-pool-mask-length ${subnetSize}`]),
-    ...(dataPathPort === defaults.dataPathPort ? [] : [`--data-path-port ${dataPathPort}`]),
+    ...(subnetSize === defaults.subnetSize ? [] : [sh`--default-addr-pool-mask-length ${subnetSize}`]),
+    ...(dataPathPort === defaults.dataPathPort ? [] : [sh`--data-path-port ${dataPathPort}`]),
   ];
 };
 

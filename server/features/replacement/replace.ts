@@ -1,6 +1,7 @@
 // The replaceHost action: a new machine takes the place of one that is gone.
 import * as z from 'zod';
 import type { Host } from '../../hosts/host.ts';
+import { toHostName } from '../../hosts/host-name.ts';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
@@ -45,7 +46,7 @@ export const replaceHostAction = (deps: ReplacementDeps & { db: Database }) => {
       const plan: ReplacementPlan = {
         hostId: old.id,
         replacementId: replacement.id,
-        name: old.name,
+        name: toHostName(old.name),
         clusterId,
         role: input.role,
         predecessors: [],

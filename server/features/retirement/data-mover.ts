@@ -1,5 +1,6 @@
 // Takes the data off the nodes of a decommission: pauses them, and runs each move as a child operation.
 import { isDeepStrictEqual } from 'node:util';
+import { toSingleLine } from '../../../shared/printable.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
@@ -173,7 +174,8 @@ export const createDataMover = (deps: Deps): DataMover => {
       const restored = await restoreNodes(deps, run, plan).catch(catchFailure);
       const state =
         restored instanceof Failure ? `the nodes could not be restored: ${restored.message}` : restored;
-      if (plan.dataFailure) throw extendFailure(plan.dataFailure, (text) => `${text}; ${state}`);
+      if (plan.dataFailure)
+        throw extendFailure(plan.dataFailure, (text) => `${text}; ${toSingleLine(state)}`);
       for (const target of run.operation.targets) skipTarget(target, `cancelled; ${state}`);
     },
   };

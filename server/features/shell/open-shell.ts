@@ -2,6 +2,7 @@
 // before anything runs.
 
 import type { ServerChannel } from '../../../protocol/streams.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Denials } from '../../audit/denials.ts';
 import { getProgramName } from '../../audit/redact-record.ts';
@@ -121,7 +122,7 @@ export const createOpenShell = (
         revoked = new Failure(
           'FORBIDDEN',
           `an approval that ${task.service} needs was revoked`,
-          `see: skep stack approvals ${task.stack}`,
+          sh`see: skep stack approvals ${task.stack ?? 'STACK'}`,
         );
         channel.end();
       });

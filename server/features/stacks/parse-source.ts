@@ -38,6 +38,7 @@ export const parseSource = (name: string, source: SourceTexts): Stack => {
     if (!(error instanceof StackFileError)) throw error;
     throw new Failure('BAD_USER_INPUT', error.message, 'correct the stack file; nothing was changed', {
       stackErrors: error.problems,
+      isMultiline: true,
     });
   }
 };

@@ -1,4 +1,6 @@
 // The open operations of a stack, and which new ones may wait behind them.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -39,7 +41,7 @@ export const assertNotDeploying = (queue: readonly Operation[], stack: string): 
     throw new Failure(
       'BUSY',
       `${stack} is still being deployed`,
-      `wait for it: skep op wait ${open.id}; or stop it: skep op cancel ${open.id}`,
+      sh`wait for it: skep op wait ${open.id}; or stop it: skep op cancel ${open.id}`,
       describeBlocker(open.id, `${stack} is still being deployed`),
     );
 };

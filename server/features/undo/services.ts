@@ -2,6 +2,7 @@
 // service was changed since, it restores the recorded fields one by one.
 
 import { findSensitiveValues } from '../../../shared/redact.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
@@ -66,10 +67,10 @@ export const planServiceUndo = async (
   const firstAction = operations[0]?.action;
   const comparison = await compareWithVersions(deps, object);
   if (firstAction === 'createService' || comparison.status === 'CREATED')
-    return cannotUndo(`${name} was created: to remove it, run skep service rm ${name}`);
+    return cannotUndo(`${name} was created: to remove it, run skep service rm ${quoteForShell(name)}`);
   if (comparison.status === 'NO_CHANGE') return cannotUndo(`${name} was not changed`);
   const stored = 'before' in comparison ? comparison : null;
-  const restoreCommand = stored && `skep service rollback ${name} --to ${stored.before}`;
+  const restoreCommand = stored && sh`skep service rollback ${name} --to ${stored.before}`;
   const read = await deps.services.one(clusterId, id);
   const service = read?.service;
   const kind = stored?.kind ?? (read && getServiceKind(read).kind);
@@ -139,7 +140,7 @@ export const planServiceUndo = async (
       : notStored;
   const envNotRestored = explain(
     'the values of its environment',
-    `values of environment variables of ${name} are not stored: enter them again with skep service update ${name} --env`,
+    `values of environment variables of ${name} are not stored: enter them again with skep service update ${quoteForShell(name)} --env`,
   );
   if (hadEnv) notRestored.push(envNotRestored);
   else if (changes.length === 0)
@@ -150,7 +151,7 @@ export const planServiceUndo = async (
       notRestored.push(
         explain(
           change.path,
-          `values of driver options of ${name} are not stored: set ${change.path} again with skep service update ${name}`,
+          `values of driver options of ${name} are not stored: set ${change.path} again with skep service update ${quoteForShell(name)}`,
         ),
       );
       continue;
@@ -163,7 +164,7 @@ export const planServiceUndo = async (
       notRestored.push(
         change.path === 'env'
           ? envNotRestored
-          : `${change.path} of ${name} was ${formatUndoValue(change.old)}: set it again with skep service update ${name}`,
+          : `${change.path} of ${name} was ${formatUndoValue(change.old)}: set it again with skep service update ${quoteForShell(name)}`,
       );
     else toRestore.push(change);
     if (status === 'OTHER')

@@ -1,4 +1,6 @@
 // Plans the undo of a stack's deployment, rollback or removal, as a rollback to the version before it.
+
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
@@ -47,7 +49,9 @@ export const planStackUndo = async (
   if (fromVersion == null) {
     if (!isDeployment) return cannotUndo(`no earlier version of ${stack} is stored`);
     if (fromVersion === null && versions.isEnabled)
-      return cannotUndo(`${stack} has no earlier version; to remove it: skep stack rm ${stack}`);
+      return cannotUndo(
+        `${stack} has no earlier version; to remove it: skep stack rm ${quoteForShell(stack)}`,
+      );
     // Without versions, Docker's previous specs can restore only the last deployment.
     const { deployment } = await findLastDeployment(db, clusterId, stack, { services: [] });
     const hasOutsideRelease =
@@ -64,7 +68,7 @@ export const planStackUndo = async (
   const from = history.versions.find(({ number }) => number === fromVersion);
   if (from && isRejected(history, from))
     return cannotUndo(
-      `version ${fromVersion} before it did not run; to deploy it anyway: skep stack rollback ${stack} --to ${fromVersion}`,
+      `version ${fromVersion} before it did not run; to deploy it anyway: skep stack rollback ${quoteForShell(stack)} --to ${quoteForShell(fromVersion)}`,
     );
   const latest = await findLatestChange(history);
   return toSteps(

@@ -4,6 +4,7 @@ import type { ResultOf } from '../../../protocol/results.ts';
 import { isInStackScope } from '../../../shared/grants.ts';
 import { groupBy } from '../../../shared/group-by.ts';
 import { isNetworkVolume } from '../../../shared/network-storage.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
@@ -66,7 +67,7 @@ const measureVolumes = async ({ commands, agentConnections }: VolumeDeps, host: 
     throw new Failure(
       'ENGINE_TIMEOUT',
       `${host.name} did not measure its volumes within ${sizesTimeoutMs / 1_000} s`,
-      `wait for them with: skep host df ${host.name}`,
+      sh`wait for them with: skep host df ${host.name}`,
     );
   }
 };
@@ -154,7 +155,7 @@ export const listVolumes = async (
         throw new Failure(
           'NODE_NOT_READY',
           `the host of node ${node.hostname} has joined again as another node`,
-          `list its volumes: skep volume ls --node ${successor.id}`,
+          sh`list its volumes: skep volume ls --node ${successor.id}`,
         );
       const host = deps.hosts.findByMember(node.id);
       if (!host)

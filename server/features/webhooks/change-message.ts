@@ -1,5 +1,6 @@
 // Builds the signed JSON that reports a change. Its format is documented in docs/change-webhooks.md.
 import { formatActor } from '../../../shared/activity/describe-record.ts';
+import { toSingleLine } from '../../../shared/printable.ts';
 import { redact } from '../../../shared/redact.ts';
 import type { NodeSettings } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -106,10 +107,10 @@ export const formatChangeMessage = (
       reason: change.reason,
       action: change.action,
       operationId,
-      summary: change.summary,
+      summary: toSingleLine(change.summary),
     },
     node,
-    text: `${formatActor(actor)} ${change.summary}`,
+    text: toSingleLine(`${formatActor(actor)} ${change.summary}`),
     url: consoleUrl && `${consoleUrl}${page}`,
   };
   return { type, clusterId, body: JSON.stringify({ type, timestamp: now.toISOString(), data }) };

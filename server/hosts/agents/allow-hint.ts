@@ -10,7 +10,8 @@ import {
 } from '../../../protocol/allow.ts';
 import { capabilityNames, listUnmetNeeds } from '../../../protocol/capabilities.ts';
 import { allowPresets } from '../../../shared/allow-presets.ts';
-import { sh } from '../../../shared/shell-quote.ts';
+import { toSingleLine } from '../../../shared/printable.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../platform/next-step.ts';
 import type { Host } from '../host.ts';
@@ -102,7 +103,7 @@ export const describeUnmetNeeds = (hosts: readonly Host[], needs: readonly strin
 const suggestInstallLine = (hosts: readonly Host[], values: readonly string[], lead = ''): NextStep =>
   nextStep(
     `${lead}run this command and paste its line on ${formatNames(hosts)}`,
-    `skep host add --hosts ${hosts.length}${values.length > 0 ? ` --allow ${values.join(',')}` : ''}`,
+    `skep host add --hosts ${quoteForShell(hosts.length)}${values.length > 0 ? sh` --allow ${values.join(',')}` : ''}`,
   );
 
 const suggestUpdate = (hosts: readonly Host[]): NextStep =>
@@ -115,7 +116,7 @@ const isInstallOption = (value: string): boolean =>
 
 /** The setting replaces the old one, so each host gets its own complete value. */
 const buildSettingHint = ({ name, report }: Host, needs: readonly string[]): string =>
-  `set SKEP_AGENT_ALLOW=${buildAllowValue(report?.allow ?? [], listUnmetNeeds(report, needs))} in /etc/skep/agent.env on ${name}, and restart its agent${mayBeTooOld(report, needs) ? '; update it first if it is too old for this' : ''}`;
+  `set SKEP_AGENT_ALLOW=${quoteForShell(buildAllowValue(report?.allow ?? [], listUnmetNeeds(report, needs)))} in /etc/skep/agent.env on ${name}, and restart its agent${mayBeTooOld(report, needs) ? '; update it first if it is too old for this' : ''}`;
 
 const readOnlyCommands = allowPresets['read-only'].flatMap((value) => getGroupCommands(value) ?? [value]);
 
@@ -175,6 +176,7 @@ export const agentNotAllowed = (
       )
     : new Failure(
         'NOT_ALLOWED',
-        `the agent of ${host.name} does not allow ${purpose}`,
+        `the agent of ${toSingleLine(host.name)} does not allow ${purpose}`,
         buildAllowHint([host], missing),
+        { isMultiline: true },
       );

@@ -1,6 +1,7 @@
 // Parses the `allow` input of an enrolment, and turns it into the variables of the install line.
 import * as z from 'zod';
 import { allowPresetNames, allowPresets, isAllowPreset } from '../../../shared/allow-presets.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 
 /** The permissions that the install line can add to those of an agent. */
 export const extraAgentPermissions = [
@@ -39,7 +40,7 @@ export const toAllowVariables = (allow: readonly string[]): string[] => {
   const preset = allow.find(isAllowPreset);
   const additions = allow.filter((name) => name !== preset);
   return [
-    ...(preset === undefined ? [] : [`SKEP_ALLOW=${allowPresets[preset].join()}`]),
-    ...(additions.length === 0 ? [] : [`SKEP_ALLOW_ADD=${additions.join()}`]),
+    ...(preset === undefined ? [] : [sh`SKEP_ALLOW=${allowPresets[preset].join()}`]),
+    ...(additions.length === 0 ? [] : [sh`SKEP_ALLOW_ADD=${additions.join()}`]),
   ];
 };

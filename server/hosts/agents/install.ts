@@ -6,6 +6,7 @@ import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { computePin } from '../../../shared/certificate-pin.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { createEndpoint, type Endpoint } from '../../platform/endpoint.ts';
 import type { Log } from '../../platform/log.ts';
 import { toAllowVariables } from './allow-input.ts';
@@ -51,9 +52,6 @@ const getNodePlatform = (): string => {
 };
 
 const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
-
-/** Quotes a URL only where a shell would interpret it, as zsh does the brackets of an IPv6 address. */
-const quoteUrl = (url: string): string => (/^[\w:/.-]+$/.test(url) ? url : shellQuote(url));
 
 /** A script that prints the message and fails. curl does not show the body of an error response, so it is sent with 200. */
 export const createFailingScript = (message: string): string =>
@@ -170,8 +168,8 @@ export const createAgentInstall = ({
      */
     buildCommand: (secret: string, allow: readonly string[], isJoining = false): string => {
       const pin = tlsPin();
-      const curl = pin === null ? 'curl -fsS' : `curl -fsSk --pinnedpubkey ${pin}`;
-      const url = quoteUrl(installUrl());
+      const curl = pin === null ? 'curl -fsS' : sh`curl -fsSk --pinnedpubkey ${pin}`;
+      const url = quoteForShell(installUrl());
       const pinned = `${curl} ${retryOptions} ${url}`;
       const certificate = getCertificate();
       const isRenewable = isJoining && pin !== null && certificate !== null && isFromCa(certificate.cert);
@@ -179,7 +177,7 @@ export const createAgentInstall = ({
       const variables = [
         ...toAllowVariables(allow),
         ...(isJoining ? ['SKEP_JOIN=yes'] : []),
-        `SKEP_ENROL=${secret}`,
+        sh`SKEP_ENROL=${secret}`,
       ];
       // sh succeeds on empty input, which it gets from a failed curl, a redirect or an empty response. The script exits
       // before the appended `exit 1`, and `|| true` keeps a shell with `set -e` from skipping the echo.

@@ -3,6 +3,7 @@
 
 import { setImmediate } from 'node:timers/promises';
 import type { CommandOutcome, SignedHead } from '../../../protocol/messages.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { systemActor } from '../../audit/actor.ts';
 import { readRecordHashes } from '../../audit/compare-heads.ts';
 import type { AuditDeps } from '../../audit/deps.ts';
@@ -92,7 +93,7 @@ export const createRestoreDetector = ({
     const failure = new Failure(
       'OTHER_SERVER',
       `the agent of ${host.name} knows generation ${head.generation}, but this server does not. Either a second server runs with the same key, or this server is an old copy`,
-      `stop one of the two servers. To continue with this one, start it with SKEP_TAKE_OVER=${head.generation}`,
+      sh`stop one of the two servers. To continue with this one, start it with SKEP_TAKE_OVER=${head.generation}`,
     );
     log.error({ host: host.id, generation: head.generation }, failure.message);
     if (reportedGenerations.has(head.generation)) return failure;

@@ -3,7 +3,7 @@ import { allowGroups, privilegedGrant } from '../../../protocol/allow.ts';
 import { capabilities, listUnmetNeeds } from '../../../protocol/capabilities.ts';
 import { groupBy } from '../../../shared/group-by.ts';
 import { capitalize } from '../../../shared/wording.ts';
-import { Failure, remedy } from '../../platform/failure.ts';
+import { Failure } from '../../platform/failure.ts';
 import { formatNextStep } from '../../platform/next-step.ts';
 import type { Host } from '../host.ts';
 import { describeUnmetNeeds, listAllowSteps } from './allow-hint.ts';
@@ -31,9 +31,7 @@ export const assertAllowsVolumes = (hosts: readonly Host[]): void => {
   throw new Failure(
     'NOT_ALLOWED',
     groups.map((group) => describeUnmetNeeds(group, group.flatMap(listNeeds))).join(', and '),
-    remedy(
-      steps.map(formatNextStep).join('\n'),
-      ...steps.map((step) => ({ ...step, text: capitalize(step.text) })),
-    ),
+    steps.map(formatNextStep).join('\n'),
+    { nextSteps: steps.map((step) => ({ ...step, text: capitalize(step.text) })) },
   );
 };

@@ -1,5 +1,7 @@
 // Checks whether a swarm's subnets overlap those of its hosts. swarmkit allocates subnets in order, starting
 // with the ingress network, and ignores the networks that the hosts are in (moby#24220, #50011).
+
+import { sh } from '../../../shared/shell-quote.ts';
 import { normalizeSubnet, subnetsOverlap } from '../../platform/subnet.ts';
 import { listCandidateAddresses } from '../addresses.ts';
 import type { Host } from '../host.ts';
@@ -47,7 +49,7 @@ export const checkAddressPool = (
       null,
       'SUBNET_OF_HOSTS',
       `a new swarm would take subnets from ${pool}, and ${isIngress ? 'the ingress network' : 'soon one of its networks'} would get one that your hosts use: ${within}. These hosts would then lose traffic to each other or to published ports`,
-      `use another pool: skep swarm init --default-addr-pool ${free ?? 'SUBNET'}`,
+      sh`use another pool: skep swarm init --default-addr-pool ${free ?? 'SUBNET'}`,
     ),
   ];
 };

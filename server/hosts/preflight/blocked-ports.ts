@@ -1,6 +1,7 @@
 // Turns blocked ports into as few findings as possible that explain what to open, where and for whom.
 
 import { groupBy } from '../../../shared/group-by.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { gossipPort } from './pairs.ts';
 import type { ProbedLink, ProbeEnd } from './probe-ports.ts';
 import { aboutHost, blockingFinding, type Finding, warningFinding } from './readiness.ts';
@@ -89,7 +90,7 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
           `the swarm expects host ${end.name} at ${end.address}, but its address is now ${end.movedTo}`,
           end.isOnlyManager
             ? 'give the host its old address back: the only manager cannot join again. If the address is gone for good, see: skep cluster advice'
-            : `give the host its old address back. Or let it join again: skep decommission ${end.name}, then skep swarm join --host ${end.name} --restore (add --role manager for a manager)`,
+            : sh`give the host its old address back. Or let it join again: skep decommission ${end.name}, then skep swarm join --host ${end.name} --restore (add --role manager for a manager)`,
         ),
       ];
     },

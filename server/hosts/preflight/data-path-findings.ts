@@ -1,6 +1,7 @@
 // Turns the results of data path tests into the links and findings of a preflight.
 
 import { groupBy } from '../../../shared/group-by.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { formatSortedNames } from '../../platform/format-names.ts';
 import { buildAllowHint, describeUnmetNeeds } from '../agents/allow-hint.ts';
 import { formatDirections } from '../format-directions.ts';
@@ -42,7 +43,7 @@ const describeDirections = (group: readonly CheckedDataPath[]): string =>
 
 /** A ping between two ingress sandboxes takes the same way as the traffic of tasks. */
 const describeManualTest = (link: CheckedDataPath): string =>
-  `test it by hand. On ${link.to.host.name}, find ADDRESS: docker network inspect ingress --format '{{index (split (index .Containers "ingress-sbox").IPv4Address "/") 0}}'. On ${link.from.host.name}, as root: nsenter --net=/var/run/docker/netns/ingress_sbox ping -c 3 -s ${getTestedBytes(link) - pingOverheadBytes} ADDRESS. If only a ping without -s is answered, the MTU is too small`;
+  `test it by hand. On ${link.to.host.name}, find ADDRESS: docker network inspect ingress --format '{{index (split (index .Containers "ingress-sbox").IPv4Address "/") 0}}'. On ${link.from.host.name}, as root: nsenter --net=/var/run/docker/netns/ingress_sbox ping -c 3 -s ${quoteForShell(getTestedBytes(link) - pingOverheadBytes)} ADDRESS. If only a ping without -s is answered, the MTU is too small`;
 
 /** Names the members that were tested at their node address, although they have others. */
 export const checkGuessedAddresses = (checked: readonly CheckedDataPath[]): Finding[] => {
@@ -57,7 +58,7 @@ export const checkGuessedAddresses = (checked: readonly CheckedDataPath[]): Find
       null,
       'DATA_PATH_ADDRESS_ASSUMED',
       `the data path of ${formatSortedNames(guessed.map(({ host }) => host.name))} was tested at the node address, because Docker does not reveal whether a node joined with another --data-path-addr`,
-      `name the address of each, such as --data-path-addr ${first.host.name}=${first.address}`,
+      sh`name the address of each, such as --data-path-addr ${first.host.name}=${first.address}`,
     ),
   ];
 };
@@ -74,7 +75,7 @@ export const listDataPathFindings = (checked: readonly CheckedDataPath[]): Findi
           null,
           'PATH_MTU_LOW',
           `packets of ${getTestedBytes(first)} bytes are lost ${describeDirections(group)}, and those of ${first.result.mtu} bytes arrive; on overlay networks, large requests and responses hang`,
-          `raise the MTU of the network between these hosts to ${first.requiredMtu}, or create the overlay networks again with --opt ${mtuOption}=${first.result.mtu}`,
+          `raise the MTU of the network between these hosts to ${first.requiredMtu}, or create the overlay networks again with --opt ${mtuOption}=${quoteForShell(first.result.mtu)}`,
         ),
       ];
     if (first?.result.state === 'UNSUPPORTED') {

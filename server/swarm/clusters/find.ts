@@ -1,5 +1,6 @@
 // Looks up the cluster that an input refers to, within the requester's scope.
 
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -58,20 +59,20 @@ export const checkWritable = (cluster: Cluster): void => {
     throw new Failure(
       'NOT_ADOPTED',
       `cluster ${cluster.name} is read-only: Skep did not create it`,
-      `run: skep cluster adopt ${cluster.name}`,
+      sh`run: skep cluster adopt ${cluster.name}`,
     );
   if (cluster.split)
     throw new Failure(
       'CLUSTER_SPLIT',
       `two running swarms have the id of ${cluster.name}`,
-      `see which hosts are on each side: skep cluster advice ${cluster.name}; then let the hosts of the wrong one leave by force`,
+      sh`see which hosts are on each side: skep cluster advice ${cluster.name}; then let the hosts of the wrong one leave by force`,
     );
   const observedDigest = cluster.swarm?.caDigest ?? null;
   if (cluster.caDigest !== null && observedDigest !== null && observedDigest !== cluster.caDigest)
     throw new Failure(
       'CLUSTER_CHANGED',
       `the CA digest of ${cluster.name} is ${observedDigest}, but ${cluster.caDigest} is pinned`,
-      `if you rotated its CA on purpose, run: skep cluster adopt ${cluster.name}. Otherwise check that this is really your cluster`,
+      sh`if you rotated its CA on purpose, run: skep cluster adopt ${cluster.name}. Otherwise check that this is really your cluster`,
     );
 };
 

@@ -1,5 +1,8 @@
 // Sets a node to drain after its tasks have moved: keep local data, pause the node, move the tasks, drain it.
 // Docker's own drain stops all tasks at once and starts their replacements afterwards (docker/docs#9917).
+
+import { toSingleLine } from '../../../shared/printable.ts';
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import {
   listTemporaryChanges,
   type TemporaryChange,
@@ -203,7 +206,7 @@ const restoreNodeAndServices = async (
   );
   if (leftovers.length > 0) {
     const names = leftovers.map(({ service }) => service.name).join(', ');
-    const message = `${node.hostname} stays paused, because ${names} would lose tasks on it; once the temporary constraint is gone, run: skep node update --availability ${earlier.toLowerCase()} ${node.hostname}`;
+    const message = `${node.hostname} stays paused, because ${names} would lose tasks on it; once the temporary constraint is gone, run: skep node update --availability ${quoteForShell(earlier.toLowerCase())} ${quoteForShell(node.hostname)}`;
     run.warn({ code: 'NODE_STAYS_PAUSED', message, target: node.id });
     return `${node.hostname} stays paused`;
   }
@@ -228,7 +231,7 @@ export const failAndRestore = async (
   const outcome = await restoreNodeAndServices(deps, run, plan, start).catch(catchFailure);
   const state =
     outcome instanceof Failure ? `${start.node.hostname} could not be restored: ${outcome.message}` : outcome;
-  throw extendFailure(toFailureInfo(failure), (text) => `${text}; ${state}`);
+  throw extendFailure(toFailureInfo(failure), (text) => `${text}; ${toSingleLine(state)}`);
 };
 
 /**

@@ -1,5 +1,7 @@
 // Moves the tasks of services off a paused node. With a constraint that excludes the node, Swarm replaces exactly
 // those tasks, by each service's own update policy.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import { isInEffect, type TemporaryConstraint } from '../../../shared/temporary-changes.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
@@ -23,7 +25,7 @@ const hasTaskOn = ({ tasks }: ServiceRead, nodeId: string): boolean =>
   tasks.some((task) => task.nodeId === nodeId && ['READY', 'RUNNING'].includes(task.desiredState));
 
 const toReplacementFailure = (name: string | undefined, message: string): Failure =>
-  new Failure('REPLACEMENT_FAILED', message, name ? `see its tasks: skep service ps ${name}` : null);
+  new Failure('REPLACEMENT_FAILED', message, name ? sh`see its tasks: skep service ps ${name}` : null);
 
 export const toUpdateFailure = (
   { service, tasks }: ServiceRead,

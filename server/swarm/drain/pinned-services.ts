@@ -41,7 +41,7 @@ export const listPinnedServices = (
 export const describePinnedServices = (
   pinned: readonly PinnedService[],
   moveSteps: readonly NextStep[],
-): Required<FindingDetails> => ({
+): Required<Omit<FindingDetails, 'isMultiline'>> => ({
   title: `${formatNames(pinned.map(({ service }) => service.name).sort(), 3)} ${pinned.length === 1 ? 'is' : 'are'} pinned to a node that leaves`,
   subjects: pinned.map(({ service: { id, name }, node }) =>
     serviceSubject({ serviceId: id, name }, `is pinned to ${node.hostname}, and would wait for it`),

@@ -1,6 +1,8 @@
 // Decides for each service on a node what a graceful drain does with it: move it, keep it by an affinity or a hold, or leave it.
 
+import { flattenLines } from '../../../shared/printable.ts';
 import { followsPin } from '../../../shared/service-pins.ts';
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import type { ServiceImpact } from '../../operations/service-impact.ts';
@@ -71,11 +73,12 @@ const describeData = ({ localData }: ServiceImpact): string =>
 const toLocalDataGuard = (impact: ServiceImpact, obstacle: string, steps: readonly NextStep[]): Guard => ({
   guard: 'LOCAL_DATA',
   ...describeMissedData(impact, { steps }),
-  message: `${impact.name} would leave ${describeData(impact)} behind${obstacle}; if it needs no old data, label it in its stack file, or run: skep service update --label-add ${disposableLabel}=true ${impact.name}`,
+  message: `${impact.name} would leave ${describeData(impact)} behind${obstacle}; if it needs no old data, label it in its stack file, or run: skep service update --label-add ${disposableLabel}=true ${quoteForShell(impact.name)}`,
 });
 
 /** Only access is missing for an affinity, so the message does not suggest giving up the data. */
-const toAffinityDeniedGuard = (impact: ServiceImpact, { message, hint }: Failure): Guard => {
+const toAffinityDeniedGuard = (impact: ServiceImpact, denial: Failure): Guard => {
+  const [message, hint] = [denial.message, denial.hint ?? ''].map(flattenLines);
   const remedy = nextStep(`To keep ${impact.name} with its data, ${hint}`);
   return {
     guard: 'LOCAL_DATA',
@@ -113,6 +116,7 @@ const assertGracefulIsPossible = (deps: WorkloadDeps, clusterId: string): void =
       error.code,
       `a graceful drain changes services, but ${error.message}`,
       `drain without graceful, or ${error.hint}`,
+      { isMultiline: error.details.isMultiline },
     );
   }
 };
@@ -270,7 +274,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     if (hasData && !isStaying) {
       moves.leavingData.push(serviceId);
       const cause = holds ?? denial ?? 'it has left its data on an earlier node';
-      const obstacle = typeof cause === 'string' ? cause : cause.message;
+      const obstacle = typeof cause === 'string' ? cause : flattenLines(cause.message);
       moves.guards.push(
         (needsAffinity || needsHold) && typeof cause !== 'string' && cause.hint
           ? toAffinityDeniedGuard(impact, cause)
@@ -281,7 +285,8 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
             ),
       );
     }
-    if (denial) return leaveToDrain(impact, [denial.message, denial.hint].filter(Boolean).join('; '));
+    if (denial)
+      return leaveToDrain(impact, flattenLines([denial.message, denial.hint].filter(Boolean).join('; ')));
     // A new task may have to wait for the old one to release the volume, so a start-first move would never end.
     if (
       !isStaying &&

@@ -1,6 +1,6 @@
 // Keeps a drained node in its swarm unless the tasks that it had run on other nodes.
 
-import { sh } from '../../../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
@@ -57,7 +57,7 @@ export const requireReplacements = async (
       'WORKLOAD_INCOMPLETE',
       `${message}; ${hostname} stays in the swarm, in drain`,
       remedy(
-        `${override}; to use it again, run: skep node update --availability active ${hostname}`,
+        `${override}; to use it again, run: skep node update --availability active ${quoteForShell(hostname)}`,
         nextStep('Use it again', sh`skep node update --availability active ${hostname}`, {
           name: 'setNodeAvailability',
           input: { cluster: plan.clusterId, nodes: [nodeId], availability: 'ACTIVE' },

@@ -1,4 +1,6 @@
 // Gives a drained node its earlier availability back after a cancellation.
+
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
@@ -32,7 +34,7 @@ export const revertDrain = async (deps: RevertDeps, run: Run, node: DrainedNode)
   const later = await findLaterChange(deps, run, node).catch(ignoreFailure);
   if (later && later.new !== earlier) {
     const state = `${hostname} stays ${later.new}, because someone else set that meanwhile`;
-    const message = `${state}; to undo that, run: skep node update --availability ${earlier.toLowerCase()} ${hostname}`;
+    const message = `${state}; to undo that, run: skep node update --availability ${quoteForShell(earlier.toLowerCase())} ${quoteForShell(hostname)}`;
     run.warn({ code: 'CHANGED_SINCE', message, target: id });
     return state;
   }

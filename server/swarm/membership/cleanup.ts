@@ -1,6 +1,7 @@
 // Finds leftovers in a cluster by host identity: nodes without a host, and hosts whose node is no longer
 // listed.
 
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import { type Host, isEarlierNode, isRetiredAndOffline } from '../../hosts/host.ts';
 import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -87,7 +88,7 @@ const adviseOnNode = (
       kind: 'NODE_DOWN',
       hostId,
       mutation: null,
-      advice: `node ${node.id} is in use: the engine of host ${host.name} and its containers run, but the managers cannot reach it. Check the network between them (port 2377). To remove it for good, run: skep decommission ${node.id}`,
+      advice: `node ${node.id} is in use: the engine of host ${host.name} and its containers run, but the managers cannot reach it. Check the network between them (port 2377). To remove it for good, run: skep decommission ${quoteForShell(node.id)}`,
     };
   return {
     kind: 'NODE_DOWN',
@@ -127,7 +128,7 @@ export const getCleanupAdvice = (
         nodeId: null,
         hostId: host.id,
         since: null,
-        advice: `host ${host.name} thinks it is node ${host.membership?.nodeId}, which the cluster no longer lists. Run: skep swarm leave --force --host ${toHostReference(host, deps.hosts.list())}, then let it join again`,
+        advice: `host ${host.name} thinks it is node ${host.membership?.nodeId}, which the cluster no longer lists. Run: skep swarm leave --force --host ${quoteForShell(toHostReference(host, deps.hosts.list()))}, then let it join again`,
         mutation: 'leaveSwarm',
       }),
     );

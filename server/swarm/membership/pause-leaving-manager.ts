@@ -1,4 +1,6 @@
 // A manager that leaves is a worker for a moment. A service that waits for a worker must not start there without its data.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { nodeSubject, withMessage } from '../../platform/finding.ts';
@@ -30,7 +32,7 @@ const warnAboutPause = (node: NodeObservation): Warning =>
     title: `${node.hostname} stays paused, so that no service starts there without its data`,
     subjects: [nodeSubject(node)],
     nextSteps: [
-      nextStep('To keep the node, activate it', `skep node update --availability active ${node.id}`),
+      nextStep('To keep the node, activate it', sh`skep node update --availability active ${node.id}`),
     ],
   });
 

@@ -2,7 +2,7 @@
 // a new node without them.
 
 import { withoutPinLabels } from '../../../shared/service-pins.ts';
-import { sh } from '../../../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import type { Host, HostMembership } from '../../hosts/host.ts';
 import { hasSettingsToRestore } from '../../hosts/rejoin-command.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -91,7 +91,7 @@ export const warnAboutLostSettings = (
     : [
         {
           code: 'PREVIOUS_NODE',
-          message: `host ${host.name} was node ${nodeId} before and now joins without ${lost.join(', ')}. To restore this, run: skep swarm join --restore --host ${host.name}`,
+          message: `host ${host.name} was node ${nodeId} before and now joins without ${lost.join(', ')}. To restore this, run: skep swarm join --restore --host ${quoteForShell(host.name)}`,
           target: host.id,
           title: `host ${host.name} joins without its earlier settings`,
           subjects: [hostSubject(host, `loses ${lost.join(', ')}`)],

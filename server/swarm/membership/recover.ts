@@ -2,6 +2,7 @@
 // --force-new-cluster`). https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
 
 import * as z from 'zod';
+import { sh } from '../../../shared/shell-quote.ts';
 import { findHost, getReachableHost } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -57,7 +58,7 @@ const requireSurvivingManager = (
     throw new Failure(
       'SWARM_LOCKED',
       `host ${host.name} needs its unlock key`,
-      `run: skep swarm unlock --host ${host.name}`,
+      sh`run: skep swarm unlock --host ${host.name}`,
     );
   const node = cluster.nodes.get(nodeId);
   if (swarm?.nodeId !== nodeId || !swarm?.controlAvailable || !node?.managerStatus)

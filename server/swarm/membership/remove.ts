@@ -123,7 +123,7 @@ export const removeNodesAction = (
       throw new Failure(
         'NODE_IS_MANAGER',
         `node ${node.hostname} is a manager`,
-        `run: skep node demote ${toNodeReference(node, cluster?.nodes ?? [])}`,
+        sh`run: skep node demote ${toNodeReference(node, cluster?.nodes ?? [])}`,
       );
     const host = hosts.findByMember(node.id);
     if (isUp(node) && !force && !findLeftNodeIds(hosts).has(node.id))

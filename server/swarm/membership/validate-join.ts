@@ -1,5 +1,6 @@
 // Validates joinHosts against a fresh read of the cluster.
 
+import { sh } from '../../../shared/shell-quote.ts';
 import { findHost } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
 import { toHostReference } from '../../hosts/host-reference.ts';
@@ -64,13 +65,13 @@ const checkCanJoin = (deps: MembershipDeps, host: Host): void => {
     throw new Failure(
       'ALREADY_IN_SWARM',
       `host ${host.name} still runs as node ${host.membership?.nodeId}, which was removed from its cluster`,
-      `run: skep swarm leave --force --host ${toHostReference(host, deps.hosts.list())}`,
+      sh`run: skep swarm leave --force --host ${toHostReference(host, deps.hosts.list())}`,
     );
   if (host.report?.swarm?.localState !== 'ACTIVE') return void requireFreeHost(deps, host.id);
   throw new Failure(
     'IN_OTHER_SWARM',
     `host ${host.name} is in another swarm`,
-    `run: skep swarm leave --host ${toHostReference(host, deps.hosts.list())}`,
+    sh`run: skep swarm leave --host ${toHostReference(host, deps.hosts.list())}`,
   );
 };
 

@@ -6,6 +6,7 @@ import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { wholeCluster } from '../../../shared/grants.ts';
 import type { Json } from '../../../shared/json.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-fields.ts';
@@ -217,7 +218,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
           : new Failure(
               'NOT_OBSERVED',
               `network ${plan.name} exists, but got no addresses in time; services that use it would wait forever`,
-              `run: skep network rm ${plan.name}. Then choose another subnet or none`,
+              sh`run: skep network rm ${plan.name}. Then choose another subnet or none`,
             ),
     );
     run.changed(observed.id, diffValues(null, { network: observed }));

@@ -1,5 +1,6 @@
 // Compares the size of the packets that overlay networks send between hosts with the MTUs of the hosts.
 import { isObject, type Json } from '../../../shared/json.ts';
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import { isClusterMember } from '../../hosts/host.ts';
 import { defaultOverlayMtu, mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -49,6 +50,6 @@ export const getLowMtuWarnings = (
   if (narrow.length === 0) return [];
   const names = formatSortedNames(narrow.map(({ name, mtu }) => `${name} (${mtu})`));
   const lowest = Math.min(...narrow.map(({ mtu }) => mtu));
-  const message = `this network sends packets of ${required} bytes, more than the MTU of ${names}, so large requests can hang. Create it with --opt ${mtuOption}=${lowest}`;
+  const message = `this network sends packets of ${required} bytes, more than the MTU of ${names}, so large requests can hang. Create it with --opt ${mtuOption}=${quoteForShell(lowest)}`;
   return [{ code: 'MTU_LOW', message, target: null }];
 };

@@ -1,5 +1,6 @@
 // Guards against removing a node's tasks, shared by all mutations that do so.
 
+import { sh } from '../../../shared/shell-quote.ts';
 import type { IsOwnHost } from '../../hosts/own-host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { OutOfService } from '../../operations/action.ts';
@@ -128,7 +129,7 @@ export const createDrainGuards = ({
                 nextSteps: [
                   nextStep(
                     'Wait until it ends',
-                    `skep op wait ${concurrent.id}`,
+                    sh`skep op wait ${concurrent.id}`,
                     stepView('OPERATION', concurrent.id),
                   ),
                 ],

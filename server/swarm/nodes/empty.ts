@@ -1,6 +1,7 @@
 // Waits for a node in drain to become empty, by polling its tasks until all of them have ended.
 
 import type { Clock } from '../../../shared/clock.ts';
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -140,6 +141,6 @@ const createDeadlineFailure = async (
   return new Failure(
     'DRAIN_DEADLINE',
     `${node.hostname} stays in drain with ${left.length} tasks left: ${await formatTasks(deps, clusterId, left)}${hasOnlyJobs ? `; ${jobsLeftDetail}` : ''}`,
-    `run it again to keep waiting, ${hasOnlyJobs ? '' : 'check why the tasks do not stop, '}or run: skep node update --availability active ${node.hostname}`,
+    `run it again to keep waiting, ${hasOnlyJobs ? '' : 'check why the tasks do not stop, '}or run: skep node update --availability active ${quoteForShell(node.hostname)}`,
   );
 };

@@ -2,14 +2,14 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import type { Host } from '../../hosts/host.ts';
-import { Failure, remedy } from '../../platform/failure.ts';
-import { formatNextStep, type NextStep, nextStep } from '../../platform/next-step.ts';
+import { Failure, remedyFromSteps } from '../../platform/failure.ts';
+import { type NextStep, nextStep } from '../../platform/next-step.ts';
 import { remedies } from '../../platform/remedies.ts';
 
 type Search = { ref: string; clusterIds: readonly string[]; nodeNames: string[]; isRemoval: boolean };
 
 const createFailure = (message: string, ...steps: NextStep[]): Failure =>
-  new Failure('NOT_FOUND', message, remedy(steps.map(formatNextStep).join('\n'), ...steps));
+  new Failure('NOT_FOUND', message, remedyFromSteps(steps));
 
 /** Returns the latest removed node that the reference names, by its id, its hostname or the name of its host. */
 const findRemovedNode = (hosts: readonly Host[], { ref, clusterIds }: Search) =>

@@ -1,6 +1,6 @@
 // Suggests the smallest change that lets an unschedulable task run. All functions are pure.
 
-import { sh } from '../../../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
 import type { Refusal } from '../tasks/placement.ts';
 import { type ExcludedNode, findOtherObstacles, type Placement } from './explain-placement.ts';
@@ -152,10 +152,14 @@ export const suggestPlacementStep = (
         );
   }
   if (placed > 0 && nearMisses.some(({ rule }) => rule === 'HOST_PORT' || rule === 'MAX_REPLICAS'))
-    return nextStep('Add a node, or run fewer replicas', `${sh`skep service scale ${service}`}=${placed}`, {
-      name: 'updateService',
-      input: { cluster, service, replicas: placed },
-    });
+    return nextStep(
+      'Add a node, or run fewer replicas',
+      `${sh`skep service scale ${service}`}=${quoteForShell(placed)}`,
+      {
+        name: 'updateService',
+        input: { cluster, service, replicas: placed },
+      },
+    );
   return nextStep(
     'Add a node that fits, or change the service',
     sh`skep service inspect ${service}`,

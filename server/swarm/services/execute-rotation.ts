@@ -143,7 +143,7 @@ export const executeRotation = async (
         error.code,
         `${error.message}${await describeVersionUsage(deps, kind, plan, run)}`,
         error.hint,
-        { subjects: error.details.subjects ?? [] },
+        { subjects: error.details.subjects ?? [], isMultiline: error.details.isMultiline },
       );
     }
   };

@@ -116,7 +116,7 @@ export const suggestLargerSubnet = (
     [
       'Create a larger network and move its services there',
       ...(usage.services.length > 1 ? ['They reach each other again when all have moved'] : []),
-      ...(hasAliases ? [`To keep an alias, use --network-add name=${name},alias=ALIAS`] : []),
+      ...(hasAliases ? [sh`To keep an alias, use --network-add name=${name},alias=ALIAS`] : []),
     ].join('. '),
     [
       `skep network create ${flags} ${quoteForShell(name)}`,

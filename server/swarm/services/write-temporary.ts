@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Json } from '../../../shared/json.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import {
   addTemporaryChange,
@@ -107,7 +108,7 @@ export const findUnfinishedUpdate = (read: ServiceRead): Failure | null => {
   return new Failure(
     isUpdatePaused(read) ? 'UPDATE_PAUSED' : 'BUSY',
     `${isUpdatePaused(read) ? `the update of ${name} is paused` : `${name} has outdated tasks`}, and moving its tasks would continue that update`,
-    `update it again, or roll it back: skep service rollback ${name}`,
+    sh`update it again, or roll it back: skep service rollback ${name}`,
   );
 };
 
@@ -219,7 +220,7 @@ const repeatUntilDone = async (
 };
 
 export const updateInProgress = ({ service: { name } }: ServiceRead): Failure =>
-  new Failure('BUSY', `${name} is still being updated`, `see its tasks: skep service ps ${name}`);
+  new Failure('BUSY', sh`${name} is still being updated`, sh`see its tasks: skep service ps ${name}`);
 
 /**
  * Waits for a running update of the service, then adds the change. It returns without a write if the operation is

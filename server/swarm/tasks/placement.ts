@@ -1,6 +1,8 @@
 // Determines where a task may run, and what excludes the other nodes. All functions are pure. The rules and
 // their order are those of swarmkit's scheduler (manager/scheduler/filter.go and nodeinfo.go). Network
 // drivers and cluster volumes (CSI) are not evaluated.
+
+import { quoteForShell } from '../../../shared/shell-quote.ts';
 import type { GenericResources } from '../clusters/observe/generic-resources.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import {
@@ -164,8 +166,8 @@ const findResourceShortages = (requirements: TaskRequirements, capacity: NodeCap
             detail: `has ${format(Math.max(0, free))} unreserved, ${format(needed - Math.max(0, free))} ${shortage}`,
           },
         ];
-  const suggestReservation = (option: string, amount: number, unit = ''): Pick<Refusal, 'fitting'> => ({
-    fitting: amount > 0 ? { amount, flag: `${option} ${amount}${unit}` } : null,
+  const suggestReservation = (flag: string, amount: number, unit = ''): Pick<Refusal, 'fitting'> => ({
+    fitting: amount > 0 ? { amount, flag: `${flag} ${quoteForShell(`${amount}${unit}`)}` } : null,
   });
   return [
     ...checkResource(requirements.nanoCpus, capacity.nanoCpus, formatCpus).map((item) => ({

@@ -98,7 +98,7 @@ const describeOutOfMemory: DescribeCause = (_, context) => {
       `${node} had none left`,
     ];
   const doubledLimit = limit * 2;
-  const flag = `--limit-memory ${Math.ceil(doubledLimit / 2 ** 20)}m`;
+  const flag = sh`--limit-memory ${Math.ceil(doubledLimit / 2 ** 20)}m`;
   const mutation = resourcesMutation(context, {
     memoryLimitBytes: Math.ceil(doubledLimit / 2 ** 20) * 2 ** 20,
   });
@@ -167,7 +167,7 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
       updateStep(
         'Lower it',
         context,
-        `--limit-cpu ${count}`,
+        sh`--limit-cpu ${count ?? 'CPUS'}`,
         resourcesMutation(context, { cpuLimit: Number(count) }),
       ),
     ],
@@ -217,7 +217,7 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     /(?:host port for |listen (?:tcp|udp)\d? )\S*?:(\d+)\b.*address already in use(?:: unknown)?\.?$/s,
     ([port], { node }) => [
       `port ${port} of ${node} is in use by a program outside the swarm`,
-      nextStep(`Find it on ${node}`, `ss -ltnp 'sport = :${port}'`),
+      nextStep(`Find it on ${node}`, sh`ss -ltnp ${`sport = :${port}`}`),
     ],
   ],
   [

@@ -3,6 +3,7 @@
 
 import * as z from 'zod';
 import type { ResultOf } from '../../../protocol/results.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { defineAction } from '../../operations/action.ts';
@@ -75,7 +76,7 @@ export const revealJoinTokenAction = (deps: SpecDeps & JoinPermissionDeps & { ho
           ({ tokens }) => ({ tokens: { ...tokens, [role]: { ...tokens[role], revealedAt } } }),
           run.operation.id,
         );
-        return { token, command: `docker swarm join --token ${token} ${address}` };
+        return { token, command: sh`docker swarm join --token ${token} ${address}` };
       }),
   });
 

@@ -1,4 +1,6 @@
 // Stores the versions of stacks and services. Their specs, files and variables are encrypted.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import { namespaceLabel } from '../../../stack-file/conversion.ts';
 import { externalActor } from '../../audit/actor.ts';
 import type { Operation } from '../../operations/operation.ts';
@@ -214,7 +216,7 @@ export const createVersionStore = async ({
       throw new Failure(
         'NOT_FOUND',
         `version ${version.number} of ${version.name} is no longer stored, or was encrypted with another server key`,
-        `see: skep ${version.kind.toLowerCase()} history ${version.name}`,
+        sh`see: skep ${version.kind.toLowerCase()} history ${version.name}`,
       );
     },
     /**

@@ -15,7 +15,7 @@ it.each<[Partial<HintRecipient>, Partial<Grant>[], string[], RegExp]>([
     ['secret:write'],
     /^an owner .*operator:permission=task:exec,permission=secret:write$/,
   ],
-  [{ name: '-a $(b)' }, [{}], ['task:exec'], /permission=task:exec -- '-a \$\(b\)'$/],
+  [{ name: '-a $(b)' }, [{}], ['task:exec'], /update ' -a \$\(b\)' --grant \S+permission=task:exec$/],
   [
     {},
     [{ stacks: ['zebra'] }],

@@ -1,5 +1,6 @@
 // Shows the steps to recover a node that is down.
 import '../style/guide.css';
+import { sh } from '../../../shared/shell-quote.ts';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Section } from '../ui/page.tsx';
 
@@ -11,7 +12,7 @@ export const NodeRecoveryGuide = ({ address, hasAgent }: { address: string; hasA
     !hasAgent && (
       <>
         <h3>Check whether the machine answers</h3>
-        <CopyField text={`ping -c 3 ${address}`} label="command to reach the machine" />
+        <CopyField text={sh`ping -c 3 ${address}`} label="command to reach the machine" />
       </>
     ),
     <>

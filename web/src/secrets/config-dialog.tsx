@@ -1,5 +1,6 @@
 // The dialog that shows the content of a config, and edits it.
 import { useEffect, useState } from 'react';
+import { sh } from '../../../shared/shell-quote.ts';
 import { ConfigContentDocument, type ConfigContentQuery } from '../../generated/documents.ts';
 import { type ApiResponse, tryRequest } from '../live/transport.ts';
 import { toObjectPlace } from '../session/grants.ts';
@@ -57,7 +58,7 @@ export const ConfigDialog = ({
       }
     >
       {response ? <ErrorList errors={response.errors} /> : <Loading what="the config" />}
-      {content?.text === null && <p>This config is not text. To save it: skep config cat {name}</p>}
+      {content?.text === null && <p>This config is not text. To save it: {sh`skep config cat ${name}`}</p>}
       {content?.text != null && (
         <Field label="Content">
           <textarea className="mono" rows={16} wrap="off" value={content.text} readOnly />

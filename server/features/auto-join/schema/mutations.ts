@@ -1,4 +1,6 @@
 // The mutation that creates install lines.
+
+import { sh } from '../../../../shared/shell-quote.ts';
 import { builder } from '../../../graphql/builder.ts';
 import { extraAgentPermissions } from '../../../hosts/agents/allow-input.ts';
 import { EnrolmentRef } from '../../../hosts/schema/enrolment.ts';
@@ -64,7 +66,7 @@ payloadMutation(createEnrolmentMutation, {
       description:
         'Run this on the host, in a built checkout. It asks for the secret, which therefore does not appear in process lists or the shell history.',
       resolve: ({ secret }, _, { agentUrl }) =>
-        secret && `node dist/agent.cjs --server ${agentUrl()} --enrolment-file -`,
+        secret && sh`node dist/agent.cjs --server ${agentUrl()} --enrolment-file -`,
     }),
     installCommand: t.string({
       nullable: true,

@@ -1,4 +1,6 @@
 // Turns the input of followStack into approvals and sources.
+
+import { flattenLines } from '../../../../shared/printable.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Run } from '../../../operations/action.ts';
@@ -84,8 +86,9 @@ export const checkFollowedFiles = async (
     });
     if (inputs.status === 'READY') continue;
     const message = `${stack}: ${inputs.message}`;
-    if (!waitsForVariables(inputs)) throw new Failure('INVALID_ARGUMENT', message, inputs.hint);
-    warnings.push({ code: inputs.status, message, target: stack });
+    if (!waitsForVariables(inputs))
+      throw new Failure('INVALID_ARGUMENT', message, inputs.hint, { isMultiline: true });
+    warnings.push({ code: inputs.status, message: flattenLines(message), target: stack });
   }
   return warnings;
 };

@@ -89,7 +89,9 @@ const findInputIssue = (deps: Deps, source: GitSource, inputs: SourceInputs | nu
   const nextSteps = listObstacleSteps(deps, source, inputs);
   return {
     kind: waitsForVariables(inputs) ? 'NEEDS_INPUT' : 'FAILED',
-    failure: toFailureInfo(new Failure('INVALID_ARGUMENT', inputs.message, inputs.hint, { nextSteps })),
+    failure: toFailureInfo(
+      new Failure('INVALID_ARGUMENT', inputs.message, inputs.hint, { nextSteps, isMultiline: true }),
+    ),
   };
 };
 

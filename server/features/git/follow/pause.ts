@@ -1,7 +1,7 @@
 // The actions pauseStack and resumeStack. Neither changes a service.
 import * as z from 'zod';
 import { shortenCommitId } from '../../../../shared/git-wording.ts';
-import { sh } from '../../../../shared/shell-quote.ts';
+import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import type { Actor, Requester } from '../../../audit/actor.ts';
 import type { GetClusterScope } from '../../../hosts/actions.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
@@ -107,7 +107,7 @@ export const pauseStackAction = (deps: SourceActionDeps) =>
     if (attempt?.isOpen && attempt.operationId)
       run.warn({
         code: 'SYNC_IN_PROGRESS',
-        message: `a sync of ${stack} has already begun; to stop it: skep op cancel ${attempt.operationId}`,
+        message: `a sync of ${stack} has already begun; to stop it: skep op cancel ${quoteForShell(attempt.operationId)}`,
         target: stack,
       });
   });

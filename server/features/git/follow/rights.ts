@@ -1,6 +1,7 @@
 // The rights of a source. Whoever decides what it deploys gains them, and so must have them already.
 
 import type { Permission } from '../../../../shared/permissions.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
 import { gitSourceIdPrefix, type Principal, type Principals, toActor } from '../../../access/principals.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { needsPermission } from '../../../operations/needs-permission.ts';
@@ -102,7 +103,7 @@ export const checkRepositoryChange = (
     throw new Failure(
       'IN_USE',
       `${formatNames(stacks, 5)} still ${stacks.length === 1 ? 'follows' : 'follow'} ${repository.name}`,
-      `unfollow each first, which leaves it running: skep stack unfollow ${stacks[0]}`,
+      sh`unfollow each first, which leaves it running: skep stack unfollow ${stacks[0] ?? 'STACK'}`,
     );
   }
   const isOnlyVariables = change.fields.every((field) => field === 'variables');

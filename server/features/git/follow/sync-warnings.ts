@@ -1,6 +1,7 @@
 // By default, a sync that a user requests waits neither for a node nor when data is at risk, so that user must see
 // the risks.
 import { requiresConfirmation } from '../../../../shared/confirmation.ts';
+import { flattenLines } from '../../../../shared/printable.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Run } from '../../../operations/action.ts';
@@ -68,8 +69,11 @@ const listRisks = (
   if (wait !== null) return [toWarning('SYNC_WAITS', stack, `${stack} will wait: ${wait}`)];
   const risks = clusterWarnings.filter(requiresConfirmation);
   if (problems.length > 0) {
-    const title = `${stack} cannot be deployed: ${problems[0]}${problems.length > 1 ? ` (and ${problems.length - 1} more)` : ''}`;
-    return [toWarning('SYNC_BLOCKED', stack, title, ...(hint ? [nextStep(hint)] : [])), ...risks];
+    const title = `${stack} cannot be deployed: ${flattenLines(problems[0] ?? '')}${problems.length > 1 ? ` (and ${problems.length - 1} more)` : ''}`;
+    return [
+      toWarning('SYNC_BLOCKED', stack, title, ...(hint ? [nextStep(flattenLines(hint))] : [])),
+      ...risks,
+    ];
   }
   // A plan asks no registry, so only the last attempt knows of a missing image.
   const isWaiting = isHeadKnown && servicesWithoutNode.length === 0 && waitsForObstacle(source);

@@ -26,11 +26,12 @@ const listOptionFlags = ({
     mountsAsConfigs && '--mounts-as-configs',
     hostFolder && sh`--host-folder ${hostFolder}`,
     deploy.prune && '--prune',
-    deploy.resolveImage !== 'CHANGED' && `--resolve-image ${(deploy.resolveImage ?? 'ALWAYS').toLowerCase()}`,
+    deploy.resolveImage !== 'CHANGED' &&
+      sh`--resolve-image ${(deploy.resolveImage ?? 'ALWAYS').toLowerCase()}`,
     deploy.requireDigest && '--require-digest',
     deploy.rerunJobs && '--rerun-jobs',
     !deploy.rollbackOnFailure && '--rollback-on-failure=false',
-    deploy.deadlineSeconds !== undefined && `--deadline ${deploy.deadlineSeconds}s`,
+    deploy.deadlineSeconds !== undefined && sh`--deadline ${deploy.deadlineSeconds}s`,
   ].flatMap((flag) => flag || []);
 
 const formatOptions = (

@@ -7,7 +7,7 @@ import type { AnyAction } from '../../../operations/action.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import { needsPermission } from '../../../operations/needs-permission.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
-import { catchFailure, Failure, remedy } from '../../../platform/failure.ts';
+import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { stackLockKey } from '../../stacks/stack-lock.ts';
 import { defineSourceAction, getSourceLock, type SourceActionDeps, sourceInputSchema } from './pause.ts';
@@ -49,11 +49,9 @@ const authorizeUnfollow = (deps: Deps, actor: Actor, source: GitSource): void =>
     const alternative = deps.principals.authorize(actor, 'repository:write', wholeCluster(source.clusterId))
       ? nextStep(capitalize(hint ?? 'ask an owner'))
       : nextStep('Or unfollow it', sh`skep stack unfollow ${source.stack}`);
-    throw new Failure(
-      code,
-      message,
-      remedy([formatNextStep(pause), hint ?? []].flat().join('\n'), pause, alternative),
-    );
+    throw new Failure(code, message, [formatNextStep(pause), hint ?? []].flat().join('\n'), {
+      nextSteps: [pause, alternative],
+    });
   }
 };
 

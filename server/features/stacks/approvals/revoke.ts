@@ -1,5 +1,6 @@
 // The revokeStackApprovals action. Services that use a revoked resource keep running.
 import * as z from 'zod';
+import { sh } from '../../../../shared/shell-quote.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -51,7 +52,7 @@ export const revokeStackApprovalsAction = (deps: StacksDeps) =>
         throw new Failure(
           'NOT_FOUND',
           `${stack} has no approval ${missing}`,
-          `see: skep stack approvals ${stack}`,
+          sh`see: skep stack approvals ${stack}`,
         );
       for (const approval of selected) {
         const refusal = findApproverRefusal(

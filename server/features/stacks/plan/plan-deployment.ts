@@ -1,6 +1,7 @@
 // Plans the deployment of stack files, using the stack's versions. The planStack query shows this plan, and
 // deployStack executes it.
 
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
@@ -63,7 +64,7 @@ const assertBaseVersion = ({ subject, versions }: StackHistory, baseVersion: num
   throw new Failure(
     'OUTDATED_VERSION',
     `this deployment is based on version ${baseVersion} of ${subject.name}, but ${newest ? `${newest.actor.name} has made version ${newest.number}` : 'no version is stored'}`,
-    `apply your changes to the current files; see: skep stack history ${subject.name}`,
+    sh`apply your changes to the current files; see: skep stack history ${subject.name}`,
   );
 };
 

@@ -1,4 +1,6 @@
 // Computes the steps for the networks, secrets and configs of a stack by comparing them with the cluster.
+
+import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import { indexByName } from '../by-name.ts';
 import type { ObjectName } from '../order.ts';
@@ -73,8 +75,8 @@ export const describeMissingObject = ({ kind, name }: ObjectName): string => {
   const noun = kind.toLowerCase();
   // `docker compose` creates host-local networks, which the cluster does not list.
   const missingText = kind === 'NETWORK' ? 'no overlay network of this name' : 'none';
-  const createArgs = kind === 'NETWORK' ? name : `${name} FILE`;
-  return `the ${noun} ${name} is external, and the cluster has ${missingText}; create it first: skep ${noun} create ${createArgs}`;
+  const createArgs = kind === 'NETWORK' ? sh`${name}` : sh`${name} FILE`;
+  return `the ${noun} ${name} is external, and the cluster has ${missingText}; create it first: skep ${quoteForShell(noun)} create ${createArgs}`;
 };
 
 const planMissingExternals = (

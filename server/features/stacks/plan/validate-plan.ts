@@ -1,5 +1,6 @@
 // Turns the problems and warnings of a plan into the refusal and warnings of an operation.
 
+import { toSingleLine } from '../../../../shared/printable.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure, remedy } from '../../../platform/failure.ts';
@@ -22,13 +23,17 @@ export const findPlanRefusal = (
   { stack, steps, refusal, volumeProblems = [] }: StackPlan,
 ): Failure | null => {
   // This comes first, because the other refusals would ask for an approval that cannot help.
-  if (volumeProblems.length > 0) return new Failure('NAME_TAKEN', volumeProblems.join('\n'));
+  if (volumeProblems.length > 0)
+    return new Failure('NAME_TAKEN', volumeProblems.map(toSingleLine).join('\n'), null, {
+      isMultiline: true,
+    });
   const accessRefusal = findAccessRefusal(deps, actor, { cluster: clusterId, stack: stack.name }, steps);
   if (accessRefusal) return accessRefusal;
   if (refusal) {
     const { code, message, hint, details } = refusal.failure;
-    const { isPortTaken, orphanedService } = details;
+    const { isPortTaken, orphanedService, isMultiline } = details;
     return new Failure(code, withLocation(refusal.step.place, message), hint, {
+      isMultiline,
       ...(isPortTaken && { isPortTaken }),
       ...(orphanedService && { orphanedService }),
     });
@@ -36,9 +41,10 @@ export const findPlanRefusal = (
   const messages = steps.flatMap(({ place, problems }) => problems.map((text) => withLocation(place, text)));
   if (messages.length === 0) return null;
   const lacksOnlyImages = steps.filter(({ isImageMissing }) => isImageMissing).length === messages.length;
-  return lacksOnlyImages
-    ? new Failure('INVALID_ARGUMENT', messages.join('\n'), missingImageRemedy, { isImageMissing: true })
-    : new Failure('INVALID_ARGUMENT', messages.join('\n'));
+  return new Failure('INVALID_ARGUMENT', messages.join('\n'), lacksOnlyImages ? missingImageRemedy : null, {
+    isMultiline: true,
+    ...(lacksOnlyImages && { isImageMissing: true }),
+  });
 };
 
 export const warnOfWaitingTasks = (steps: readonly StepSummary[]): Warning[] =>

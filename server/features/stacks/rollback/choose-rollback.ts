@@ -1,5 +1,6 @@
 // Chooses and plans the target of rollbackStack: a stored version, or else Docker's previous specs.
 
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { Guard, Operation, Warning } from '../../../operations/operation.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
@@ -72,7 +73,7 @@ const choosePreviousSpecs = async (
     throw new Failure(
       'NO_PREVIOUS_SPEC',
       `${stack} has no earlier version`,
-      `see: skep stack history ${stack}`,
+      sh`see: skep stack history ${stack}`,
     );
   plan.done = done;
   const changed = deployment ? await findServicesChangedSince(db, { ...deployment, done }) : [];

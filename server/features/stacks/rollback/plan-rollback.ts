@@ -1,5 +1,6 @@
 // Plans a rollback: turns a version into a stack, which the ordinary planner compares with the cluster.
 
+import { sh } from '../../../../shared/shell-quote.ts';
 import { isPredefinedNetwork } from '../../../../stack-file/conversion.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Warning } from '../../../operations/operation.ts';
@@ -97,7 +98,7 @@ const toStack = (name: string, target: RollbackTarget, current: StackState): [St
   throw new Failure(
     'NO_PREVIOUS_SPEC',
     `${describeTarget(target)} of ${name} needs what was removed and is not stored: ${missing.join(', ')}`,
-    `deploy its stack file again, with the files that it names${target.number === null ? '' : `; see it: skep stack history ${name} ${target.number}`}`,
+    `deploy its stack file again, with the files that it names${target.number === null ? '' : sh`; see it: skep stack history ${name} ${target.number}`}`,
   );
 };
 

@@ -2,6 +2,7 @@
 
 import type { Json } from '../../../../shared/json.ts';
 import { isOpen } from '../../../../shared/operation-states.ts';
+import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { readPastEvents } from '../../../platform/events/past-events.ts';
@@ -162,7 +163,7 @@ export const warnOfSkippedReleases = async (
   return drifted.flatMap(({ id, name, spec, previous }) => {
     const known = [spec, ...stored.map((services) => services.get(name)?.spec)];
     if (!previous || known.some((other) => isSameRelease(previous, other, networkName))) return [];
-    const message = `${name} had another release in between, which Skep did not see run and has not stored; to return to that one instead: skep service rollback ${name}`;
+    const message = `${name} had another release in between, which Skep did not see run and has not stored; to return to that one instead: skep service rollback ${quoteForShell(name)}`;
     return [{ code: 'RELEASE_SKIPPED', message, target: id }];
   });
 };

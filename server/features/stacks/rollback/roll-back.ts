@@ -1,6 +1,7 @@
 // The rollbackStack action: deploys an earlier version of a stack.
 
 import * as z from 'zod';
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { Action } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
@@ -77,7 +78,7 @@ const assertRepeatable = (
     throw new Failure(
       'NO_PREVIOUS_SPEC',
       `version ${target.number} of ${stack} has only jobs, and restoring a job would run it`,
-      `to run them, deploy their stack file; see it: skep stack history ${stack} ${target.number}`,
+      sh`to run them, deploy their stack file; see it: skep stack history ${stack} ${target.number}`,
     );
   if (to != null) return;
   const jobs = steps.some(({ reason }) => reason === 'JOB_LEFT_ALONE')

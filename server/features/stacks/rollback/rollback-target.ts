@@ -1,4 +1,6 @@
 // Chooses the state to which rollbackStack returns.
+
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { isGoodVersion, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
@@ -6,7 +8,7 @@ import { findLastGood, findLatestChange, type StackHistory } from '../history.ts
 import { findLatestRelease, isOutsideRelease } from '../releases/latest-release.ts';
 
 const createHistoryHint = (stack: string): string =>
-  `choose a version: skep stack history ${stack}, then skep stack rollback ${stack} --to N`;
+  sh`choose a version: skep stack history ${stack}, then skep stack rollback ${stack} --to N`;
 
 export const createRefusal = (stack: string, message: string): Failure =>
   new Failure('NO_PREVIOUS_SPEC', message, createHistoryHint(stack));
@@ -81,7 +83,7 @@ export const findNumberedTarget = ({ subject: { name }, versions }: StackHistory
     throw new Failure(
       'NO_PREVIOUS_SPEC',
       `version ${to} is the removal of ${name}`,
-      `to remove it again: skep stack rm ${name}`,
+      sh`to remove it again: skep stack rm ${name}`,
     );
   return version;
 };

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json } from '../../../../shared/json.ts';
 import { hiddenValue } from '../../../../shared/redact.ts';
+import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
@@ -42,7 +43,7 @@ const warnOfFailedRun = async (
   const read = await deps.services.one(plan.clusterId, serviceId).catch(ignoreFailure);
   if (!read?.tasks.some((task) => read.upToDate.has(task.id) && hasCrashed(task))) return;
   const { name } = read.service;
-  const message = `a scheduler started ${name} during this deployment, and that run failed; see: skep service ps ${name}`;
+  const message = `a scheduler started ${name} during this deployment, and that run failed; see: skep service ps ${quoteForShell(name)}`;
   run.warn({ code: 'LAST_RUN_FAILED', message, target: serviceId });
 };
 

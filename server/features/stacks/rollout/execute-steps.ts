@@ -3,6 +3,7 @@
 
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { skipPendingTargets } from '../../../operations/skip-targets.ts';
@@ -88,8 +89,8 @@ export const awaitTasks = async (
     // A service is rolled back with its stack, because Docker's previous spec does not survive a retry.
     const hint =
       restoreAttempt === undefined
-        ? `roll it back: skep stack rollback ${plan.stack}; or correct the cause and deploy the stack again`
-        : `run the rollback again, or choose another version: skep stack history ${plan.stack}`;
+        ? sh`roll it back: skep stack rollback ${plan.stack}; or correct the cause and deploy the stack again`
+        : sh`run the rollback again, or choose another version: skep stack history ${plan.stack}`;
     throw new Failure(error.code, error.message, hint, error.details);
   }
 };

@@ -2,6 +2,7 @@
 // https://docs.docker.com/reference/cli/docker/swarm/init/
 
 import * as z from 'zod';
+import { sh } from '../../../../shared/shell-quote.ts';
 import { findHost, getReachableHost } from '../../../hosts/actions.ts';
 import { findOnlyAddress, stripPort } from '../../../hosts/addresses.ts';
 import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
@@ -85,14 +86,14 @@ export const requireFreeHost = (
   const host = getReachableHost(deps, id);
   const swarm = host.report?.swarm;
   const formatLeaveHint = (): string =>
-    `run: skep swarm leave --host ${toHostReference(host, deps.hosts.list())}`;
+    sh`run: skep swarm leave --host ${toHostReference(host, deps.hosts.list())}`;
   if (swarm?.localState === 'PENDING')
     throw new Failure('JOIN_PENDING', `host ${host.name} is still trying an earlier join`, formatLeaveHint());
   if (swarm?.localState === 'LOCKED')
     throw new Failure(
       'SWARM_LOCKED',
       `host ${host.name} is a manager that needs its unlock key`,
-      `run: skep swarm unlock --host ${host.name}`,
+      sh`run: skep swarm unlock --host ${host.name}`,
     );
   // An engine in this state runs no node but is still a member.
   if (swarm?.localState === 'ERROR')

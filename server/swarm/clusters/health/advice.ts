@@ -1,6 +1,7 @@
 // Advises an operator on a cluster's managers: which are up, how many must come back, and the next step for
 // each.
 
+import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import { listCandidateAddresses, stripPort } from '../../../hosts/addresses.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
@@ -95,7 +96,7 @@ export const findAddressChange = ({
  */
 const adviseOnMissingManager = (manager: ObservedManager, addressOwner?: NodeObservation): Advice => {
   const { name, node, host, state } = manager;
-  const remove = `skep decommission ${node.id}`;
+  const remove = sh`skep decommission ${node.id}`;
   const rejoin = formatRejoinCommand(name, node, 'MANAGER');
   const view = stepView('NODE_DECOMMISSION', node.id);
   const withRemoval = (cause: string, condition: string): Advice => ({
@@ -235,16 +236,18 @@ const describeUnreachable = (managers: readonly ObservedManager[]): string => {
 /** Returns the next step for a node that was a manager before a recovery. */
 const adviseOnFormerManager = ({ name, host, state, node }: ObservedManager, hosts: Hosts): Advice => {
   if (host === null)
-    return { cause: `${name} has no agent: keep its engine stopped, then run: skep node rm ${node.id}` };
+    return {
+      cause: `${name} has no agent: keep its engine stopped, then run: skep node rm ${quoteForShell(node.id)}`,
+    };
   if (state === 'GONE')
     return {
-      cause: `${name} has left the swarm; run: skep node rm ${node.id}, then: ${formatRejoinCommand(name, node, 'MANAGER')}`,
+      cause: `${name} has left the swarm; run: skep node rm ${quoteForShell(node.id)}, then: ${formatRejoinCommand(name, node, 'MANAGER')}`,
     };
-  const leave = `skep swarm leave --force --host ${toHostReference(host, hosts.list())}`;
+  const leave = sh`skep swarm leave --force --host ${toHostReference(host, hosts.list())}`;
   if (state === 'AGENT_AWAY' || state === 'ENGINE_DOWN')
     return {
       cause: `${name} is offline: start such engines one at a time, because two together can form a second swarm`,
-      remedy: `When it is back, run: ${leave}. If it does not come back, run: skep node rm ${node.id}`,
+      remedy: `When it is back, run: ${leave}. If it does not come back, run: skep node rm ${quoteForShell(node.id)}`,
     };
   return { cause: `${name} is back; run: ${leave}` };
 };

@@ -1,5 +1,7 @@
 // Tracks managers that are waiting for the unlock key. Their own engines report this, while the other
 // managers may still list them as reachable.
+
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { HostDeps } from '../../../hosts/deps.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Clusters } from '../registry.ts';
@@ -10,7 +12,7 @@ import { listManagers } from './manager-states.ts';
  * @param hasLeader if true, the server reads the key from a manager; otherwise the operator must supply it.
  */
 export const formatUnlockHint = (hosts: readonly string[], hasLeader: boolean): string =>
-  `run: skep swarm unlock ${hosts.map((name) => `--host ${name}`).join(' ')}${hasLeader ? '' : ' --unlock-key-file FILE'}`;
+  `run: skep swarm unlock ${hosts.map((name) => sh`--host ${name}`).join(' ')}${hasLeader ? '' : ' --unlock-key-file FILE'}`;
 
 /** Updates each cluster's locked managers as soon as their agents report a change. */
 export const trackLockedManagers = ({

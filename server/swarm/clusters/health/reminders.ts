@@ -82,7 +82,7 @@ const getTokenReminders = (cluster: Cluster, now: Date): ReminderDraft[] =>
     ...toTitleAndMessage(`the ${role.toLowerCase()} join token is at least six months old`),
     next: nextStep(
       'Rotate it; members are not affected',
-      `skep swarm join-token --rotate ${role.toLowerCase()}`,
+      sh`skep swarm join-token --rotate ${role.toLowerCase()}`,
       {
         name: 'rotateJoinToken',
         input: { cluster: cluster.id, role },

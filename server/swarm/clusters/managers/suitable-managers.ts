@@ -4,6 +4,7 @@
 
 import { listUnmetNeeds } from '../../../../protocol/capabilities.ts';
 import type { CommandName } from '../../../../protocol/commands.ts';
+import { toSingleLine } from '../../../../shared/printable.ts';
 import { buildAllowHint, describeUnmetNeeds } from '../../../hosts/agents/allow-hint.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -81,7 +82,13 @@ export const findSuitableManagers = (
   const hosts = listCandidateManagers(managers, cluster, needs);
   const allowed = hosts.filter(({ report }) => listUnmetNeeds(report, needs).length === 0);
   if (allowed.length > 0) return allowed;
-  throw new Failure('NOT_ALLOWED', describeUnmetNeeds(hosts, needs), buildAllowHint(hosts, needs), {
-    missingAccess: { permissions: [], hostIds: hosts.map(({ id }) => id), needs },
-  });
+  throw new Failure(
+    'NOT_ALLOWED',
+    toSingleLine(describeUnmetNeeds(hosts, needs)),
+    buildAllowHint(hosts, needs),
+    {
+      isMultiline: true,
+      missingAccess: { permissions: [], hostIds: hosts.map(({ id }) => id), needs },
+    },
+  );
 };

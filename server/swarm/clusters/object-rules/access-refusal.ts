@@ -1,4 +1,5 @@
 import type { ClusterPlace, Place } from '../../../../shared/grants.ts';
+import { toSingleLine } from '../../../../shared/printable.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { buildAllowHint } from '../../../hosts/agents/allow-hint.ts';
 import type { Host } from '../../../hosts/host.ts';
@@ -43,7 +44,7 @@ export const toAccessRefusal = (
   const { permissions, hostIds, needs } = mergeMissingAccess(denials);
   const joinLines = (lines: readonly string[]): string =>
     [
-      ...lines.slice(0, maxLines),
+      ...lines.slice(0, maxLines).map(toSingleLine),
       ...(lines.length > maxLines ? [`and ${lines.length - maxLines} more`] : []),
     ].join('\n');
   const approveCommands = [
@@ -64,6 +65,7 @@ export const toAccessRefusal = (
     joinLines(denials.map(({ message }) => message)),
     hints.filter(Boolean).join('\n') || null,
     {
+      isMultiline: true,
       ...(denials.some(({ title }) => title !== undefined) && {
         title: joinLines(denials.map(({ title, message }) => title ?? message)),
       }),

@@ -57,7 +57,7 @@ const withPinFirst = ({ name, pinHosts }: ServiceImpact, advice: DataAdvice): Da
 export const describeMissedData = (
   service: MissedData,
   { steps, giveUp = suggestDisposable(service) }: Omit<DataAdvice, 'text'>,
-): Required<FindingDetails> & { subjects: [Subject] } => {
+): Required<Omit<FindingDetails, 'isMultiline'>> & { subjects: [Subject] } => {
   const { name, isCertain, localData } = service;
   const data = formatNames([...new Set(localData.map(formatLocalData))], 3);
   const detail = `${isCertain ? 'starts' : 'may start'} on another node without its data: ${data}`;

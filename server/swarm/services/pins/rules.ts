@@ -5,8 +5,8 @@ import { followsPin, hasPin, isPinConstraint } from '../../../../shared/service-
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import { isTemporaryConstraint } from '../../../../shared/temporary-changes.ts';
-import { Failure, remedy } from '../../../platform/failure.ts';
-import { formatNextStep, type NextStep, nextStep } from '../../../platform/next-step.ts';
+import { Failure, remedyFromSteps } from '../../../platform/failure.ts';
+import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { toImpactService } from '../../nodes/impact/state.ts';
 import { matchesConstraint } from '../../tasks/constraints.ts';
@@ -20,7 +20,7 @@ import { suggestPin } from './next-steps.ts';
 import type { PinStore } from './store.ts';
 
 export const refusePin = (message: string, ...steps: NextStep[]): Failure =>
-  new Failure('INVALID_ARGUMENT', message, remedy(steps.map(formatNextStep).join('\n'), ...steps));
+  new Failure('INVALID_ARGUMENT', message, remedyFromSteps(steps));
 
 /** Any update runs a job, and may run a service that ends by itself. Without replicas, nothing can run. */
 export const findRunRisk = (read: { service: SettableFields; tasks: readonly Task[] }): Failure | null => {

@@ -1,6 +1,7 @@
 // Checks how an update replaces tasks: one at a time, all at once, or never because the new task needs a port
 // that the old one holds.
 
+import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { serviceSubject } from '../../../platform/finding.ts';
@@ -52,7 +53,7 @@ export const findPortDeadlock = (
   return new Failure(
     'INVALID_ARGUMENT',
     `${service.name} publishes ${retainedPorts.join(', ')} on its nodes themselves and starts new tasks first, but every node that fits already runs a task with that port: the update would never end`,
-    `stop old tasks first, run: skep service update --update-order stop-first ${isStuck ? '--force ' : ''}${service.name}`,
+    `stop old tasks first, run: skep service update --update-order stop-first ${isStuck ? '--force ' : ''}${quoteForShell(service.name)}`,
   );
 };
 
@@ -68,7 +69,7 @@ export const warnIfAllAtOnce = (
   const [label, flag] =
     policy === 'updateConfig' ? ['an update', 'update'] : (['a rollback', 'rollback'] as const);
   const title = `${label} of ${name} replaces all tasks at once`;
-  const command = `skep service update --${flag}-parallelism 1 ${name}`;
+  const command = `skep service update --${flag}-parallelism 1 ${quoteForShell(name)}`;
   return [
     {
       code: 'ALL_AT_ONCE',

@@ -1,6 +1,7 @@
 // Detects service specs that the managers would reject, before sending them and also in dry runs. The rules
 // follow swarmkit manager/controlapi/service.go.
 
+import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import { findImageError } from '../../../../stack-file/image-reference.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import type { ManagerDeps } from '../../clusters/managers/query-manager.ts';
@@ -105,7 +106,9 @@ const findFileReferenceError = async (
   const read = await readSecretsOrConfigs(deps, kind, clusterId).catch(ignoreFailure);
   const missing =
     read && files.find(({ ref }) => !read.kept.some(({ id, name }) => ref === id || ref === name));
-  return missing ? `the cluster has no ${singular} ${missing.ref}; see: skep ${singular} ls` : null;
+  return missing
+    ? `the cluster has no ${singular} ${missing.ref}; see: skep ${quoteForShell(singular)} ls`
+    : null;
 };
 
 /** @returns null if the managers are expected to accept the service. */
@@ -128,7 +131,7 @@ export const findServiceValidationFailure = async (
     return new Failure(
       'NAME_TAKEN',
       `the cluster already has a service ${taken.name}${taken.name === name ? '' : '; names must differ in more than upper and lower case'}`,
-      `choose another name, or change the existing one: skep service update ${taken.name}`,
+      sh`choose another name, or change the existing one: skep service update ${taken.name}`,
       { conflictingService: taken.name },
     );
   const duplicateMount = findDuplicate((options.mounts ?? []).map(({ target }) => target));

@@ -1,6 +1,7 @@
 // Chooses the spec to which the rollback of a service returns, and how it is written.
 import { isInStackScope } from '../../../../shared/grants.ts';
 import type { Json } from '../../../../shared/json.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
 import { hasPlacement } from '../../../../shared/spec-policy/placement.ts';
 import { carryOverAdditions } from '../../../../shared/user-spec.ts';
 import type { Actor } from '../../../audit/actor.ts';
@@ -35,7 +36,7 @@ export const cannotRollBack = (name: string, problem: string, hint?: string): Fa
     'NO_PREVIOUS_SPEC',
     `${name} ${problem}`,
     hint ??
-      `choose a version from skep service history ${name} and pass it with --to, or update it instead: skep service update ${name}`,
+      sh`choose a version from skep service history ${name} and pass it with --to, or update it instead: skep service update ${name}`,
   );
 
 /** @throws Failure NOT_FOUND, FORBIDDEN, NO_PREVIOUS_SPEC */
@@ -51,7 +52,7 @@ export const findRequestedSource = async (
   );
   const version = visible.find((item) => item.number === number);
   if (!version)
-    throw new Failure('NOT_FOUND', `${name} has no version ${number}`, `see: skep service history ${name}`);
+    throw new Failure('NOT_FOUND', `${name} has no version ${number}`, sh`see: skep service history ${name}`);
   if (version.cause === 'REMOVE')
     throw cannotRollBack(name, `was removed in version ${number}, which has no spec`);
   // Any other version could have mounts or secrets that an admin has taken away since.

@@ -1,5 +1,6 @@
 // Polls a changed service until verdict.ts accepts or rejects it, and reports its progress.
 
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { Run, UpdateStep } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { skipTarget } from '../../../operations/skip-targets.ts';
@@ -208,7 +209,7 @@ export const converge = async (
     throw new Failure(
       'OUTCOME_UNKNOWN',
       `${target.name} could not be read before the deadline`,
-      `check it: skep service ps ${target.name}`,
+      sh`check it: skep service ps ${target.name}`,
     );
   throw createNotConvergedFailure(withEarlierFailures(last), 'the deadline has passed');
 };

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../../shared/json.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
 import { toUserSpec } from '../../../../shared/user-spec.ts';
 import { toFamiliarImage } from '../../../../stack-file/container-spec.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -55,7 +56,7 @@ export const createReplacedFailure = (name: string, fields: readonly string[]): 
   new Failure(
     'CHANGED_BY_OTHERS',
     `${name} was given another spec (${fields.join(', ')}) before this change had ended`,
-    `see what runs now: skep service inspect --pretty ${name}`,
+    sh`see what runs now: skep service inspect --pretty ${name}`,
   );
 
 /** Returns a function that checks the successive reads of one service. */
@@ -80,7 +81,7 @@ export const createReplacementDetector = (
       ? new Failure(
           'NOT_CONVERGED',
           `${service.name} was scaled to 0 before its run had ended`,
-          `run it again: skep service scale ${service.name}=${service.replicas}`,
+          sh`run it again: skep service scale ${service.name}=${service.replicas ?? 'REPLICAS'}`,
         )
       : null;
   };
@@ -103,6 +104,6 @@ export const findStoppedFailure = (
   return new Failure(
     'CHANGED_BY_OTHERS',
     `${service.name} was scaled to 0 before its tasks had stayed up, so it is unknown whether they work`,
-    `start it again: skep service scale ${service.name}=${desired}`,
+    sh`start it again: skep service scale ${service.name}=${desired}`,
   );
 };

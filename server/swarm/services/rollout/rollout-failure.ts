@@ -1,6 +1,7 @@
 // The failures of an operation that waits for a service's tasks.
 
 import { kindLabel } from '../../../../shared/kind-settings.ts';
+import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
 import { Failure, type FailureCode } from '../../../platform/failure.ts';
 import { type FindingDetails, serviceSubject } from '../../../platform/finding.ts';
 import type { Task } from '../../tasks/tasks.ts';
@@ -48,7 +49,7 @@ const createFailure = (
   evidence: RolloutEvidence,
   code: FailureCode,
   message: string,
-  hint = `see its tasks: skep service ps ${evidence.read.service.name}`,
+  hint = sh`see its tasks: skep service ps ${evidence.read.service.name}`,
 ): Failure => {
   const reasons = listReasons(evidence);
   const task = findFailedTask(evidence.read.service, evidence.tasks);
@@ -75,7 +76,7 @@ export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): 
         ? ([
             'UPDATE_PAUSED',
             describePausedUpdate(name),
-            `roll it back: skep service rollback ${name}; or correct it; or try again: skep service update --force ${name}`,
+            sh`roll it back: skep service rollback ${name}; or correct it; or try again: skep service update --force ${name}`,
           ] as const)
         : (['UPDATE_PAUSED', `the rollback of ${name} is paused`, 'update it again'] as const);
   const isCausedByCompletion =
@@ -87,7 +88,7 @@ export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): 
     ? new Failure(
         code,
         `${summary}: a task ended with exit code 0, which Swarm counts as a failure during an update`,
-        `make it a job, or let its updates continue: skep service update --update-failure-action continue ${name}`,
+        sh`make it a job, or let its updates continue: skep service update --update-failure-action continue ${name}`,
         nameService(evidence, code),
       )
     : createFailure(evidence, code, hasCause ? summary : `${summary}: ${reason}`, hint);
@@ -125,7 +126,7 @@ export const createNewRunFailure = (evidence: RolloutEvidence): Failure =>
 export const withRerunAdvice = ({ code, message, hint, details }: Failure, name: string): Failure =>
   new Failure(
     code,
-    `${message}; this change did not run it again, because its tasks are unchanged; to run it: skep service update --force ${name}`,
+    `${message}; this change did not run it again, because its tasks are unchanged; to run it: skep service update --force ${quoteForShell(name)}`,
     hint,
     details,
   );

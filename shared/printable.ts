@@ -1,4 +1,4 @@
-// Escapes control characters in untrusted text, such as host names, so that the terminal displays them
+// Escapes control characters in untrusted text, such as host names, so that a terminal or a chat displays them
 // instead of interpreting them.
 
 /** Matches C0 and C1 control characters except tab and newline, and the bidirectional text controls. */
@@ -16,6 +16,15 @@ export const toPrintable = (text: string): string => text.replace(controlCharact
 export const toSingleLine = (text: string): string =>
   /^[ -~]*$/.test(text) ? text : toPrintable(text).replace(/[\t\n\u2028\u2029]/g, escapeCharacter);
 
+/** Like `toSingleLine`, for a line whose columns are aligned with tabs. */
+export const escapeLineBreaks = (line: string): string => line.split('\t').map(toSingleLine).join('\t');
+
+/** Like `toSingleLine`, for a text whose line breaks are Skep's own. */
+export const toPrintableLines = (text: string): string => text.split('\n').map(toSingleLine).join('\n');
+
+/** Turns the lines of a failure into clauses, for a warning or a problem that quotes it. */
+export const flattenLines = (text: string): string => text.replaceAll('\n', '; ');
+
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern is meant to match the escape character
 const colorCodes = /\u001b\[[\d;:]*m/g;
 
@@ -25,3 +34,6 @@ const colorCodes = /\u001b\[[\d;:]*m/g;
  */
 export const toPrintableLogLine = (text: string): string =>
   toSingleLine(text.replace(colorCodes, '')).replaceAll('\\u0009', '\t');
+
+/** Whether `toSingleLine` would escape something. */
+export const hasControlCharacters = (text: string): boolean => toSingleLine(text) !== text;
