@@ -19,6 +19,7 @@ import { maintainConnection, type Session } from './link/connection-loop.ts';
 import { createRecordStatus } from './link/connection-status.ts';
 import type { PendingConnection } from './link/dial.ts';
 import { openIdentity } from './link/identity.ts';
+import { openRevokedSecret } from './link/revoked-secret.ts';
 import type { Log } from './log.ts';
 import { createEngineStartObserver } from './observe/engine-start.ts';
 import { createHostObserver } from './observe/observe.ts';
@@ -155,6 +156,7 @@ export async function startAgent({
     servers: config.servers,
     identity,
     enrolment: config.enrolment,
+    revokedSecret: openRevokedSecret({ folder: stateFolder, secret: config.enrolment?.secret, log }),
     version,
     dialled,
     log,

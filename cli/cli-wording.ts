@@ -8,6 +8,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   applyFleet: 'fleet apply',
   approveStack: 'stack approve',
   cancelOperation: 'op cancel',
+  confirmEnrolments: 'enrolment confirm',
   createAccount: 'account create',
   createApiKey: 'key create',
   createConfig: 'config create',

@@ -100,6 +100,12 @@ export const signedHeadSchema = z.object({
 });
 export type SignedHead = z.infer<typeof signedHeadSchema>;
 
+/**
+ * Starts the refusal of `enrol` for a secret that will never work again. Its code is that of temporary refusals too.
+ * The install script also recognizes these words.
+ */
+export const revokedSecretMessage = 'the enrolment secret is revoked';
+
 export const failureCodes = [
   'NOT_IN_SWARM',
   'NOT_MANAGER',

@@ -94,7 +94,7 @@ export const createApp = async ({
   const inventory = await wireInventory({ storage, auditLog, clock, log });
   const { hosts, witnesses, dataPathFaults } = inventory;
   const archive = await wireAuditArchive({ config, storage, audit, witnesses, clock, log });
-  const agents = await wireAgents({ storage, audit, hosts, principals, telemetry, clock, log });
+  const agents = await wireAgents({ config, storage, audit, hosts, principals, telemetry, clock, log });
   const { agentConnections, commands, channels, rejectedAgents } = agents;
   const swarm = await openSwarm({
     config,
@@ -134,6 +134,8 @@ export const createApp = async ({
     apiKeys: access.apiKeys,
     identity,
     hashKeys,
+    enrolments: agents.enrolments,
+    suspendedEnrolments: agents.suspendedEnrolments,
     joinLines: agents.joinLines,
     getLineTrust,
     rejectedAgents,

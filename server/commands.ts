@@ -120,10 +120,16 @@ const restore = async (
   migrations: string,
 ): Promise<void> => {
   const data = resolve(to);
-  const { manifest, previousContentDir } = await restoreBackup({ from, data, force, migrations, identity });
+  const { manifest, previousContentDir, maySuspendEnrolments } = await restoreBackup({
+    from,
+    data,
+    force,
+    migrations,
+    identity,
+  });
   if (manifest === null)
     return print(
-      `Finished an earlier, interrupted restore of ${data}. To restore ${from} as well, run this again with --force.`,
+      `Finished an earlier, interrupted restore of ${data}. To restore ${from} as well, run this again with --force.\nIf install commands are suspended once the server runs, check them with skep enrolment ls, then run: skep enrolment confirm --all`,
     );
   print(`${data} is restored:\n${formatManifest(manifest)}`);
   warnAboutAuditLog(manifest);
@@ -131,7 +137,7 @@ const restore = async (
   if (previousContentDir !== null) print(`The previous files are in ${previousContentDir}.`);
   if (process.getuid?.() === 0 && statSync(data).uid === 0)
     print('The files belong to root. If the server runs as another user, change their owner (chown -R).');
-  print(formatNextSteps(data, manifest));
+  print(formatNextSteps(data, manifest, maySuspendEnrolments));
 };
 
 const move = async (
@@ -182,15 +188,19 @@ const resetPassword = async (
   if (file === undefined) print(password);
 };
 
-const formatNextSteps = (data: string, { madeAt }: Manifest): string => `
+const confirmEnrolmentsStep = `
+  5. Install commands that may have been revoked after the backup add no hosts until you confirm them.
+     List them with skep enrolment ls, revoke any that must stay revoked, then run: skep enrolment confirm --all`;
+
+const formatNextSteps = (data: string, { madeAt }: Manifest, maySuspendEnrolments: boolean): string => `
 Next:
   1. Make sure that the old server is stopped for good. Then start this one: SKEP_DATA_DIR=${quoteForShell(data)} skep-server
      Open operations end as UNRESOLVED and are not repeated. Old event cursors get CURSOR_TOO_OLD.
      Stacks that follow git wait for a confirmation if their files changed after the backup: see skep problems.
   2. Check the audit records restored and commandsOfLostTime, and run: skep audit verify
-  3. Everything revoked after ${madeAt} is valid again: check API keys, hosts and enrolments (skep enrolment ls).
+  3. API keys and hosts that were revoked after ${madeAt} are valid again: check them.
   4. If hosts stay offline and the audit log has a record otherServer, start the server once with SKEP_TAKE_OVER set to
-     the generation in that record.`;
+     the generation in that record.${maySuspendEnrolments ? confirmEnrolmentsStep : ''}`;
 
 const exitCodes = { invalidBackup: 1, failed: 2, usage: 64 } as const;
 const failureHelp = 'it failed; the message says why and what to do';

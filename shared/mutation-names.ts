@@ -7,6 +7,7 @@ export type MutationName =
   | 'applyFleet'
   | 'approveStack'
   | 'cancelOperation'
+  | 'confirmEnrolments'
   | 'createAccount'
   | 'createApiKey'
   | 'createConfig'

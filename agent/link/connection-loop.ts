@@ -5,6 +5,7 @@ import {
   type HandshakeContext,
   type HeadNotice,
   type JoinStatus,
+  revokedSecretMessage,
   type SignedHead,
   type Welcome,
 } from '../../protocol/messages.ts';
@@ -18,6 +19,7 @@ import { type Connection, ConnectionLostError, type ServerPush, ServerRefusalErr
 import type { RecordStatus } from './connection-status.ts';
 import { dial, type PendingConnection, type ServerAddress } from './dial.ts';
 import type { Identity } from './identity.ts';
+import type { RevokedSecret } from './revoked-secret.ts';
 import { UntrustedServerError, verifyServer, verifyTerm } from './trusted-server.ts';
 
 /** An attached connection. */
@@ -51,6 +53,7 @@ const minRetryDelayMs = 200;
  * help.
  */
 const refusedRetryDelayMs = 10_000;
+const revokedReminderMs = 3_600_000;
 const firstHeartbeatMs = 10_000;
 
 const maxRecalledCommands = 500;
@@ -69,6 +72,7 @@ export async function maintainConnection({
   servers,
   identity,
   enrolment,
+  revokedSecret,
   version,
   dialled,
   describe,
@@ -87,6 +91,7 @@ export async function maintainConnection({
   servers: readonly ServerAddress[];
   identity: Identity;
   enrolment: Enrolment | undefined;
+  revokedSecret: RevokedSecret;
   version: string;
   dialled?: PendingConnection | undefined;
   describe: () => Promise<HostDescription>;
@@ -201,13 +206,38 @@ export async function maintainConnection({
     }
   };
 
+  // The agent keeps running, because its supervisor would only restart it.
+  const reportRevokedSecret = async (id: string): Promise<void> => {
+    takeDialled('')
+      ?.connection.then((connection) => connection.close())
+      .catch(() => {});
+    const error = `${revokedSecretMessage} (enrolment ${id}), so this agent has dropped it and no longer connects. To add this host, run a new install command`;
+    for (const { url } of servers) recordStatus(url, { state: 'failed', error });
+    log.error({}, error);
+    await clock.delay(revokedReminderMs, signal);
+  };
+
   while (!signal.aborted) {
+    const revokedId = identity.membership() ? undefined : revokedSecret.id();
+    if (revokedId !== undefined) {
+      await reportRevokedSecret(revokedId);
+      continue;
+    }
     const server = servers[serverIndex];
     if (server === undefined) throw new Error('there is no server address');
     try {
       await connectOnce(server);
     } catch (error) {
       if (signal.aborted) break;
+      // Only `enrol` is refused like this, and the agent sends it only to a server that has proved its key.
+      if (
+        error instanceof ServerRefusalError &&
+        error.message.startsWith(revokedSecretMessage) &&
+        !identity.membership()
+      ) {
+        revokedSecret.drop();
+        continue;
+      }
       serverIndex = (serverIndex + 1) % servers.length;
       failures += 1;
       const waitMs = computeRetryDelay(error, failures, servers.length);

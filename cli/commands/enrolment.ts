@@ -1,4 +1,4 @@
-// `skep enrolment`: lists and revokes the install lines and secrets that `skep host add` and `enrol` create.
+// `skep enrolment`: lists, confirms and revokes the install lines and secrets that `skep host add` and `enrol` create.
 
 import type { Command } from 'commander';
 import { mayManageEnrolments } from '../../shared/enrolment-access.ts';
@@ -6,6 +6,7 @@ import { formatNames } from '../../shared/wording.ts';
 import { CliError, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime } from '../command.ts';
 import {
+  ConfirmEnrolmentsDocument,
   EnrolmentsDocument,
   type EnrolmentsQuery,
   RevokeEnrolmentDocument,
@@ -27,7 +28,13 @@ const columns: Column<EnrolmentsQuery['enrolments'][number]>[] = [
   ['CREATED BY', ({ createdBy }) => createdBy?.name ?? ''],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
   ['EXPIRES', ({ expiresAt }) => expiresAt],
-  ['USES LEFT', ({ state, hostsLeft }) => String(state === 'OPEN' ? hostsLeft : 0)],
+  [
+    'USES LEFT',
+    ({ state, hostsLeft, expiresAt }) =>
+      String(
+        state === 'OPEN' || (state === 'SUSPENDED' && Date.parse(expiresAt) > Date.now()) ? hostsLeft : 0,
+      ),
+  ],
   ['JOINS', ({ join }) => (join ? formatJoinSettings(join) : '')],
   [
     'HOSTS',
@@ -43,6 +50,8 @@ const columns: Column<EnrolmentsQuery['enrolments'][number]>[] = [
 const extractIds = (text: string): string[] =>
   [...text.matchAll(/skep_enr_([0-9a-f]{12})/g)].map(([, id = '']) => id);
 
+const toReferences = (arg: string): string[] => (extractIds(arg).length > 0 ? extractIds(arg) : [arg]);
+
 const readIds = (path: string): string[] => {
   const ids = extractIds(readSecret(path).toString());
   if (ids.length === 0)
@@ -54,7 +63,9 @@ const readIds = (path: string): string[] => {
 };
 
 export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
-  const enrolment = addGroup(program, 'enrolment', 'List and revoke install lines').alias('enrollment');
+  const enrolment = addGroup(program, 'enrolment', 'List, confirm and revoke install commands').alias(
+    'enrollment',
+  );
 
   addSubcommand<{ all?: boolean }>(
     runtime,
@@ -88,7 +99,34 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
         session.err(`Only the newest ${maxListed} install lines are listed.`);
       if (enrolments.length === 0 && !all)
         session.hint('List install lines that have ended: skep enrolment ls --all');
+      if (enrolments.some(({ state }) => state === 'SUSPENDED'))
+        session.hint(
+          'Suspended install commands add no hosts. Revoke any that must stay revoked, then run: skep enrolment confirm --all',
+        );
       return 'succeeded';
+    },
+  );
+
+  addSubcommand<{ all?: boolean }>(
+    runtime,
+    enrolment,
+    'confirm [enrolment...]',
+    {
+      summary: 'Let install commands that a restore has suspended add hosts again',
+      isAction: true,
+      examples: ['enrolment confirm --all', 'enrolment confirm 3f9a1c07b2e4'],
+    },
+    (command) => command.option('-a, --all', 'confirm every suspended install command'),
+    async (session, args, { all = false, ...options }) => {
+      if (all === args.length > 0)
+        throw usageError(
+          'Either name install commands, or use --all.',
+          'List install commands: skep enrolment ls',
+        );
+      const input = all ? {} : { ids: args.flatMap(toReferences) };
+      return runAction(session, ConfirmEnrolmentsDocument, input, options, ({ targets }) =>
+        targets.map((target) => target.id ?? target.name),
+      );
     },
   );
 
@@ -116,7 +154,7 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
           'List install lines: skep enrolment ls',
         );
       // A secret that was pasted as an argument is exposed already, so refusing it would only leave it valid.
-      const named = args.flatMap((arg) => (extractIds(arg).length > 0 ? extractIds(arg) : [arg]));
+      const named = args.flatMap(toReferences);
       const references = [...new Set([...named, ...(fromFile === undefined ? [] : readIds(fromFile))])];
       if (references.length === 0)
         throw usageError(

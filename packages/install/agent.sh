@@ -305,6 +305,7 @@ wait_until_connected() {
     if ! pause; then
       case $reason in
         *'install line is full'*) fail "Not joined within $wait_seconds seconds, because the install line is full. The agent keeps trying, and this host joins when Skep removes one of the others. Run the line again to wait longer; to give up, uninstall the agent." ;;
+        *'is suspended after a restore'*) fail "Not connected within $wait_seconds seconds, because this install command is suspended after a restore of the server. The agent keeps trying, and connects once an admin has confirmed the command: see 'skep problems'." ;;
       esac
       sed -n 's/^failed \([^ ]*\) /skep: \1: /p' "$status" >&2 2> /dev/null || true
       fail "The agent runs, but did not connect within $wait_seconds seconds. It keeps trying. See its log: $show_log"

@@ -8,8 +8,10 @@ import type { Channels } from '../hosts/agents/channels.ts';
 import type { LineTrust } from '../hosts/agents/line-trust.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
+import type { Enrolments } from '../hosts/enrolments.ts';
 import type { JoinLines } from '../hosts/join-lines.ts';
 import type { DataPathFaults } from '../hosts/preflight/data-path-faults.ts';
+import type { SuspendedEnrolments } from '../hosts/suspended-enrolments.ts';
 import type { Authorize } from '../operations/action.ts';
 import type { Operations } from '../operations/operations.ts';
 import { createSeal } from '../platform/seal.ts';
@@ -67,6 +69,8 @@ export const openFeatures = async ({
   identity,
   hashKeys,
   wasRestored,
+  enrolments,
+  suspendedEnrolments,
   joinLines,
   getLineTrust,
   rejectedAgents,
@@ -106,6 +110,8 @@ export const openFeatures = async ({
     serverVersion: string;
     /** The script of `skep-server`. */
     program: string;
+    enrolments: Enrolments;
+    suspendedEnrolments: SuspendedEnrolments;
     joinLines: JoinLines;
     getLineTrust: () => LineTrust;
     rejectedAgents: RejectedAgents;
@@ -230,6 +236,7 @@ export const openFeatures = async ({
     backups,
     rebuilds,
     moves,
+    suspendedEnrolments,
     joinLines,
     getLineTrust,
     keyRotatedAt: await readKeyRotatedAt(db),
@@ -327,7 +334,7 @@ export const openFeatures = async ({
         log,
       });
       const stopReleases = watchReleases({ ...swarm, commands, clock, log }, operations.listOpen);
-      await preserveRevocations({ dataDir: config.dataDir, joinLines, log }, operations);
+      await preserveRevocations({ dataDir: config.dataDir, enrolments, joinLines, log }, operations);
       watchCaTrust({ hosts, joinLines, getLineTrust, log });
       const stopAutoJoin = startAutoJoin(
         { ...swarm, hosts, agentConnections, joinLines, clock, log },

@@ -17,6 +17,10 @@ export const createAutoJoin = (
   options: Pick<AutoJoin, 'isReturning' | 'isDrained'> & InterruptedJoin = {},
 ): AutoJoin => ({ state: 'WAITING', since: now.toISOString(), failures: 0, ...options });
 
+/** Whether the host's line still has to join it, or to activate its node. */
+export const hasUnfinishedJoin = ({ autoJoin, revokedAt }: Host): boolean =>
+  revokedAt === null && (autoJoin?.state === 'WAITING' || autoJoin?.state === 'HELD');
+
 /** Only the operation that joins the host may call this, or else the loop that starts such operations. */
 export const updateAutoJoin = async (
   hosts: Hosts,

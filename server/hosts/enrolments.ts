@@ -3,6 +3,7 @@
 
 import { createHash, createPublicKey, randomBytes } from 'node:crypto';
 import type { Enrolment as Row } from '../../prisma/generated/client.ts';
+import { revokedSecretMessage } from '../../protocol/messages.ts';
 import type { FailedAttemptLimiter } from '../access/rate-limits.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { failpoint } from '../platform/failpoints.ts';
@@ -15,6 +16,7 @@ import { toHostName } from './host-name.ts';
 import { type JoinLineSettings, type JoinLines, parseJoinSettings } from './join-lines.ts';
 import { createHost, findFreeName } from './new-host.ts';
 import type { Hosts } from './registry.ts';
+import { describeSuspension, type SuspendedEnrolments } from './suspended-enrolments.ts';
 
 /**
  * This is long enough to type a command on a host, and too short to be useful if the secret is found later.
@@ -23,9 +25,10 @@ export const enrolmentMinutes = 15;
 
 export type Enrolment = Omit<Row, 'hash'>;
 
-export const enrolmentStates = ['OPEN', 'USED', 'EXPIRED', 'REVOKED'] as const;
+export const enrolmentStates = ['OPEN', 'USED', 'EXPIRED', 'REVOKED', 'SUSPENDED'] as const;
 
-export const getEnrolmentState = (
+/** A suspension is left out: see `getState`. */
+const getEnrolmentState = (
   { revokedAt, usedAt, expiresAt }: Enrolment,
   now: Date,
 ): (typeof enrolmentStates)[number] => {
@@ -35,7 +38,12 @@ export const getEnrolmentState = (
 };
 
 /** The condition for rows in the state OPEN. */
-const whereOpen = (now: Date) => ({ revokedAt: null, usedAt: null, expiresAt: { gt: now } });
+const whereOpen = (now: Date) => ({
+  revokedAt: null,
+  suspendedAt: null,
+  usedAt: null,
+  expiresAt: { gt: now },
+});
 
 /** A shorter prefix of an id could match a mistyped name. */
 export const minIdPrefixLength = 4;
@@ -72,12 +80,14 @@ export const createEnrolments = ({
   audit,
   hosts,
   joinLines,
+  suspendedEnrolments,
   identity,
   attempts,
   clock,
 }: AuditDeps & {
   hosts: Hosts;
   joinLines: JoinLines;
+  suspendedEnrolments: SuspendedEnrolments;
   identity: ServerIdentity;
   /** Counts wrong secrets by source address. */
   attempts: FailedAttemptLimiter;
@@ -91,13 +101,21 @@ export const createEnrolments = ({
     return { revokedAt: null, expiresAt: { gt: now }, OR: [{ usedAt: null }, { id: { in: ephemeralIds } }] };
   };
 
-  // The install script recognizes "enrolment secret is" and "enrolment secret is revoked".
-  const invalidSecret = (cause = 'unknown, used or expired'): Failure =>
+  /** Adds the enrolments that have ended, but whose hosts wait for a confirmation. */
+  const whereUsableOrSuspended = (now: Date) => {
+    const ended = suspendedEnrolments.list().filter(({ expiresAt, usedAt }) => expiresAt <= now || usedAt);
+    return { OR: [whereUsable(now), { id: { in: ended.map(({ id }) => id) } }] };
+  };
+
+  const refuseSecret = (message: string): Failure =>
     new Failure(
       'NOT_FOUND',
-      `the enrolment secret is ${cause}`,
+      message,
       remedy('create a new one with createEnrolment', nextStep('Create a new install line', 'skep host add')),
     );
+  // The install script recognizes "enrolment secret is".
+  const invalidSecret = (cause = 'unknown, used or expired'): Failure =>
+    refuseSecret(`the enrolment secret is ${cause}`);
 
   /** Only the holder of the secret learns that it is used up or expired. */
   const explainRejection = async (id: string, hash: string, now: Date): Promise<Failure> => {
@@ -113,7 +131,7 @@ export const createEnrolments = ({
    */
   const assertNotRevoked = async (id: string, hash: string): Promise<void> => {
     if ((await db.read.enrolment.count({ where: { id, hash, revokedAt: { not: null } } })) > 0)
-      throw invalidSecret(`revoked (enrolment ${id})`);
+      throw refuseSecret(`${revokedSecretMessage} (enrolment ${id})`);
   };
 
   /**
@@ -163,11 +181,13 @@ export const createEnrolments = ({
       );
       return { secret: `skep_enr_${id}.${secret}.${identity.pin}`, expiresAt };
     },
+    getState: (enrolment: Enrolment): (typeof enrolmentStates)[number] =>
+      suspendedEnrolments.has(enrolment.id) ? 'SUSPENDED' : getEnrolmentState(enrolment, clock.now()),
     /** Lists the newest 1,000 that match. */
     list: ({ onlyOpen, createdById }: { onlyOpen: boolean; createdById?: string }): Promise<Enrolment[]> =>
       db.read.enrolment.findMany({
         where: {
-          ...(onlyOpen && whereUsable(clock.now())),
+          ...(onlyOpen && whereUsableOrSuspended(clock.now())),
           ...(createdById !== undefined && { createdById }),
         },
         omit: { hash: true },
@@ -182,7 +202,7 @@ export const createEnrolments = ({
       if (reference.includes('\0')) return [];
       const conditions = [
         { id: reference },
-        { hostName: reference, ...whereUsable(clock.now()) },
+        { hostName: reference, ...whereUsableOrSuspended(clock.now()) },
         { hostName: reference },
         ...(idPrefixPattern.test(reference) ? [{ id: { startsWith: reference } }] : []),
       ];
@@ -228,12 +248,25 @@ export const createEnrolments = ({
           });
           return count === 1 ? tx.enrolment.findUnique({ where: { id } }) : null;
         },
-        (row) => row && joinLines.cache(row),
+        (row) => {
+          if (row) joinLines.cache(row);
+          suspendedEnrolments.remove(id);
+        },
       );
       return revoked !== null;
     },
+    /** Ends the suspension that a restore has started. */
+    confirm: async (id: string): Promise<void> => {
+      await events.transact(
+        async (tx) => tx.enrolment.update({ where: { id }, data: { suspendedAt: null } }),
+        (row) => {
+          joinLines.cache(row);
+          suspendedEnrolments.remove(id);
+        },
+      );
+    },
     /**
-     * @throws Failure NOT_FOUND if the secret is unknown, revoked, used or expired; only a correct one learns which;
+     * @throws Failure NOT_FOUND if the secret is unknown, revoked, suspended, used or expired; only a correct one learns which;
      * ENGINE_CLAIMED; KEY_KNOWN; RATE_LIMITED.
      */
     redeem: async ({
@@ -314,9 +347,11 @@ export const createEnrolments = ({
       );
       if (!enrolled) {
         await assertNotRevoked(id, sha256(token));
-        // A machine that waits for a free use retries with the right secret, and must not lock out its neighbours.
+        // A machine that waits for a confirmation or a free use retries with the right secret, and must not lock out its neighbours.
         const where = { id, hash: sha256(token), ...whereUsable(now) };
-        if ((await db.read.enrolment.count({ where })) > 0) throw lineIsFull(id);
+        const usable = await db.read.enrolment.findFirst({ where });
+        if (usable?.suspendedAt) throw new Failure('NOT_FOUND', describeSuspension(id));
+        if (usable) throw lineIsFull(id);
         return rejectSecret(await explainRejection(id, sha256(token), now));
       }
       await failpoint('enrolment.beforeAnswer');

@@ -23,7 +23,7 @@ export type JoinLineSettings = {
 };
 
 export type JoinLine = JoinLineSettings &
-  Pick<Row, 'id' | 'hostName' | 'createdAt' | 'expiresAt' | 'revokedAt'> & {
+  Pick<Row, 'id' | 'hostName' | 'createdAt' | 'expiresAt' | 'revokedAt' | 'suspendedAt'> & {
     /** Its hosts are not ephemeral, and it has added all that it may. */
     isUsedUp: boolean;
   };
@@ -33,9 +33,9 @@ type LineRow = Omit<Row, 'hash'>;
 export const parseJoinSettings = ({ joinJson }: Pick<Row, 'joinJson'>): JoinLineSettings | null =>
   joinJson === null ? null : JSON.parse(joinJson);
 
-/** A revoked line joins no more hosts, but still removes its ephemeral ones. */
-const listLinePermissions = ({ revokedAt, ephemeralMinutes }: JoinLine): Permission[] => [
-  ...(revokedAt === null ? (['host:join'] as const) : []),
+/** A revoked or suspended line joins no more hosts, but still removes its ephemeral ones. */
+const listLinePermissions = ({ revokedAt, suspendedAt, ephemeralMinutes }: JoinLine): Permission[] => [
+  ...(revokedAt === null && suspendedAt === null ? (['host:join'] as const) : []),
   ...(ephemeralMinutes === null
     ? []
     : (['node:availability', 'node:remove', 'host:leave', 'host:update'] as const)),
@@ -67,9 +67,9 @@ export const openJoinLines = async (db: Database) => {
   const cache = (row: LineRow): void => {
     const settings = parseJoinSettings(row);
     if (!settings) return;
-    const { id, hostName, createdAt, expiresAt, revokedAt } = row;
+    const { id, hostName, createdAt, expiresAt, revokedAt, suspendedAt } = row;
     const isUsedUp = row.usedAt !== null && settings.ephemeralMinutes === null;
-    lines.set(id, { ...settings, id, hostName, createdAt, expiresAt, revokedAt, isUsedUp });
+    lines.set(id, { ...settings, id, hostName, createdAt, expiresAt, revokedAt, suspendedAt, isUsedUp });
     for (const listener of listeners) listener();
   };
   for (const row of await db.read.enrolment.findMany({ where: { joinJson: { not: null } } })) cache(row);
@@ -80,7 +80,9 @@ export const openJoinLines = async (db: Database) => {
       const joinJson = JSON.stringify({ ...settings, ...change });
       return tx.enrolment.update({ where: { id }, data: { joinJson } });
     });
-    cache({ ...updated, revokedAt: updated.revokedAt ?? lines.get(id)?.revokedAt ?? null });
+    // A revocation or confirmation may have been cached since the write.
+    const { revokedAt, suspendedAt } = lines.get(id) ?? updated;
+    cache({ ...updated, revokedAt: updated.revokedAt ?? revokedAt, suspendedAt });
   };
 
   return {
@@ -92,7 +94,7 @@ export const openJoinLines = async (db: Database) => {
     findByActor: ({ id }: Pick<Actor, 'id'>): JoinLine | null =>
       (id.startsWith(installLineIdPrefix) && lines.get(id.slice(installLineIdPrefix.length))) || null,
     list: (): JoinLine[] => [...lines.values()],
-    /** Call it with each enrolment that was created, used up or revoked, once that is committed. */
+    /** Call it with each enrolment that was created, used up, confirmed or revoked, once that is committed. */
     cache,
     /** Makes the lines of a lost cluster join the one that it was rebuilt into. */
     moveToCluster: async (from: string, into: string): Promise<void> => {

@@ -7,6 +7,7 @@ import { createAutoJoin } from './auto-join.ts';
 import { createHost, findFreeName } from './new-host.ts';
 import type { Hosts } from './registry.ts';
 import type { ReturnTicket } from './return-ticket.ts';
+import { describeSuspension } from './suspended-enrolments.ts';
 
 export type RemovedHost = ReturnTicket & { id: string; name: string; removedAt: Date; returnsUntil: Date };
 export type RemovedHosts = ReturnType<typeof createRemovedHosts>;
@@ -33,6 +34,7 @@ const takeEnrolmentUse = async (
   const line = await tx.enrolment.findUnique({ where: { id: enrolmentId } });
   if (!line || line.revokedAt)
     throw new Failure('UNAUTHENTICATED', 'this host was removed, and its install line is unknown or revoked');
+  if (line.suspendedAt) throw new Failure('UNAUTHENTICATED', describeSuspension(enrolmentId));
   if (line.hostsLeft < 1)
     throw new Failure(
       'UNAUTHENTICATED',
@@ -71,6 +73,11 @@ export const createRemovedHosts = ({ db, events, audit, hosts, clock }: AuditDep
       });
       return rows.map(fromRow);
     },
+    /** Lists the enrolments through which a removed host may return. */
+    listEnrolmentIds: async (): Promise<string[]> =>
+      (await db.read.formerHost.findMany({ where: whereReturnable() })).map(
+        (row) => fromRow(row).enrolmentId,
+      ),
     revoke: async (id: string): Promise<void> => {
       await db.write((tx) => tx.formerHost.updateMany({ where: { id }, data: { returnJson: null } }));
     },

@@ -20,7 +20,7 @@ const formatEnrolments = (enrolments: readonly Enrolment[]): string =>
   formatNames(enrolments.map(({ id, hostName }) => (hostName === null ? id : `${id} (${hostName})`)));
 
 /** @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE */
-const selectOne = (reference: string, matches: readonly Enrolment[]): Enrolment => {
+export const selectEnrolment = (reference: string, matches: readonly Enrolment[]): Enrolment => {
   const [first, second] = matches;
   const name = redactText(reference);
   if (!first) {
@@ -35,6 +35,19 @@ const selectOne = (reference: string, matches: readonly Enrolment[]): Enrolment 
       'use the full id',
     );
   return first;
+};
+
+/**
+ * Enrolments belong to no cluster. Call it before the lookup, so that a refusal does not reveal which ones exist.
+ * @throws Failure FORBIDDEN
+ */
+export const assertAllClusters = (scope: readonly string[] | null, activity: string): void => {
+  if (scope !== null)
+    throw new Failure(
+      'FORBIDDEN',
+      `${activity} requires the permission host:enrol for all clusters`,
+      'use a key or an account that is not limited to clusters',
+    );
 };
 
 const listHostWarnings = (id: string, hosts: readonly Host[]): Warning[] => {
@@ -70,14 +83,8 @@ export const revokeEnrolmentAction = ({
     writesServerData: true,
     namedTargets: ({ id }) => [{ kind: 'ENROLMENT', name: redactText(id) }],
     resolve: async ({ id: reference }, requester) => {
-      // Enrolments belong to no cluster. Refusing before the lookup does not reveal which ones exist.
-      if (scopeOf(requester) !== null)
-        throw new Failure(
-          'FORBIDDEN',
-          'revoking an install line requires the permission host:enrol for all clusters',
-          'use a key or an account that is not limited to clusters',
-        );
-      const { id, hostName } = selectOne(reference, await enrolments.findByReference(reference));
+      assertAllClusters(scopeOf(requester), 'revoking an install line');
+      const { id, hostName } = selectEnrolment(reference, await enrolments.findByReference(reference));
       return {
         clusterId: null,
         plan: { id, knownHostIds: [] as string[] },

@@ -16,7 +16,11 @@ import {
 import type { ApiKeys } from '../access/api-keys.ts';
 import { revokeSessionAction } from '../access/revoke-session.ts';
 import type { AuditSealer } from '../audit/sealer.ts';
-import { type CreateEnrolmentDeps, createEnrolmentAction } from '../features/auto-join/create-enrolment.ts';
+import {
+  type ConfirmEnrolmentsDeps,
+  confirmEnrolmentsAction,
+} from '../features/auto-join/confirm-enrolments.ts';
+import { createEnrolmentAction } from '../features/auto-join/create-enrolment.ts';
 import { findJoinHold } from '../features/auto-join/holds.ts';
 import { removeEphemeralHostAction } from '../features/ephemeral/remove-host.ts';
 import { applyFleetAction } from '../features/fleet/apply.ts';
@@ -152,7 +156,7 @@ import { updateServiceAction } from '../swarm/services/update.ts';
 import { revealJoinTokenAction, rotateJoinTokenAction } from '../swarm/tokens/join-tokens.ts';
 
 export type ActionDeps = AccountDeps &
-  CreateEnrolmentDeps &
+  ConfirmEnrolmentsDeps &
   MemberLinkDeps &
   PublishedPortDeps &
   MembershipDeps &
@@ -205,6 +209,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     withOpenEnrolmentsWarning(deps, deleteAccountAction(deps)),
     setPasswordAction(deps),
     createEnrolmentAction(deps),
+    confirmEnrolmentsAction(deps),
     revokeEnrolmentAction(deps),
     renameHostAction(deps),
     revokeHostAction(deps),

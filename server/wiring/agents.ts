@@ -4,6 +4,8 @@ import type { Clock } from '../../shared/clock.ts';
 import type { Principals } from '../access/principals.ts';
 import { createFailedAttemptLimiter } from '../access/rate-limits.ts';
 import type { Audit } from '../audit/record.ts';
+import type { Config } from '../config/config.ts';
+import { readConfirmedIds, removeConfirmedIds } from '../features/backup/replaced-enrolments.ts';
 import { createAgentConnections } from '../hosts/agents/agent-connections.ts';
 import { createChannels } from '../hosts/agents/channels.ts';
 import { createCommands } from '../hosts/agents/commands.ts';
@@ -13,6 +15,7 @@ import { openJoinLines, toLinePrincipal } from '../hosts/join-lines.ts';
 import { createProbePorts } from '../hosts/preflight/probe-ports.ts';
 import type { Hosts } from '../hosts/registry.ts';
 import { createRemovedHosts } from '../hosts/removed-hosts.ts';
+import { openSuspendedEnrolments, suspendEnrolments } from '../hosts/suspended-enrolments.ts';
 import type { Log } from '../platform/log.ts';
 import type { Storage } from './storage.ts';
 import type { Telemetry } from './telemetry.ts';
@@ -20,7 +23,8 @@ import type { Telemetry } from './telemetry.ts';
 export type Agents = Awaited<ReturnType<typeof wireAgents>>;
 
 export const wireAgents = async ({
-  storage: { db, events, identity },
+  config,
+  storage: { db, events, identity, dataGeneration, isShared },
   audit,
   hosts,
   principals,
@@ -28,6 +32,7 @@ export const wireAgents = async ({
   clock,
   log,
 }: {
+  config: Config;
   storage: Storage;
   audit: Audit;
   hosts: Hosts;
@@ -36,10 +41,23 @@ export const wireAgents = async ({
   clock: Clock;
   log: Log;
 }) => {
+  if (dataGeneration.restored) {
+    // This data folder does not know what another server has revoked.
+    const isOnlyServer = !isShared && config.takeOver === null;
+    await suspendEnrolments(db, isOnlyServer ? readConfirmedIds(config.dataDir) : [], clock.now());
+  }
+  removeConfirmedIds(config.dataDir);
   const joinLines = await openJoinLines(db);
   principals.setInstallLines((id) => {
     const line = joinLines.findByActor({ id });
     return line && toLinePrincipal(line);
+  });
+  const removedHosts = createRemovedHosts({ db, events, audit, hosts, clock, log });
+  const suspendedEnrolments = await openSuspendedEnrolments({
+    db,
+    hosts,
+    listReturnableIds: removedHosts.listEnrolmentIds,
+    clock,
   });
   const enrolments = createEnrolments({
     db,
@@ -47,12 +65,12 @@ export const wireAgents = async ({
     audit,
     hosts,
     joinLines,
+    suspendedEnrolments,
     identity,
     attempts: createFailedAttemptLimiter(),
     clock,
     log,
   });
-  const removedHosts = createRemovedHosts({ db, events, audit, hosts, clock, log });
   const rejectedAgents = createRejectedAgents(clock);
   const agentConnections = createAgentConnections();
   const commands = createCommands({
@@ -66,6 +84,7 @@ export const wireAgents = async ({
   const probePorts = createProbePorts({ commands, hosts });
   return {
     enrolments,
+    suspendedEnrolments,
     joinLines,
     removedHosts,
     rejectedAgents,

@@ -21,6 +21,7 @@ const mutationPhrases: Readonly<Record<MutationName, Phrase>> = {
   applyFleet: special.applyFleet,
   approveStack: 'approve resources for {stack}',
   cancelOperation: withRelated('cancel', special.withOptionalNames('cancel an operation', 'on')),
+  confirmEnrolments: special.withOptionalNames('confirm install commands', 'for'),
   createAccount: 'create {the account}',
   createApiKey: 'create {the API key}',
   createConfig: 'create {the config}',

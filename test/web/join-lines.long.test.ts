@@ -3,6 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason, findViolations, measureOverflow } from '../support/browser.ts';
 import { startConsoleFixture } from '../support/console-fixture.ts';
+import { queryDatabase } from '../support/database.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { startInProcessAgent } from '../support/in-process.ts';
 
@@ -64,5 +65,28 @@ it.skipIf(browserSkipReason)('a line joins machines, and a waiting or failed joi
   await page.getByRole('link', { name: second }).click();
   await page.getByText('the install line was revoked').first().waitFor();
   await checkLayout();
+  expect(faults).toEqual([]);
+});
+
+it.skipIf(browserSkipReason)('confirms an install command that a restore has suspended', async () => {
+  const { system, perform, page, goto, faults, stop } = await startConsoleFixture({ hosts: 1 });
+  onTestFinished(stop);
+  await perform('createEnrolment', { name: 'pool', minutes: 6_000 });
+  await system.server.stop();
+  await queryDatabase(system.dir, 'UPDATE "Enrolment" SET "suspendedAt" = "createdAt"');
+  await system.server.start();
+
+  await goto('/nodes');
+  const lines = page.getByRole('table', { name: 'Install lines' });
+  await lines.getByText('Suspended').waitFor();
+  expect(await findViolations(page)).toEqual([]);
+  await page.setViewportSize({ width: 390, height: 844 });
+  expect(await measureOverflow(page)).toBe(0);
+  await lines.getByRole('button', { name: 'Confirm the install command pool' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Confirm' }).click();
+  await lines.getByText('Suspended').waitFor({ state: 'detached' });
+  expect(await system.graphql('{ enrolments(onlyOpen: true) { state } }')).toEqual({
+    enrolments: [{ state: 'OPEN' }],
+  });
   expect(faults).toEqual([]);
 });

@@ -61,8 +61,16 @@ export type CreateEnrolmentDeps = UnpinnedDataDeps & {
   getLineTrust: () => LineTrust;
 };
 
-/** @throws Failure FORBIDDEN unless the creator could take each of the line's steps by hand. */
-const authorizeSteps = (deps: CreateEnrolmentDeps, actor: Actor, join: JoinInput): void => {
+/**
+ * @param subject starts the refusal; by default, the settings that need the permissions do.
+ * @throws Failure FORBIDDEN unless the actor could take each of the line's steps by hand.
+ */
+export const authorizeSteps = (
+  deps: CreateEnrolmentDeps,
+  actor: Actor,
+  join: JoinInput,
+  subject?: string,
+): void => {
   const isEphemeral = join.ephemeralMinutes !== null;
   // A host that is in no cluster is visible only with a grant for all clusters.
   const steps: [isNeeded: boolean, activity: string, cluster: string | null, ...Permission[]][] = [
@@ -79,7 +87,7 @@ const authorizeSteps = (deps: CreateEnrolmentDeps, actor: Actor, join: JoinInput
   });
   const [first, second] = refused;
   if (!first) return;
-  const activity = second ? 'a line with these settings' : first.activity;
+  const activity = subject ?? (second ? 'a line with these settings' : first.activity);
   const permissions = refused.flatMap(({ missing }) => missing);
   throw needsPermission(deps, actor, wholeCluster(first.cluster), activity, ...permissions);
 };

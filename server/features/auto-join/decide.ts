@@ -1,6 +1,7 @@
 // Decides from the cached state what to do next for a host whose join is not finished.
 import type { AutoJoin, Host } from '../../hosts/host.ts';
 import type { JoinLine } from '../../hosts/join-lines.ts';
+import { describeSuspension } from '../../hosts/suspended-enrolments.ts';
 import { catchFailure } from '../../platform/failure.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
@@ -40,7 +41,8 @@ const decideHeld = (deps: DecisionDeps, line: JoinLine, host: Host, cluster: Clu
   // A person has taken over.
   if (node?.availability !== 'DRAIN' || host.replaces.length > 0)
     return { state: 'JOINED', cause: undefined };
-  const mayActivate = !line.revokedAt && node.status.state === 'READY' && host.status === 'CONNECTED';
+  const mayActivate =
+    !line.revokedAt && !line.suspendedAt && node.status.state === 'READY' && host.status === 'CONNECTED';
   return mayActivate && isHoldOver(deps, cluster, host, node) ? 'ATTEMPT' : null;
 };
 
@@ -61,5 +63,6 @@ export const decideNextStep = (
     return autoJoin.isReturning
       ? decideOn('WAITING', 'ALREADY_IN_SWARM', 'the host has not left its earlier node yet')
       : decideOn('SKIPPED', 'ALREADY_IN_SWARM', 'this host was already in a swarm');
+  if (line.suspendedAt) return decideOn('WAITING', 'RESTORED', describeSuspension(line.id));
   return findClusterWait(deps, line.clusterId) ?? 'ATTEMPT';
 };

@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../../../shared/group-by.ts';
 import { computeRetryDelayMs } from '../../../shared/retry-delay.ts';
-import { updateAutoJoin } from '../../hosts/auto-join.ts';
+import { hasUnfinishedJoin, updateAutoJoin } from '../../hosts/auto-join.ts';
 import type { Host } from '../../hosts/host.ts';
 import { type JoinLine, type JoinLines, toLineRequester } from '../../hosts/join-lines.ts';
 import type { Operation } from '../../operations/operation.ts';
@@ -20,9 +20,6 @@ type Deps = DecisionDeps & Pick<Platform, 'clock' | 'log'> & { joinLines: JoinLi
 const maxBatchSize = 50;
 const maxOperationsPerRun = 10;
 const retryDelays = { firstMs: 5_000, maxMs: 300_000 };
-
-const isUnfinished = ({ autoJoin, revokedAt }: Host): boolean =>
-  revokedAt === null && (autoJoin?.state === 'WAITING' || autoJoin?.state === 'HELD');
 
 const toInput = ({ clusterId, labels, availability }: JoinLine, hosts: readonly Host[]) => ({
   cluster: clusterId,
@@ -41,7 +38,7 @@ export const startAutoJoin = (deps: Deps, operations: Operations): (() => Promis
     onError: (error) => log.error({ err: error }, 'automatic joins could not be started'),
     clock,
   });
-  const unfinishedIds = new Set(hosts.list().flatMap((host) => (isUnfinished(host) ? [host.id] : [])));
+  const unfinishedIds = new Set(hosts.list().flatMap((host) => (hasUnfinishedJoin(host) ? [host.id] : [])));
   const attempts = new Map<string, Promise<void>>();
   /** When each host that was part of a failed attempt is tried again. It is then tried alone. */
   const retryTimes = new Map<string, number>();
@@ -52,7 +49,7 @@ export const startAutoJoin = (deps: Deps, operations: Operations): (() => Promis
   };
   hosts.onRemove(forget);
   hosts.onChange((host) => {
-    if (!isUnfinished(host)) return forget(host.id);
+    if (!hasUnfinishedJoin(host)) return forget(host.id);
     unfinishedIds.add(host.id);
     loop.wake();
   });
@@ -62,7 +59,7 @@ export const startAutoJoin = (deps: Deps, operations: Operations): (() => Promis
 
   const recordOutcome = async (hostId: string, operation: Operation, batchSize: number): Promise<void> => {
     const host = hosts.find(hostId);
-    if (!host?.autoJoin || !isUnfinished(host)) return;
+    if (!host?.autoJoin || !hasUnfinishedJoin(host)) return;
     const { state, failures } = host.autoJoin;
     // One host can be the reason for the refusal of all.
     if (operation.state === 'REFUSED' && batchSize > 1) return void retryTimes.set(hostId, 0);

@@ -2,13 +2,14 @@
 import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemActor } from '../../audit/actor.ts';
+import type { Enrolments } from '../../hosts/enrolments.ts';
 import type { JoinLines } from '../../hosts/join-lines.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Log } from '../../platform/log.ts';
 import { previousContentPrefix, revokedLinesFileName } from '../backup/data-folder.ts';
 
-/** A restore moves the file aside with the rest of the folder. */
+/** A restore moves the file aside with the rest of the folder, and writes a new one from the database that it replaces. */
 const readRevokedIds = (dataDir: string): string[] =>
   ['.', ...readdirSync(dataDir).filter((name) => name.startsWith(previousContentPrefix))]
     .map((folder) => join(dataDir, folder, revokedLinesFileName))
@@ -17,12 +18,17 @@ const readRevokedIds = (dataDir: string): string[] =>
 
 /** Revokes the lines that the file lists, and adds those that are revoked from now on. Call it before agents connect. */
 export const preserveRevocations = async (
-  { dataDir, joinLines, log }: { dataDir: string; joinLines: JoinLines; log: Log },
+  {
+    dataDir,
+    enrolments,
+    joinLines,
+    log,
+  }: { dataDir: string; enrolments: Enrolments; joinLines: JoinLines; log: Log },
   operations: Operations,
 ): Promise<void> => {
   const ids = new Set(readRevokedIds(dataDir));
   for (const id of ids) {
-    if (joinLines.find(id)?.revokedAt !== null) continue;
+    if ((await enrolments.find(id))?.revokedAt !== null) continue;
     const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
     await operations.perform(requester, 'revokeEnrolment', {
       id,

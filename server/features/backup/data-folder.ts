@@ -9,6 +9,8 @@ export const serverKeyFileName = 'server-key.pem';
 export const sealedFolderName = 'sealed';
 export const gitCacheFolderName = 'git-cache';
 export const revokedLinesFileName = 'revoked-lines';
+/** Lists the enrolments that a restore need not suspend, until the server starts. */
+export const confirmedEnrolmentsFileName = 'confirmed-enrolments';
 export const manifestFileName = 'manifest.json';
 
 /** Matches the keys and certificates of any subsystem. If one is lost, so is the data that it protects. */
@@ -20,14 +22,15 @@ export const isBackupPath = (path: string): boolean =>
 
 /**
  * Files that are deliberately not backed up: the live database files, which the copy replaces;
- * `generation.json`, which the server uses to detect an older database; the list of revoked install lines, which must
- * outlast a restore; copies from before a migration, a restore or a rotation; the cache of git repositories; and the socket.
+ * `generation.json`, which the server uses to detect an older database; the lists of revoked and confirmed install
+ * commands, which must outlast a restore; copies from before a migration, a restore or a rotation; the cache of git repositories; and the socket.
  */
 const isExcluded = (name: string): boolean =>
   /^skep\.db(-wal|-shm|\.lock.*|\.before-.*)?$/.test(name) ||
   name.startsWith(`${serverKeyFileName}.before-`) ||
   name === 'generation.json' ||
   name === revokedLinesFileName ||
+  name === confirmedEnrolmentsFileName ||
   name === 'lost+found' ||
   name === gitCacheFolderName ||
   /\.(new|part|sock)$/.test(name) ||

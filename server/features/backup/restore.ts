@@ -32,6 +32,7 @@ import {
   restoreStagingFolder,
 } from './data-folder.ts';
 import type { Manifest } from './manifest.ts';
+import { carryOverEnrolments } from './replaced-enrolments.ts';
 import { type ReadOptions, unpackAndVerify } from './verify.ts';
 
 /** Entries that a restore does not count as content and never moves. */
@@ -120,13 +121,16 @@ export type RestoreResult = {
   manifest: Manifest | null;
   /** The folder that holds the previous content, or null if there was none. */
   previousContentDir: string | null;
+  /** Whether the server may suspend enrolments, because it is unknown if they were revoked after the backup. */
+  maySuspendEnrolments: boolean;
 };
 
 const restoreInto = async (
   data: string,
   { from, force, ...options }: ReadOptions & { from: string; force: boolean },
 ): Promise<RestoreResult> => {
-  if (isHalfRestored(data)) return { manifest: null, previousContentDir: await finishRestore(data) };
+  if (isHalfRestored(data))
+    return { manifest: null, previousContentDir: await finishRestore(data), maySuspendEnrolments: true };
   if (listContent(data).length > 0 && !force)
     throw cannotProceed(
       `${data} is not empty; use another folder, or --force to move its content aside (nothing is deleted)`,
@@ -144,12 +148,13 @@ const restoreInto = async (
       replaced: existsSync(generationFile) ? generationFile : null,
       why: `restored from the backup of ${manifest.madeAt}`,
     });
+    const maySuspendEnrolments = carryOverEnrolments(data, folder, manifest);
     makePrivate(data, folder);
     await failpoint('restore.unpacked');
     renameSync(folder, join(data, restoreReadyFolder));
     syncPath(data);
     await failpoint('restore.whole');
-    return { manifest, previousContentDir: await finishRestore(data) };
+    return { manifest, previousContentDir: await finishRestore(data), maySuspendEnrolments };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -3,6 +3,7 @@
 import type { ApiKeys } from '../../access/api-keys.ts';
 import type { RejectedAgents } from '../../hosts/agents/rejected-agents.ts';
 import type { DataPathFaults } from '../../hosts/preflight/data-path-faults.ts';
+import type { SuspendedEnrolments } from '../../hosts/suspended-enrolments.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -56,6 +57,7 @@ import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
 import { addCopyFindings } from './detect-stale-data.ts';
 import type { StandbyDetector } from './detect-standby.ts';
+import { detectSuspendedEnrolments } from './detect-suspended-enrolments.ts';
 import { detectSyncDrift } from './detect-sync-drift.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import { detectTwoWriters } from './detect-two-writers.ts';
@@ -79,6 +81,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   standby: StandbyDetector;
   webhooks: { list(): readonly DeliveryTarget[]; onChange(listener: () => void): void };
   rejectedAgents: RejectedAgents;
+  suspendedEnrolments: SuspendedEnrolments;
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
   ephemeralHosts: EphemeralHosts;
@@ -135,6 +138,7 @@ export const createFindingCollector = (
   sources.webhooks.onChange(wake);
   sources.rebuilds.onChange(wake);
   sources.joinLines.onChange(wake);
+  sources.suspendedEnrolments.onChange(wake);
   sources.moves.onChange(wake);
   sources.approvals.onChange(wake);
   sources.pins.onChange(wake);
@@ -147,6 +151,7 @@ export const createFindingCollector = (
       ...detectBackupProblems(sources.backups, now),
       ...detectExpiringKeys(sources.apiKeys.list(), now),
       ...detectJoinLineProblems(sources, now),
+      ...detectSuspendedEnrolments(sources.suspendedEnrolments.list()),
       ...detectFailingDeliveries(sources.webhooks.list()),
       ...sources.standby.detect(),
       ...(await detectUnfinishedRebuilds(sources, operations)),

@@ -22,6 +22,8 @@ const detectFailedJoin = ({ hosts, clusters }: HoldDeps, host: Host, autoJoin: A
   // Skep has stopped trying, and a person has dealt with the host.
   if (state === 'FAILED' && (host.retiredAt || (node && node.availability !== 'DRAIN'))) return [];
   if (!cause || host.status !== 'CONNECTED') return [];
+  // INSTALL_LINE_SUSPENDED reports this wait, with the command that ends it.
+  if (state === 'WAITING' && cause.code === 'RESTORED' && failures < maxQuietFailures) return [];
   const reference = toHostReference(host, hosts.list());
   const revoke = nextStep(
     'If you do not know this host, revoke it',

@@ -59,6 +59,8 @@ export const problemKinds = {
   INSTALL_LINE_EXPIRES: 'An install line that joins hosts expires soon or has just expired.',
   INSTALL_LINE_BROKEN:
     'An install line that joins hosts no longer works, for example because a pin has changed.',
+  INSTALL_LINE_SUSPENDED:
+    'After a restore of the server, install commands add no hosts until an admin confirms them.',
   MANAGER_ADDRESS_CHANGED: 'The only manager has a new address, so the other nodes do not reach it.',
   GOSSIP_BROKEN: 'Nodes do not exchange the state of overlay networks (port 7946).',
   DATA_PATH_BLOCKED: 'A preflight found the port of overlay networks blocked between nodes.',

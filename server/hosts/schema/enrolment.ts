@@ -2,7 +2,7 @@
 import { toActor } from '../../access/principals.ts';
 import { ActorRef } from '../../audit/schema/record.ts';
 import { builder } from '../../graphql/builder.ts';
-import { type Enrolment, getEnrolmentState } from '../enrolments.ts';
+import type { Enrolment } from '../enrolments.ts';
 import { EnrolmentStateEnum } from './enums.ts';
 import { HostRef } from './host.ts';
 
@@ -26,7 +26,7 @@ export const EnrolmentRef = builder.objectRef<Enrolment>('Enrolment').implement(
     }),
     state: t.field({
       type: EnrolmentStateEnum,
-      resolve: (enrolment, _, { clock }) => getEnrolmentState(enrolment, clock.now()),
+      resolve: (enrolment, _, { enrolments }) => enrolments.getState(enrolment),
     }),
     revokedAt: t.expose('revokedAt', { type: 'DateTime', nullable: true }),
     expiresAt: t.expose('expiresAt', { type: 'DateTime' }),

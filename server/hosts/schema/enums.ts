@@ -13,7 +13,7 @@ export const HostStatusEnum = builder.enumType('HostStatus', {
 });
 export const EnrolmentStateEnum = builder.enumType('EnrolmentState', {
   description:
-    'Only an OPEN enrolment adds hosts. USED: all allowed hosts have used it. EXPIRED: its time is over, or the server’s key was rotated. More values may be added.',
+    'Only an OPEN enrolment adds hosts. USED: all allowed hosts have used it. EXPIRED: its time is over, or the server’s key was rotated. SUSPENDED: the server was restored, and it waits for `confirmEnrolments`. More values may be added.',
   values: enrolmentStates,
 });
 export const LocalStateEnum = builder.enumType('SwarmLocalState', {

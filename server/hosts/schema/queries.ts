@@ -52,7 +52,11 @@ builder.queryFields((t) => ({
       'host:enrol',
       'Enrolments, newest first, at most 1,000. Empty for a key limited to clusters.',
     ),
-    args: { onlyOpen: t.arg.boolean({ description: 'Only those that can still add hosts. Default false.' }) },
+    args: {
+      onlyOpen: t.arg.boolean({
+        description: 'Only those that can still add hosts, or are SUSPENDED. Default false.',
+      }),
+    },
     resolve: (_, { onlyOpen }, { enrolments, scopeOf, requester }) =>
       scopeOf(requester) === null ? enrolments.list({ onlyOpen: onlyOpen ?? false }) : [],
   }),

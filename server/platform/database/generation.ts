@@ -82,7 +82,7 @@ export const markAsRestored = ({
 };
 
 /** Returns why the database must be older than `generation.json` indicates, or null. */
-const findRestoreReason = (
+export const findRestoreReason = (
   id: string,
   former: readonly string[],
   eventSeq: number,

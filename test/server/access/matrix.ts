@@ -480,6 +480,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'key:admin',
       selection: `revokeApiKey(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
+    confirmEnrolments: {
+      permission: 'host:enrol',
+      selection: `confirmEnrolments(input: { ids: ["nosuch"], ${dryRun} }) ${operation}`,
+    },
     revokeEnrolment: {
       permission: 'host:enrol',
       selection: `revokeEnrolment(input: { id: "nosuch", ${dryRun} }) ${operation}`,

@@ -227,6 +227,7 @@ it('changes access and notifications', async () => {
     .payload;
   await run('deleteSilence', { id: silence.id });
   const { enrolment } = (await run('createEnrolment')).payload;
+  await run('confirmEnrolments', { ids: [enrolment.id] });
   await run('revokeEnrolment', { id: enrolment.id });
 });
 

@@ -585,6 +585,12 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       }),
     ),
     {
+      mutation: 'confirmEnrolments',
+      code: 'NOT_FOUND',
+      of: 'an enrolment that is not there',
+      input: () => ({ ids: [unknownId] }),
+    },
+    {
       mutation: 'revokeEnrolment',
       code: 'NOT_FOUND',
       of: 'an enrolment that is not there',
@@ -934,6 +940,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   createEnrolment: [],
   // hosts/revoke-enrolment.test.ts; the last three are warnings.
   revokeEnrolment: ['AMBIGUOUS_REFERENCE', 'HOSTS_REMAIN', 'JOIN_TOKEN_KNOWN', 'NOTHING_CHANGED'],
+  // auto-join/restore.slow.test.ts; the last is a warning.
+  confirmEnrolments: ['AMBIGUOUS_REFERENCE', 'FORBIDDEN', 'NOTHING_CHANGED'],
   // Warnings: hosts/revoke-enrolment.test.ts
   revokeHost: ['OPEN_ENROLMENTS', 'JOIN_TOKEN_KNOWN'],
   // webhooks/

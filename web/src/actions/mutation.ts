@@ -13,6 +13,7 @@ const secretMutationPattern =
 const suggestedMutations: Readonly<Record<string, Pick<Action, 'title' | 'permission'>>> = {
   acceptDataMove: { title: 'Accept the move', permission: 'service:write' },
   cancelOperation: { title: 'Stop it', permission: 'operation:cancel' },
+  confirmEnrolments: { title: 'Confirm install commands', permission: 'host:enrol' },
   decommissionNodes: { title: 'Decommission', permission: 'node:remove' },
   forgetCluster: { title: 'Forget', permission: 'cluster:update' },
   forgetHost: { title: 'Forget the host', permission: 'host:update' },

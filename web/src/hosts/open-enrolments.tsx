@@ -1,7 +1,8 @@
-// Lists the install lines that can still add hosts, each with a button that revokes it.
+// Lists the install lines that can still add hosts, with buttons that revoke them, or confirm them after a restore.
 import { mayManageEnrolments } from '../../../shared/enrolment-access.ts';
 import { formatTimeSpan } from '../../../shared/time-span.ts';
 import {
+  ConfirmEnrolmentsDocument,
   OpenEnrolmentsDocument,
   type OpenEnrolmentsQuery,
   RevokeEnrolmentDocument,
@@ -45,6 +46,31 @@ const RevokeButton = ({ enrolment: { id, hostName } }: { enrolment: Enrolment })
   );
 };
 
+const ConfirmButton = ({ enrolment: { id, hostName } }: { enrolment: Enrolment }) => {
+  const openDialog = useDialog();
+  const subject = `the install command ${hostName ?? id}`;
+  const action = createAction(
+    useRequest(),
+    ConfirmEnrolmentsDocument,
+    { ids: [id] },
+    {
+      title: 'Confirm',
+      subject,
+      meaning:
+        'The install command adds hosts again, including machines that already wait. If you revoked it after the backup was made, revoke it again instead.',
+      permission: 'host:enrol',
+    },
+  );
+  return (
+    <Button
+      label={`Confirm ${subject}`}
+      onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
+    >
+      Confirm
+    </Button>
+  );
+};
+
 const JoinSettings = ({ join }: { join: NonNullable<Enrolment['join']> }) => {
   const { cluster, labels, availability, ephemeralMinutes } = join;
   const facts = [
@@ -59,11 +85,16 @@ const JoinSettings = ({ join }: { join: NonNullable<Enrolment['join']> }) => {
 const columns: readonly Column<Enrolment>[] = [
   {
     title: 'Command',
-    cell: ({ id, hostName, join }) => (
+    cell: ({ id, hostName, join, state }) => (
       <>
         {hostName && <b>{hostName} </b>}
         <code>{id}</code>
         {join && <JoinSettings join={join} />}
+        {state === 'SUSPENDED' && (
+          <div className="line-settings small">
+            <b>Suspended</b> after a restore: it adds no hosts until you confirm it.
+          </div>
+        )}
       </>
     ),
   },
@@ -71,11 +102,14 @@ const columns: readonly Column<Enrolment>[] = [
   { title: 'Created', cell: ({ createdAt }) => <Timestamp at={createdAt} />, breakpoint: 'm' },
   {
     title: 'Expires',
-    cell: ({ expiresAt }) => (
-      <>
-        In <TimeSpan at={expiresAt} />
-      </>
-    ),
+    cell: ({ expiresAt, state }) =>
+      state === 'SUSPENDED' ? (
+        <Timestamp at={expiresAt} />
+      ) : (
+        <>
+          In <TimeSpan at={expiresAt} />
+        </>
+      ),
   },
   { title: 'Uses left', cell: ({ hostsLeft }) => hostsLeft, breakpoint: 'm' },
   {
@@ -87,7 +121,16 @@ const columns: readonly Column<Enrolment>[] = [
       ) || 'None',
     breakpoint: 'm',
   },
-  { title: '', cell: (enrolment) => <RevokeButton enrolment={enrolment} />, isNumber: true },
+  {
+    title: '',
+    cell: (enrolment) => (
+      <>
+        {enrolment.state === 'SUSPENDED' && <ConfirmButton enrolment={enrolment} />}{' '}
+        <RevokeButton enrolment={enrolment} />
+      </>
+    ),
+    isNumber: true,
+  },
 ];
 
 export const OpenEnrolments = () => {

@@ -1,12 +1,17 @@
-// The mutation that creates install lines.
+// The mutations that create and confirm install commands.
 
 import { sh } from '../../../../shared/shell-quote.ts';
 import { builder } from '../../../graphql/builder.ts';
 import { extraAgentPermissions } from '../../../hosts/agents/allow-input.ts';
 import { EnrolmentRef } from '../../../hosts/schema/enrolment.ts';
-import { type PayloadFields, payloadMutation } from '../../../operations/schema/operation-mutation.ts';
+import {
+  operationMutation,
+  type PayloadFields,
+  payloadMutation,
+} from '../../../operations/schema/operation-mutation.ts';
 import { AvailabilityEnum } from '../../../swarm/nodes/schema/enums.ts';
 import { LabelInput } from '../../../swarm/nodes/schema/inputs.ts';
+import { confirmEnrolmentsMutation } from '../confirm-enrolments.ts';
 import { createEnrolmentMutation } from '../create-enrolment.ts';
 
 const EnrolmentJoinInput = builder.inputType('EnrolmentJoinInput', {
@@ -74,6 +79,17 @@ payloadMutation(createEnrolmentMutation, {
         'Run this line on each host. It installs or updates the agent and enrols the host. It contains the secret.',
       resolve: ({ secret }, _, { agentInstall }) =>
         secret && agentInstall.buildCommand(secret.secret, secret.allow, secret.isJoining),
+    }),
+  }),
+});
+
+operationMutation(confirmEnrolmentsMutation, {
+  description:
+    'Confirms enrolments that are SUSPENDED after a restore, so that they add and join hosts again. First revoke those that were revoked after the backup. Each also requires the permissions that creating it would. Codes: NOT_FOUND, AMBIGUOUS_REFERENCE, FORBIDDEN (also if the caller is limited to clusters). Warning: NOTHING_CHANGED (not suspended).',
+  fields: (t) => ({
+    ids: t.idList({
+      description:
+        'Ids, unique prefixes of at least 4 characters, or values of `hostName`. Default: all that are suspended.',
     }),
   }),
 });

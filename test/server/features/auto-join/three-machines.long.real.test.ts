@@ -15,6 +15,7 @@ import {
   resetToBareHost,
   startBareServer,
 } from '../../../support/bare-hosts.ts';
+import { queryDatabase } from '../../../support/database.ts';
 import { runScriptOn } from '../../../support/doc-commands.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { connectToLabServer, type LabServerClient } from '../../../support/lab-server-client.ts';
@@ -129,5 +130,22 @@ describe.skipIf(findRealEngineBlocker() !== null)('an install line on real engin
       `$(command -v node || echo ${hostDataDir}/agent/bin/node) ${hostDataDir}/agent/bin/agent.cjs leave --state ${hostDataDir}/agent`,
     );
     expect(await paste(host)).toMatch(/It joins again when you reboot it.\nexit 1\n$/);
+  }, 200_000);
+
+  it('says that an install command is suspended, and deletes its secret once it is revoked', async () => {
+    const host = at(machines, 2);
+    await resetToBareHost(host);
+    const command = await createLine({ name: 'restored' });
+    const sql = `UPDATE "Enrolment" SET "suspendedAt" = "createdAt" WHERE "hostName" = 'restored'`;
+    await queryDatabase(folder, sql);
+    expect(await paste(host, `export SKEP_WAIT_SECONDS=10; ${command}`)).toMatch(
+      /because this install command is suspended after a restore.* The agent keeps trying.*\nexit 1\n$/,
+    );
+    await server.perform('revokeEnrolment', { id: 'restored' });
+    // The second run finds the id that the agent has stored.
+    for (const _run of [1, 2]) {
+      expect(await paste(host, command)).toMatch(/this install line was revoked.*\nexit 1\n$/);
+      expect(await runScriptOn(host, `cat ${hostDataDir}/agent/enrolment`)).toBe('');
+    }
   }, 200_000);
 });

@@ -20,6 +20,7 @@ const line: JoinLine = {
   createdAt: toDate(0),
   expiresAt: toDate(365),
   revokedAt: null,
+  suspendedAt: null,
   isUsedUp: false,
 };
 
