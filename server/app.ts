@@ -108,6 +108,7 @@ export const createApp = async ({
     digest: createDigest(hashKeys.environments, (hash) => rehash(hash, hashKeys.rotations)),
     seal: createSeal(identity.derive('registries')),
     versionSeal: createSeal(identity.derive('versions')),
+    unlockKeySeal: createSeal(identity.derive('unlock keys')),
     openOperations: () => operations.listOpen(),
     getOutOfService: (action) => operations.findAction(action)?.outOfService,
     isTakeover: storage.isTakeover,

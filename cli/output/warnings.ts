@@ -44,14 +44,20 @@ const toBlocks = (warnings: readonly Warning[]): WarningBlock[] => {
   return blocks;
 };
 
+/** Without these, a user could rely on an unlock key that is outdated, or that no one has. */
+const codesShownWhenQuiet: ReadonlySet<string> = new Set([
+  'UNLOCK_KEY_NOT_CONFIRMED',
+  'UNLOCK_KEY_NOT_STORED',
+]);
+
 export const printWarnings = (
   { quiet, err }: Pick<Session, 'quiet' | 'err'>,
   warnings: readonly Warning[],
   printed: PrintedWarnings = new Set(),
 ): void => {
-  if (quiet) return;
+  const shown = quiet ? warnings.filter(({ code }) => codesShownWhenQuiet.has(code)) : warnings;
   const markPrinted = (key: string): boolean => !printed.has(key) && Boolean(printed.add(key));
-  for (const { warning, codes, lines } of toBlocks(warnings)) {
+  for (const { warning, codes, lines } of toBlocks(shown)) {
     const key = `${warning.code} ${getCause(warning)}`;
     const isNew = markPrinted(key);
     const newLines = lines.filter((line) => markPrinted(`${key}\n${line}`));

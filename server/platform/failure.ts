@@ -72,7 +72,8 @@ export const failureCodes = {
   LAST_MANAGER: 'This is the only manager.',
   AUTOLOCK_ON: 'Docker cannot recover a locked swarm. Start the other managers.',
   AUTOLOCK_OFF: 'Autolock is off, so there is no unlock key.',
-  UNLOCK_KEY_NEEDED: 'No unlocked manager can provide the unlock key. Enter it.',
+  UNLOCK_KEY_NEEDED:
+    'No unlocked manager can provide the unlock key, or the host is not a listed manager. Enter the key.',
   UNLOCK_KEY_INVALID: 'The unlock key is wrong. The manager may need the one from before a rotation.',
   NO_OTHER_AGENT: 'No other manager has a connected agent that could check the result.',
   WOULD_LOSE_QUORUM: 'The remaining managers would have no majority.',

@@ -25,6 +25,7 @@ import { createClusterReader } from './clusters/observe/read.ts';
 import { createListCluster } from './clusters/observe/read-from-host.ts';
 import { type ClusterWatcher, createClusterWatcher } from './clusters/observe/watch.ts';
 import { createClusters } from './clusters/registry.ts';
+import { createStoredUnlockKeys } from './clusters/stored-unlock-keys.ts';
 import { createLastKnown } from './last-known/last-known.ts';
 import { loadTimedTasks } from './last-known/rows.ts';
 import { createNodeUpdater } from './nodes/change.ts';
@@ -64,6 +65,7 @@ export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
  * @param digest computes the keyed digests of environment variables.
  * @param seal encrypts registry credentials.
  * @param versionSeal encrypts versions and the last known services.
+ * @param unlockKeySeal encrypts stored unlock keys.
  * @param openOperations returns all unfinished operations in order of arrival.
  * @param getOutOfService returns what the named action declares.
  * @param isTakeover whether this server was a standby before it became active.
@@ -77,6 +79,7 @@ export const openSwarm = async ({
   digest,
   seal,
   versionSeal,
+  unlockKeySeal,
   openOperations,
   getOutOfService,
   isTakeover,
@@ -92,6 +95,7 @@ export const openSwarm = async ({
     digest: (values: readonly string[]) => string;
     seal: Seal;
     versionSeal: Seal;
+    unlockKeySeal: Seal;
     openOperations: () => readonly Operation[];
     getOutOfService: (action: string) => OutOfService | undefined;
     isTakeover: boolean;
@@ -145,6 +149,7 @@ export const openSwarm = async ({
   const state = createSwarmState();
   clusters.onForgotten(state.forget);
   const registries = await createRegistries({ db, clusters, seal, log });
+  const storedUnlockKeys = createStoredUnlockKeys({ db, clusters, seal: unlockKeySeal, clock, log });
   const approvals = await createApprovalStore({ db, clusters, log });
   const boundVolumes = await createBoundVolumeStore({ db, clusters, log });
   const pins = await createPinStore({ db, clusters, hosts, log });
@@ -234,6 +239,7 @@ export const openSwarm = async ({
     workload,
     dataTracker,
     registries,
+    storedUnlockKeys,
     approvals,
     boundVolumes,
     pins,
@@ -278,6 +284,7 @@ export const openSwarm = async ({
         watchObjects.stop(),
         watchSplit.stop(),
         outages.stop(),
+        storedUnlockKeys.stop(),
         membershipBackfill.stop(),
       ]);
     },

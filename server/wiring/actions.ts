@@ -109,6 +109,7 @@ import {
 } from '../swarm/clusters/actions/adopt.ts';
 import { initClusterAction } from '../swarm/clusters/actions/init.ts';
 import { rotateCaAction } from '../swarm/clusters/actions/rotate-ca.ts';
+import type { UnlockKeyDeps } from '../swarm/clusters/actions/store-unlock-key.ts';
 import { revealUnlockKeyAction, rotateUnlockKeyAction } from '../swarm/clusters/actions/unlock-key.ts';
 import { updateClusterAction } from '../swarm/clusters/actions/update.ts';
 import type { ClusterDiscovery } from '../swarm/clusters/observe/discover.ts';
@@ -168,6 +169,7 @@ export type ActionDeps = AccountDeps &
   FollowDeps &
   RebuildDeps &
   MoveDeps &
+  UnlockKeyDeps &
   ChannelDeps & {
     /** This is a function because the runner is created after its actions. */
     operations: () => Operations;

@@ -6,8 +6,10 @@ import { browserSkipReason, findViolations } from '../support/browser.ts';
 import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
+import { createPerform } from '../support/perform.ts';
 import { job, service } from '../support/stack-system.ts';
 import { until } from '../support/until.ts';
+import { waitForProblem } from '../support/wait-for-problem.ts';
 
 describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browserSkipReason ?? ''}`, () => {
   let fixture: ConsoleFixture;
@@ -52,6 +54,25 @@ describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browse
     await dialog.getByLabel('Unlock key').fill(key);
     await confirmAction(dialog, 'Unlock', '');
     expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+    await until(
+      async () => (await perform('updateCluster', { cluster, autolock: false })).state === 'SUCCEEDED',
+      'autolock is off',
+    );
+  });
+
+  it('shows the stored unlock key while the only manager is locked', async () => {
+    const { perform, cluster, system } = fixture;
+    const { key: adminKey } = (await perform('createApiKey', { name: 'admin', role: 'ADMIN' })).payload;
+    await createPerform(system.server.url, adminKey)('updateCluster', { cluster, autolock: true });
+    await getHost(0).stop();
+    await getHost(0).start();
+    await waitForProblem(system, 'MANAGER_LOCKED');
+    const dialog = await openStep('Show unlock key');
+    await dialog.getByRole('button', { name: 'Show the key' }).click();
+    await dialog.getByText('No manager could confirm this key').waitFor();
+    const unlockKey = await dialog.getByRole('textbox', { name: 'unlock key' }).inputValue();
+    const hosts = system.members.slice(0, 1).map(({ hostId }) => hostId);
+    expect(await perform('unlockHosts', { hosts, unlockKey })).toMatchObject({ state: 'SUCCEEDED' });
     await until(
       async () => (await perform('updateCluster', { cluster, autolock: false })).state === 'SUCCEEDED',
       'autolock is off',

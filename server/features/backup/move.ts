@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { syncPath } from '../../../shared/sync-path.ts';
 import { applyMigrations } from '../../platform/database/apply-migrations.ts';
+import { eraseUnlockKeys } from '../../platform/database/back-up.ts';
 import { readGenerationFile, writeGenerationFile } from '../../platform/database/generation.ts';
 import { lockFile } from '../../platform/database/lock-file.ts';
 import type { Session } from '../../platform/database/postgres/connect.ts';
@@ -107,6 +108,7 @@ export const moveToPostgres = async (options: MoveOptions): Promise<BackupConten
     });
     renameSync(file, join(data, movedDatabaseFileName));
     syncPath(data);
+    eraseUnlockKeys(join(data, movedDatabaseFileName));
     return contents;
   } finally {
     lock.release();
@@ -153,6 +155,8 @@ export const moveToSqlite = async (options: MoveOptions): Promise<BackupContents
       ])
         chownToFolderOwner(data, path);
       syncPath(data);
+      // No server will delete these from the database that was left behind.
+      await query('DELETE FROM "StoredUnlockKey"');
       moved = contents;
     });
   });

@@ -14,6 +14,7 @@ export type KeyPurpose =
   | 'webhooks'
   | 'repositories'
   | 'git sources'
+  | 'unlock keys'
   | 'hash keys';
 
 /**

@@ -6,7 +6,27 @@ import { DatabaseError } from './database-error.ts';
 import { openSqlite, type Sqlite } from './open-sqlite.ts';
 
 /**
- * Copies a database, checks the copy, and only then renames it to `target`, replacing any older copy.
+ * Deletes the stored unlock keys from a copy of the database and overwrites their bytes. A copy is kept for much
+ * longer than such a key may be.
+ *
+ * @see https://www.sqlite.org/pragma.html#pragma_secure_delete
+ */
+export const eraseUnlockKeys = (file: string): void => {
+  const db = openSqlite(file);
+  try {
+    // The copy from before a migration may not have the table yet.
+    if (!db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'StoredUnlockKey'").get()) return;
+    // A journal file would receive the deleted rows.
+    db.pragma('journal_mode = MEMORY');
+    db.pragma('secure_delete = ON');
+    db.exec('DELETE FROM "StoredUnlockKey"');
+  } finally {
+    db.close();
+  }
+};
+
+/**
+ * Copies a database without its stored unlock keys, checks the copy, and only then renames it to `target`, replacing any older copy.
  *
  * @throws {DatabaseError} `CORRUPT` if the copy fails SQLite's integrity check.
  * @see https://www.sqlite.org/lang_vacuum.html VACUUM INTO does not fsync its output, so this function does.
@@ -17,6 +37,7 @@ export const backUpDatabase = (db: Sqlite, target: string): void => {
   // Create the file first, so that it is private from its first byte. VACUUM INTO accepts an empty file.
   closeSync(openSync(tempPath, 'wx', 0o600));
   db.prepare('VACUUM INTO ?').run(tempPath);
+  eraseUnlockKeys(tempPath);
   const copy = openSqlite(tempPath, { readonly: true });
   try {
     checkIntegrity(copy);

@@ -23,6 +23,14 @@ export type TokenRole = (typeof tokenRoles)[number];
  */
 export type SecretTimes = { rotatedAt: Date | null; revealedAt: Date | null; seenAt: Date | null };
 
+/** What is known about the key in stored-unlock-keys.ts, without its value. `revealedAt` is its first reveal. */
+export type StoredUnlockKey = {
+  digest: string;
+  specVersion: number;
+  storedAt: Date;
+  revealedAt: Date | null;
+};
+
 /**
  * The latest root CA rotation that Skep started. The pinned digest follows this rotation until it completes.
  */
@@ -97,6 +105,7 @@ export type Cluster = {
   swarm: SwarmObservation | null;
   tokens: Record<TokenRole, SecretTimes>;
   unlockKey: SecretTimes;
+  storedUnlockKey: StoredUnlockKey | null;
   caRotation: CaRotation | null;
   nodes: ReadonlyMap<string, ObservedNode>;
   /** The host whose agent responded last. */

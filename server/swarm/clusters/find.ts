@@ -6,7 +6,7 @@ import type { GetClusterScope } from '../../hosts/actions.ts';
 import { Failure } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import { type Cluster, isLockedOut } from './cluster.ts';
-import { formatUnlockHint } from './health/locked-managers.ts';
+import { getLockedOutRemedy } from './health/locked-managers.ts';
 import type { Clusters } from './registry.ts';
 
 export const listClustersInScope = (
@@ -103,6 +103,6 @@ export const getWritableCluster = ({ clusters }: { clusters: Clusters }, id: str
   throw new Failure(
     'SWARM_LOCKED',
     `${cluster.name} has no leader: ${names.length} of its managers need the unlock key (${names.join(', ')})`,
-    formatUnlockHint(names, false),
+    getLockedOutRemedy(cluster, names),
   );
 };

@@ -43,6 +43,7 @@ const fromRow = (row: Row, nodes: ReadonlyMap<string, ObservedNode>, now: Date):
     revealedAt: row.unlockKeyRevealedAt,
     seenAt: row.unlockKeySeenAt,
   },
+  storedUnlockKey: null,
   caRotation: row.caRotationJson === null ? null : JSON.parse(row.caRotationJson),
   nodes,
   watchedThrough: null,
@@ -122,7 +123,12 @@ export const createClusters = async ({
     }));
   for (const row of await db.read.cluster.findMany()) {
     const nodes = row.dissolvedAt ? [] : await readStoredNodes(row.id);
-    clusters.set(row.id, fromRow(row, new Map(nodes.map((node) => [node.id, node])), clock.now()));
+    const storedUnlockKey = await db.read.storedUnlockKey.findUnique({
+      where: { clusterId: row.id },
+      select: { digest: true, specVersion: true, storedAt: true, revealedAt: true },
+    });
+    const cluster = fromRow(row, new Map(nodes.map((node) => [node.id, node])), clock.now());
+    clusters.set(row.id, { ...cluster, storedUnlockKey });
   }
   let version = 0;
   const put = (cluster: Cluster): void => {
@@ -263,6 +269,7 @@ export const createClusters = async ({
           await tx.node.deleteMany({ where: { clusterId: id } });
           await tx.swarmObject.deleteMany({ where: { clusterId: id } });
           await tx.objectSight.deleteMany({ where: { clusterId: id } });
+          await tx.storedUnlockKey.deleteMany({ where: { clusterId: id } });
           forgetTokenRotations(tx.$sql, id);
           await tx.cluster.delete({ where: { id } });
           await emitCluster(emit, 'REMOVED', cluster, cluster, null);

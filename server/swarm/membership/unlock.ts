@@ -2,9 +2,10 @@
 // a restart. https://docs.docker.com/engine/swarm/swarm_manager_locking/
 
 import * as z from 'zod';
-import { findHostsOfOneCluster, getReachableHost } from '../../hosts/actions.ts';
+import { sh } from '../../../shared/shell-quote.ts';
+import { findHost, findHostsOfOneCluster, getReachableHost } from '../../hosts/actions.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
-import type { Host } from '../../hosts/host.ts';
+import { getHostNodeId, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
@@ -13,7 +14,10 @@ import { waitFor } from '../../operations/wait.ts';
 import { Failure, interrupted, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { readUnlockKey } from '../clusters/actions/unlock-key.ts';
+import type { Cluster } from '../clusters/cluster.ts';
 import { checkWritable } from '../clusters/find.ts';
+import { showStoredKeyStep } from '../clusters/health/locked-managers.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { isAutolocked } from '../clusters/settings.ts';
 import type { MembershipDeps } from './deps.ts';
 
@@ -32,18 +36,44 @@ const inputSchema = z.object({
 const workTimeoutMs = 45_000;
 const observeTimeoutMs = 15_000;
 
-const keyNeededFailure = (reason: string): Failure =>
+const keyNeededFailure = (reason: string, cluster: Cluster | null = null): Failure => {
+  const message = `Skep cannot read the unlock key: ${reason}`;
+  const command = 'skep swarm unlock --host HOST --unlock-key-file FILE';
+  return new Failure(
+    'UNLOCK_KEY_NEEDED',
+    message,
+    cluster?.storedUnlockKey
+      ? remedy(
+          'an owner can read the key that Skep stored with revealUnlockKey; then give it as unlockKey',
+          showStoredKeyStep(cluster),
+          nextStep('Then unlock with that key', command),
+        )
+      : remedy(
+          'give unlockKey, from where you saved it',
+          nextStep('Enter the key from where you saved it', command),
+        ),
+  );
+};
+
+const notManagerFailure = (host: Host): Failure =>
   new Failure(
     'UNLOCK_KEY_NEEDED',
-    `Skep cannot read the unlock key: ${reason}`,
+    `host ${host.name} is locked, but its cluster does not list it as a manager, so Skep does not send it the cluster’s key`,
     remedy(
-      'give unlockKey, from where you saved it',
+      'it may be in another swarm; give unlockKey of that swarm',
       nextStep(
-        'Enter the key from where you saved it',
-        'skep swarm unlock --host HOST --unlock-key-file FILE',
+        'It may be in another swarm. Enter the key of that swarm',
+        sh`skep swarm unlock --host ${host.name} --unlock-key-file FILE`,
       ),
     ),
   );
+
+/**
+ * A locked engine does not report its swarm, and any member can leave and lock a swarm of its own. The role is not
+ * enough, because a worker that is promoted while it is down never was a manager.
+ */
+const isListedManager = (nodes: readonly NodeObservation[], host: Host): boolean =>
+  nodes.some(({ id, managerStatus }) => id === getHostNodeId(host) && managerStatus !== null);
 
 const isLocked = (host: Host | null): boolean => host?.report?.swarm?.localState === 'LOCKED';
 
@@ -52,14 +82,18 @@ export const unlockHostsMutation = defineMutation('unlockHosts', 'cluster:update
 export const unlockHostsAction = (deps: MembershipDeps) => {
   const { clusters, hosts, agentConnections, commands, read, clock } = deps;
 
-  /** Checks only that the key can be read. The key itself is read when the command is sent. */
-  const checkKey = async (clusterId: string | null): Promise<void> => {
+  /**
+   * Checks that a manager can provide the key. The key itself is read when the command is sent.
+   * @returns the nodes that this manager lists.
+   */
+  const checkKey = async (clusterId: string | null): Promise<readonly NodeObservation[]> => {
     if (clusterId === null) throw keyNeededFailure('the host’s cluster is unknown');
-    const state = await read.fresh(clusterId).catch((error: unknown) => {
-      throw error instanceof Failure ? keyNeededFailure(error.message) : error;
+    const { swarm, nodes } = await read.fresh(clusterId).catch((error: unknown) => {
+      throw error instanceof Failure ? keyNeededFailure(error.message, clusters.find(clusterId)) : error;
     });
-    if (!isAutolocked(state.swarm.spec))
+    if (!isAutolocked(swarm.spec))
       throw keyNeededFailure('autolock is now off, but the manager still needs its old key');
+    return nodes;
   };
 
   /**
@@ -128,7 +162,13 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
           throw new Failure('NOT_IN_SWARM', `host ${name} is not in a swarm`, 'there is nothing to unlock');
       }
       const unlocked = members.filter(({ hostId }) => !isLocked(hosts.find(hostId)));
-      if (!keyGiven && unlocked.length < members.length) await checkKey(clusterId);
+      if (!keyGiven && unlocked.length < members.length) {
+        const nodes = await checkKey(clusterId);
+        const stranger = members
+          .map(({ hostId }) => findHost(hosts, hostId, null))
+          .find((host) => isLocked(host) && !isListedManager(nodes, host));
+        if (stranger) throw notManagerFailure(stranger);
+      }
       return {
         warnings: unlocked.map(({ hostId }) => ({
           code: 'NOT_LOCKED',
@@ -150,6 +190,14 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
         fromManager ??= readOnce();
         return fromManager;
       };
+      let listedNodes: Promise<readonly NodeObservation[]> | null = null;
+      /** Validation is not enough: a host may have become locked since, and a resumed operation skips it. */
+      const mayReceiveKey = async (hostId: string): Promise<boolean> => {
+        if (keyGiven) return true;
+        if (clusterId === null) return false;
+        listedNodes ??= read.fresh(clusterId).then(({ nodes }) => nodes);
+        return isListedManager(await listedNodes, findHost(hosts, hostId, null));
+      };
       // Unlock in parallel: the first manager responds only once there is a leader, which may require the
       // others.
       await run.forEachTarget(
@@ -158,6 +206,11 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
           if (!member) return;
           const { hostId, nodeId } = member;
           if (!run.resumed && !isLocked(hosts.find(hostId))) return markUnchanged(run, target);
+          if (!(await mayReceiveKey(hostId))) {
+            const host = findHost(hosts, hostId, null);
+            if (isLocked(host)) throw notManagerFailure(host);
+            return markUnchanged(run, target);
+          }
           await run.step('unlock', hostId, async () => {
             const unlockKey = await getKey();
             if (unlockKey === null) {

@@ -124,6 +124,7 @@ const contextOf = (nodes: readonly object[], services: readonly object[]): Conte
     readError: index ? null : { code: 'CLUSTER_UNREACHABLE' },
     formerManagers: [],
     lockedManagers: [],
+    storedUnlockKey: null,
     nodes: new Map(
       nodes.flatMap((node, at) => (at % 2 === index ? [[`n${at}`, { ...node, id: `n${at}` }]] : [])),
     ),

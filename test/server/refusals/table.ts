@@ -961,6 +961,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   createSignInLink: [],
   // clusters/unlock.long.test.ts; NOT_LOCKED is a warning.
   unlockHosts: ['UNLOCK_KEY_NEEDED', 'UNLOCK_KEY_INVALID', 'NOT_LOCKED'],
+  // clusters/stored-unlock-key.slow.test.ts; it is a warning.
+  revealUnlockKey: ['UNLOCK_KEY_NOT_CONFIRMED'],
   // clusters/rotate-ca.slow.test.ts
   rotateCA: ['CA_ROTATION_BLOCKED'],
   // Warnings; the last two: services/services.test.ts.

@@ -14,6 +14,7 @@ const stepLabels = new Map([
   ['go-ahead', 'wait to continue'],
   ['observe', 'check the result'],
   ['send', 'send to Docker'],
+  ['store key', 'store the unlock key'],
   ['switch', 'switch to the copy'],
 ]);
 

@@ -29,7 +29,7 @@ export default function UnlockDialog({
     <ActionDialog action={action} onClose={onClose}>
       <TextField
         label="Unlock key"
-        hint="Needed only if Skep cannot read it from another manager. Skep does not store it."
+        hint="Needed only if Skep cannot read it from another manager. Skep does not store what you enter."
         type="password"
         value={key}
         onChange={setKey}

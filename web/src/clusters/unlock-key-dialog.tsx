@@ -1,5 +1,6 @@
 // Reveals the unlock key of a swarm.
 import type { ReactNode } from 'react';
+import { capitalize } from '../../../shared/wording.ts';
 import { RevealUnlockKeyDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
@@ -21,9 +22,22 @@ export default function UnlockKeyDialog({
       permission="secret:reveal"
       run={async (reason) => {
         const { revealUnlockKey } = await request(RevealUnlockKeyDocument, { input: { cluster, reason } });
-        return { result: revealUnlockKey.unlockKey, failure: revealUnlockKey.operation.failure };
+        const {
+          unlockKey,
+          operation: { warnings, failure },
+        } = revealUnlockKey;
+        return { result: unlockKey === null ? null : { unlockKey, warnings }, failure };
       }}
-      renderResult={(key) => <CopyField text={key} label="unlock key" />}
+      renderResult={({ unlockKey, warnings }) => (
+        <>
+          {warnings.map(({ code, title }) => (
+            <div key={code} className="warning">
+              {capitalize(title)}.
+            </div>
+          ))}
+          <CopyField text={unlockKey} label="unlock key" />
+        </>
+      )}
       onClose={onClose}
     />
   );

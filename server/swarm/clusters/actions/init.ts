@@ -28,7 +28,12 @@ import type { Cluster } from '../cluster.ts';
 import { type ClusterDiscovery, defaultClusterName } from '../observe/discover.ts';
 import type { Clusters } from '../registry.ts';
 import { type InitSettings, validateRepeatedInit } from './repeated-init.ts';
-import type { SpecDeps } from './write-swarm-spec.ts';
+import {
+  canRevealUnlockKey,
+  newUnlockKeyWarning,
+  storeNewUnlockKey,
+  type UnlockKeyDeps,
+} from './store-unlock-key.ts';
 
 export const clusterNameSchema = z.string().trim().min(1).max(100);
 const addressSchema = z.string().trim().min(1).max(255);
@@ -125,6 +130,8 @@ type Plan = Omit<InitSettings, 'advertiseAddr' | 'listenAddr' | 'autolock'> & {
   requested?: InitSettings;
   /** Set during validation if the host is already a manager of this cluster, with the requested settings. */
   existingClusterId?: string;
+  /** Set during validation if the caller may not read the unlock key of the new cluster. */
+  storesKey?: true;
 };
 
 const findOwnCluster = (clusters: Clusters, { report }: Host): Cluster | null =>
@@ -146,7 +153,7 @@ const expectFirstNode = (
   );
 
 export const initClusterAction = (
-  deps: SpecDeps & {
+  deps: UnlockKeyDeps & {
     db: Database;
     hosts: Hosts;
     agentConnections: AgentConnections;
@@ -197,6 +204,7 @@ export const initClusterAction = (
       }
       const host = requireFreeHost(deps, plan.host);
       if (clusters.list().some(({ name }) => name === plan.name)) throw nameTaken(plan.name, 'cluster');
+      if (plan.autolock && !canRevealUnlockKey(deps, operation, null)) plan.storesKey = true;
       return {
         guards: checkAddressIsLocal(host, plan.advertiseAddr),
         warnings: [
@@ -214,10 +222,11 @@ export const initClusterAction = (
             message: 'the cluster has only one manager; if you lose it, you lose the cluster. Use three',
             target: host.id,
           },
+          ...(plan.storesKey ? [newUnlockKeyWarning(null, true)] : []),
         ],
       };
     },
-    execute: async (run, { host: hostId, name, requested: _, existingClusterId, ...args }) => {
+    execute: async (run, { host: hostId, name, requested: _, existingClusterId, storesKey, ...args }) => {
       if (existingClusterId !== undefined)
         return run.forEachTarget(async (target) => markUnchanged(run, target));
       const release = discover.claim(hostId);
@@ -262,6 +271,7 @@ export const initClusterAction = (
               });
             }
             await hosts.change(hostId, { membership: { nodeId, clusterId } }, run.operation.id);
+            if (storesKey) await storeNewUnlockKey(deps, run, clusterId, null);
             await waitUntilObserved(
               run,
               async () => {

@@ -1,31 +1,38 @@
 // Reveals and rotates the unlock key of a cluster with autolock. The key is returned only by its own audited
-// mutation and is never stored. https://docs.docker.com/engine/swarm/swarm_manager_locking/
+// mutation. https://docs.docker.com/engine/swarm/swarm_manager_locking/
 import * as z from 'zod';
-import { sh } from '../../../../shared/shell-quote.ts';
-import { defineAction } from '../../../operations/action.ts';
+import { defineAction, type Run } from '../../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../../operations/action-result.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
-import { Failure } from '../../../platform/failure.ts';
-import { nextStep, stepView } from '../../../platform/next-step.ts';
+import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
-import { findCluster } from '../find.ts';
+import { findCluster, requireCluster } from '../find.ts';
 import { isReachable } from '../health/quorum.ts';
 import { type ManagerDeps, queryManager } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
 import { isAutolocked } from '../settings.ts';
+import {
+  canRevealUnlockKey,
+  newUnlockKeyWarning,
+  storeNewUnlockKey,
+  type UnlockKeyDeps,
+} from './store-unlock-key.ts';
 import { readWritableCluster, type SpecDeps, updateSwarmSpec } from './write-swarm-spec.ts';
 
 const inputSchema = z.object({ cluster: z.string().min(1) });
 type Input = z.infer<typeof inputSchema>;
 
-/**
- * Reads the unlock key from a manager; it is empty if autolock is off. Use the key immediately and never
- * store it.
- */
-export const readUnlockKey = async (deps: ManagerDeps, clusterId: string): Promise<string> =>
-  (await queryManager(deps, clusterId, { kind: 'ReadUnlockKey' })).unlockKey;
+/** A manager without a leader hangs for 20 seconds, and the caller's request would end before the fallback. */
+const timeoutBeforeFallbackMs = 5_000;
+
+/** Reads the unlock key from a manager; it is empty if autolock is off. */
+export const readUnlockKey = async (
+  deps: ManagerDeps,
+  clusterId: string,
+  timeoutMs?: number,
+): Promise<string> => (await queryManager(deps, clusterId, { kind: 'ReadUnlockKey' }, timeoutMs)).unlockKey;
 
 export const recordUnlockKeyTime = (
   clusters: Clusters,
@@ -36,21 +43,6 @@ export const recordUnlockKeyTime = (
 ): Promise<void> =>
   clusters.change(id, ({ unlockKey }) => ({ unlockKey: { ...unlockKey, [field]: time } }), operationId);
 
-export const saveUnlockKeyWarning = (cluster: string): Warning => ({
-  code: 'UNLOCK_KEY_TO_KEEP',
-  message:
-    'managers now need the new unlock key after a restart; run revealUnlockKey and save the key outside the swarm',
-  target: cluster,
-  title: 'managers now need the new unlock key after a restart',
-  nextSteps: [
-    nextStep(
-      'Save the key outside the swarm',
-      sh`skep swarm unlock-key --cluster ${cluster}`,
-      stepView('UNLOCK_KEY'),
-    ),
-  ],
-});
-
 const keyActionBase = ({ clusters, scopeOf }: SpecDeps) => ({
   namedTargets: ({ cluster }: Input) => [{ kind: 'UNLOCK_KEY', name: `unlock key of ${cluster}` }],
   resolve: async ({ cluster: id }: Input, requester: Parameters<SpecDeps['scopeOf']>[0]) => {
@@ -58,12 +50,29 @@ const keyActionBase = ({ clusters, scopeOf }: SpecDeps) => ({
     return {
       clusterId: id,
       /** Set during validation, because another rotation may be ahead of this one in the queue. */
-      plan: { cluster: id, digestBefore: null as string | null },
+      plan: { cluster: id, digestBefore: null as string | null, storesKey: false },
       targets: [{ kind: 'UNLOCK_KEY', id, name: `unlock key of ${cluster.name}` }],
       locks: [`spec:${id}`],
     };
   },
 });
+
+const unconfirmedKeyWarning = (deps: UnlockKeyDeps, clusterId: string): Warning => {
+  const { observedAt } = requireCluster(deps.clusters, clusterId);
+  const title = `no manager could confirm this key, so it is the one that Skep stored. Skep cannot know whether it was changed after ${observedAt?.toISOString() ?? 'that'}. Save it now: Skep deletes it ten minutes after it was first shown`;
+  return { code: 'UNLOCK_KEY_NOT_CONFIRMED', message: title, target: clusterId, title };
+};
+
+/** Prefers a manager's response to the stored key, because the key may have been changed with docker. */
+const readCurrentOrStoredKey = async (deps: UnlockKeyDeps, run: Run, clusterId: string): Promise<string> => {
+  if (!deps.storedUnlockKeys.has(clusterId)) return readUnlockKey(deps, clusterId);
+  const current = await readUnlockKey(deps, clusterId, timeoutBeforeFallbackMs).catch(catchFailure);
+  if (!(current instanceof Failure)) return current;
+  const stored = await deps.storedUnlockKeys.read(clusterId);
+  if (stored === null) throw current;
+  run.warn(unconfirmedKeyWarning(deps, clusterId));
+  return stored;
+};
 
 export const revealUnlockKeyMutation = defineMutation('revealUnlockKey', 'secret:reveal', inputSchema);
 
@@ -71,22 +80,23 @@ export const revealUnlockKeyMutation = defineMutation('revealUnlockKey', 'secret
  * Returns null if autolock is off. This also works on a cluster that is not adopted, because reading changes
  * nothing.
  */
-export const revealUnlockKeyAction = (deps: SpecDeps) =>
+export const revealUnlockKeyAction = (deps: UnlockKeyDeps) =>
   defineAction({
     ...revealUnlockKeyMutation,
     ...keyActionBase(deps),
     affectsTasks: false,
     validate: async ({ cluster: id }) => {
       const cluster = deps.clusters.find(id);
-      if (cluster) deps.managers.requireFirst(cluster);
+      if (cluster && !deps.storedUnlockKeys.has(id)) deps.managers.requireFirst(cluster);
     },
     execute: (run, { cluster: id }) =>
       runSingleTarget(run, async () => {
         assertCallerPresent(run, 'key');
         await run.recordSecretRead();
-        const unlockKey = await readUnlockKey(deps, id);
+        const unlockKey = await readCurrentOrStoredKey(deps, run, id);
         if (unlockKey === '') return null;
         await recordUnlockKeyTime(deps.clusters, id, 'revealedAt', deps.clock.now(), run.operation.id);
+        await deps.storedUnlockKeys.markRevealed(id, unlockKey);
         return { unlockKey };
       }),
   });
@@ -94,13 +104,13 @@ export const revealUnlockKeyAction = (deps: SpecDeps) =>
 export const rotateUnlockKeyMutation = defineMutation('rotateUnlockKey', 'secret:rotate', inputSchema);
 
 /** Does not return the new key; only revealUnlockKey does. */
-export const rotateUnlockKeyAction = (deps: SpecDeps) =>
+export const rotateUnlockKeyAction = (deps: UnlockKeyDeps) =>
   defineAction({
     ...rotateUnlockKeyMutation,
     ...keyActionBase(deps),
     affectsTasks: false,
     isReachable: ({ cluster: id }) => deps.read.isReachable(id),
-    validate: async (plan) => {
+    validate: async (plan, operation) => {
       const { cluster: id } = plan;
       const { swarm, nodes } = await readWritableCluster(deps, id);
       plan.digestBefore = swarm.unlockKeyDigest ?? null;
@@ -110,10 +120,11 @@ export const rotateUnlockKeyAction = (deps: SpecDeps) =>
           'autolock is off, so there is no unlock key',
           'turn autolock on: skep swarm update --autolock yes',
         );
+      plan.storesKey = !canRevealUnlockKey(deps, operation, id);
       const unreachable = nodes.filter((node) => node.managerStatus !== null && !isReachable(node));
       return {
         warnings: [
-          saveUnlockKeyWarning(id),
+          newUnlockKeyWarning(id, plan.storesKey),
           ...unreachable.map((node) => ({
             code: 'OLD_UNLOCK_KEY_TO_KEEP',
             message: `manager ${node.hostname} is not reachable; it may still need the old key when it comes back`,
@@ -122,11 +133,12 @@ export const rotateUnlockKeyAction = (deps: SpecDeps) =>
         ],
       };
     },
-    execute: (run, { cluster: id, digestBefore }) =>
+    execute: (run, { cluster: id, digestBefore, storesKey }) =>
       run.forEachTarget(async () => {
         const result = await run.step('rotate', id, () =>
           updateSwarmSpec(deps, run, id, { rotateUnlockKey: true }, [{ path: 'unlockKey', value: anyValue }]),
         );
+        if (storesKey) await storeNewUnlockKey(deps, run, id, digestBefore);
         await run.step('observe', id, async () => {
           const expected = result?.unlockKeyDigest;
           await waitUntilObserved(

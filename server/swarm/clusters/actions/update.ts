@@ -13,8 +13,14 @@ import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster } from '../find.ts';
 import { hasSettings, isAutolocked, toSpecValues } from '../settings.ts';
-import { recordUnlockKeyTime, saveUnlockKeyWarning } from './unlock-key.ts';
-import { readWritableCluster, type SpecDeps, updateSwarmSpec } from './write-swarm-spec.ts';
+import {
+  canRevealUnlockKey,
+  newUnlockKeyWarning,
+  storeNewUnlockKey,
+  type UnlockKeyDeps,
+} from './store-unlock-key.ts';
+import { recordUnlockKeyTime } from './unlock-key.ts';
+import { readWritableCluster, updateSwarmSpec } from './write-swarm-spec.ts';
 
 const integerSchema = z.number().int();
 const nonNegativeMessage = 'must be 0 or more';
@@ -62,7 +68,7 @@ const inputSchema = z.object({
 
 export const updateClusterMutation = defineMutation('updateCluster', 'cluster:update', inputSchema);
 
-export const updateClusterAction = (deps: SpecDeps) =>
+export const updateClusterAction = (deps: UnlockKeyDeps) =>
   defineAction({
     ...updateClusterMutation,
     affectsTasks: false,
@@ -73,22 +79,23 @@ export const updateClusterAction = (deps: SpecDeps) =>
       const cluster = findCluster(deps.clusters, id, deps.scopeOf, requester);
       return {
         clusterId: id,
-        plan: { cluster: id, wanted: desired, externalCas },
+        plan: { cluster: id, wanted: desired, externalCas, storesKey: false },
         targets: [{ kind: 'CLUSTER', id, name: cluster.name }],
         locks: [`spec:${id}`],
       };
     },
     isReachable: ({ cluster }) => deps.read.isReachable(cluster),
-    validate: async ({ cluster: id, wanted: desired, externalCas }, operation) => {
+    validate: async (plan, operation) => {
+      const { cluster: id, wanted: desired, externalCas } = plan;
       const { swarm } = await readWritableCluster(deps, id);
       const hasCas =
         !externalCas || isDeepStrictEqual(getAtPath(swarm.spec, 'CAConfig.ExternalCAs') ?? [], externalCas);
       if (hasCas && hasSettings(swarm.spec, desired)) predictUnchanged(operation, [{ id }]);
-      return {
-        warnings: desired.autolock === true && !isAutolocked(swarm.spec) ? [saveUnlockKeyWarning(id)] : [],
-      };
+      if (desired.autolock !== true || isAutolocked(swarm.spec)) return undefined;
+      plan.storesKey = !canRevealUnlockKey(deps, operation, id);
+      return { warnings: [newUnlockKeyWarning(id, plan.storesKey)] };
     },
-    execute: (run, { cluster: id, wanted: desired, externalCas }) =>
+    execute: (run, { cluster: id, wanted: desired, externalCas, storesKey }) =>
       run.forEachTarget(async (target) => {
         const values = toSpecValues(desired);
         const result = await run.step('update', id, () =>
@@ -102,6 +109,7 @@ export const updateClusterAction = (deps: SpecDeps) =>
             ...(desired.autolock === null ? [] : [{ path: 'unlockKey', value: anyValue }]),
           ]),
         );
+        if (storesKey) await storeNewUnlockKey(deps, run, id, null);
         await run.step('observe', id, async () => {
           await waitUntilObserved(
             run,

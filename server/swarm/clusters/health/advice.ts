@@ -10,7 +10,7 @@ import { type NextStep, nextStep, stepView } from '../../../platform/next-step.t
 import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
 import { isAutolocked } from '../settings.ts';
-import { formatUnlockHint } from './locked-managers.ts';
+import { formatLockedOutHint, formatUnlockHint } from './locked-managers.ts';
 import {
   areAllLost,
   findOfflineMajority,
@@ -59,7 +59,7 @@ const filterByState = (all: readonly ObservedManager[], state: ObservedManager['
   all.filter((manager) => manager.state === state);
 
 /** Lists the recovery step for each group of managers. */
-const listRecoverySteps = (managers: readonly ObservedManager[]): string[] => {
+const listRecoverySteps = (cluster: Cluster, managers: readonly ObservedManager[]): string[] => {
   const step = (state: ObservedManager['state'], format: (nameList: string) => string): string[] => {
     const matching = filterByState(managers, state).filter((manager) => !hasSwarmError(manager));
     return matching.length > 0 ? [format(formatNames(matching))] : [];
@@ -67,7 +67,7 @@ const listRecoverySteps = (managers: readonly ObservedManager[]): string[] => {
   const lockedNames = filterByState(managers, 'LOCKED').map(({ name }) => name);
   return [
     ...step('ENGINE_DOWN', (nameList) => `start the engine of ${nameList}`),
-    ...step('LOCKED', (nameList) => `unlock ${nameList}; ${formatUnlockHint(lockedNames, false)}`),
+    ...step('LOCKED', (nameList) => `unlock ${nameList}; ${formatLockedOutHint(cluster, lockedNames)}`),
     ...step('AGENT_AWAY', (nameList) => `check ${nameList} (no connected agent)`),
     ...managers.filter(hasSwarmError).map(({ name }) => `the swarm of ${name} reports an error`),
     ...step('GONE', (nameList) => `${nameList} left the swarm and cannot come back`),
@@ -183,12 +183,12 @@ const formatUpCount = (managers: readonly ObservedManager[]): string => {
     : `${up.length} of ${managers.length} managers are up (${formatNames(up)})`;
 };
 
-const adviseOnLostQuorum = (managers: readonly ObservedManager[], isLocked: boolean): Advice => {
+const adviseOnLostQuorum = (cluster: Cluster, managers: readonly ObservedManager[]): Advice => {
   const { needed } = computeQuorum(managers.length, 0);
   const up = filterByState(managers, 'UP');
   const recoverable = managers.filter(isRecoverable).length;
   const missing = needed - up.length;
-  const steps = listRecoverySteps(managers).join('; ');
+  const steps = listRecoverySteps(cluster, managers).join('; ');
   const moved = managers.flatMap((manager) => {
     const addresses = findAddressChange(manager);
     return addresses
@@ -207,7 +207,7 @@ const adviseOnLostQuorum = (managers: readonly ObservedManager[], isLocked: bool
       cause: lost,
       remedy: `Bring back ${missing}: ${steps}. Then the cluster continues by itself, and nothing is lost`,
     };
-  const next = isLocked
+  const next = isAutolocked(cluster.swarm?.spec)
     ? 'Autolock is on, so Docker cannot start over with one manager: restore the missing managers from a backup of their /var/lib/docker/swarm'
     : up.length > 0
       ? `If the others cannot come back, run skep cluster recover on ${up.length > 1 ? 'one of ' : ''}${formatNames(up)}: the cluster starts over with one manager and keeps its services`
@@ -223,9 +223,9 @@ const hasNoMajority = (managers: readonly ObservedManager[]): boolean =>
   managers.filter(({ state }) => state === 'UP' || state === 'AGENT_AWAY').length <
   computeQuorum(managers.length, 0).needed;
 
-const describeUnreachable = (managers: readonly ObservedManager[]): string => {
+const describeUnreachable = (cluster: Cluster, managers: readonly ObservedManager[]): string => {
   if (managers.length === 0) return 'Skep knows no manager of this cluster; start an agent on one';
-  const steps = listRecoverySteps(managers).join('; ');
+  const steps = listRecoverySteps(cluster, managers).join('; ');
   const cause =
     filterByState(managers, 'UP').length === 0
       ? formatUpCount(managers)
@@ -278,7 +278,7 @@ const adviseOnSplit = ({ sides }: Split, cluster: Cluster, hosts: Hosts): Advice
 /** Returns null if nothing needs attention. */
 export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null => {
   const managers = listManagers(cluster, hosts);
-  const lostQuorum = (): Advice => adviseOnLostQuorum(managers, isAutolocked(cluster.swarm?.spec));
+  const lostQuorum = (): Advice => adviseOnLostQuorum(cluster, managers);
   switch (getClusterState(cluster)) {
     case 'DISSOLVED':
       return null;
@@ -294,7 +294,10 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
     case 'QUORUM_LOST':
       return lostQuorum();
     case 'UNREACHABLE':
-      return { cause: describeUnreachable(managers), ...(areAllLost(managers) && { remedy: allLostRemedy }) };
+      return {
+        cause: describeUnreachable(cluster, managers),
+        ...(areAllLost(managers) && { remedy: allLostRemedy }),
+      };
     default: {
       const former = listFormerManagers(cluster, hosts);
       if (former.length > 0) return adviseOnFormerManagers(former, hosts);

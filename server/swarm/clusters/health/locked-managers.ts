@@ -3,6 +3,8 @@
 
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { HostDeps } from '../../../hosts/deps.ts';
+import { type Remedy, remedy } from '../../../platform/failure.ts';
+import { type NextStep, nextStep, stepView } from '../../../platform/next-step.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Clusters } from '../registry.ts';
 import { listManagers } from './manager-states.ts';
@@ -11,8 +13,32 @@ import { listManagers } from './manager-states.ts';
  * Returns the unlock command.
  * @param hasLeader if true, the server reads the key from a manager; otherwise the operator must supply it.
  */
+const formatUnlockCommand = (hosts: readonly string[], hasLeader: boolean): string =>
+  `skep swarm unlock ${hosts.map((name) => sh`--host ${name}`).join(' ')}${hasLeader ? '' : ' --unlock-key-file FILE'}`;
+
 export const formatUnlockHint = (hosts: readonly string[], hasLeader: boolean): string =>
-  `run: skep swarm unlock ${hosts.map((name) => sh`--host ${name}`).join(' ')}${hasLeader ? '' : ' --unlock-key-file FILE'}`;
+  `run: ${formatUnlockCommand(hosts, hasLeader)}`;
+
+export const showStoredKeyStep = ({ name }: Cluster): NextStep =>
+  nextStep(
+    'Show the unlock key that Skep stored',
+    sh`skep swarm unlock-key --cluster ${name}`,
+    stepView('UNLOCK_KEY'),
+  );
+
+/** Returns the hint for locked managers if no other manager can provide the key. */
+export const formatLockedOutHint = (cluster: Cluster, hosts: readonly string[]): string =>
+  cluster.storedUnlockKey
+    ? `an owner can show the key that Skep stored: ${showStoredKeyStep(cluster).command}; then ${formatUnlockHint(hosts, false)}`
+    : formatUnlockHint(hosts, false);
+
+/** Like `formatLockedOutHint`, for a failure. */
+export const getLockedOutRemedy = (cluster: Cluster, hosts: readonly string[]): string | Remedy => {
+  const hint = formatLockedOutHint(cluster, hosts);
+  if (!cluster.storedUnlockKey) return hint;
+  const command = formatUnlockCommand(hosts, false);
+  return remedy(hint, showStoredKeyStep(cluster), nextStep('Then unlock with that key', command));
+};
 
 /** Updates each cluster's locked managers as soon as their agents report a change. */
 export const trackLockedManagers = ({

@@ -5,7 +5,7 @@ import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { type Cluster, hasLaterRead, nextReadError } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
-import { formatUnlockHint } from './locked-managers.ts';
+import { getLockedOutRemedy } from './locked-managers.ts';
 
 /**
  * Records a failed read on the cluster. An event is emitted if the cluster's state changes. Never rejects.
@@ -43,7 +43,7 @@ export const explainLeaderless = (cluster: Cluster, error: unknown): unknown => 
   return new Failure(
     'NO_LEADER',
     `the managers of ${cluster.name} have no leader: ${names.join(', ')} ${names.length > 1 ? 'wait' : 'waits'} for the unlock key`,
-    formatUnlockHint(names, false),
+    getLockedOutRemedy(cluster, names),
   );
 };
 

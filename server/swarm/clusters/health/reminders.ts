@@ -5,8 +5,9 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { formatNextStep, type NextStep, nextStep, stepView } from '../../../platform/next-step.ts';
 import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';
-import { type Cluster, type TokenRole, tokenRoles } from '../cluster.ts';
+import { type Cluster, isLockedOut, type TokenRole, tokenRoles } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
+import { showStoredKeyStep } from './locked-managers.ts';
 import { listManagers } from './manager-states.ts';
 import { computeQuorum, isReachable } from './quorum.ts';
 
@@ -179,6 +180,8 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
   const undated = { since: null, due: null };
   // With a dead manager, the cluster tolerates less, and one more manager is not the remedy.
   const hasDeadManager = managers.some(({ node }) => node.status.state === 'DOWN' && !isReachable(node));
+  // Until the stored key was shown, no one can enter it.
+  const needsStoredKey = cluster.storedUnlockKey?.revealedAt === null && isLockedOut(cluster);
   return [
     ...managers
       .filter(({ state }) => state === 'LOCKED')
@@ -187,11 +190,13 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
         code: 'MANAGER_LOCKED' as const,
         key: name,
         ...toTitleAndMessage(`${name} needs its unlock key and does not work as a manager until then`),
-        next: nextStep(
-          'Unlock it',
-          sh`skep swarm unlock --host ${name}`,
-          host && { name: 'unlockHosts', input: { hosts: [host.id] } },
-        ),
+        next: needsStoredKey
+          ? showStoredKeyStep(cluster)
+          : nextStep(
+              'Unlock it',
+              sh`skep swarm unlock --host ${name}`,
+              host && { name: 'unlockHosts', input: { hosts: [host.id] } },
+            ),
       })),
     ...(managers.length === 1
       ? [

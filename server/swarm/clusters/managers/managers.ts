@@ -10,7 +10,7 @@ import type { Hosts } from '../../../hosts/registry.ts';
 import { Failure, remedy } from '../../../platform/failure.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import { type Cluster, isFormerManager } from '../cluster.ts';
-import { formatUnlockHint } from '../health/locked-managers.ts';
+import { getLockedOutRemedy } from '../health/locked-managers.ts';
 
 export type Managers = ReturnType<typeof createManagers>;
 
@@ -106,9 +106,9 @@ export const createManagers = ({
         throw new Failure(
           'SWARM_LOCKED',
           `managers of ${cluster.name} need the unlock key: ${locked.map(({ name }) => name).join(', ')}; no other manager answers`,
-          formatUnlockHint(
+          getLockedOutRemedy(
+            cluster,
             locked.map(({ name }) => name),
-            false,
           ),
         );
       throw new Failure(

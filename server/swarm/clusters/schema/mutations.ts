@@ -100,7 +100,8 @@ operationMutation(rotateCAMutation, {
   }),
 });
 payloadMutation(revealUnlockKeyMutation, {
-  description: 'Reads the unlock key from a manager and records that first.',
+  description:
+    'Reads the unlock key from a manager and records that first. If the key was created by a caller without secret:reveal, Skep has stored it, and returns that copy with the warning UNLOCK_KEY_NOT_CONFIRMED when no manager can provide it. The copy is deleted ten minutes after the first reveal.',
   fields: (t) => ({ cluster: t.id({ required: true }) }),
   payload: (t: PayloadFields<{ unlockKey: string | null }>) => ({
     unlockKey: t.string({

@@ -22,6 +22,13 @@ export const UnlockKeyRef = builder.objectRef<Cluster>('UnlockKey').implement({
       description: 'When Skep last revealed it. Null: never.',
       resolve: ({ unlockKey }) => unlockKey.revealedAt,
     }),
+    storedAt: t.field({
+      type: 'DateTime',
+      nullable: true,
+      description:
+        'When Skep stored it, encrypted, because its creator lacked secret:reveal. Null: it is not stored, or no longer.',
+      resolve: ({ storedUnlockKey }) => storedUnlockKey?.storedAt ?? null,
+    }),
     seenAt: t.field({
       type: 'DateTime',
       nullable: true,

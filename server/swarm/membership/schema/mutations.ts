@@ -77,11 +77,12 @@ operationMutation(leaveSwarmMutation, {
 });
 operationMutation(unlockHostsMutation, {
   description:
-    'Unlocks managers that wait for their unlock key (`docker swarm unlock`). Without `unlockKey`, Skep reads the key from an unlocked manager and records that. Waits until the host is back as the same node. Warning: NOT_LOCKED. Codes: UNLOCK_KEY_NEEDED (no manager is unlocked), UNLOCK_KEY_INVALID (wrong key), HOST_OFFLINE, NOT_IN_SWARM.',
+    'Unlocks managers that wait for their unlock key (`docker swarm unlock`). Without `unlockKey`, Skep reads the key from an unlocked manager and records that. It sends that key only to hosts that the cluster lists as managers. Waits until the host is back as the same node. Warning: NOT_LOCKED. Codes: UNLOCK_KEY_NEEDED (no manager is unlocked, or the host is not a listed manager), UNLOCK_KEY_INVALID (wrong key), HOST_OFFLINE, NOT_IN_SWARM.',
   fields: (t) => ({
     hosts: t.idList({ required: true, description: 'All must be in the same cluster.' }),
     unlockKey: t.string({
-      description: 'Needed only if no manager is unlocked. Skep does not store it.',
+      description:
+        'Needed if no manager is unlocked, or the host is not a listed manager. Skep does not store this value.',
     }),
   }),
 });

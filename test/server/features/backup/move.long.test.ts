@@ -1,13 +1,14 @@
 // `skep-server move` goes from SQLite to PostgreSQL and back, with backups in between. Nothing is lost, and
 // cursors stay valid.
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../../lab/client.ts';
 import { type Postgres, startPostgres } from '../../../../lab/postgres.ts';
+import { queryDatabase } from '../../../support/database.ts';
 import { startInProcessServer } from '../../../support/in-process.ts';
 import { createPerform } from '../../../support/perform.ts';
 
@@ -63,11 +64,20 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   });
   const first = await stateOf(graphql);
   await server.stop();
+  const sealedKey = 'the ciphertext of an unlock key';
+  await queryDatabase(
+    dir,
+    `INSERT INTO "StoredUnlockKey" VALUES ('c', ?, 'd', 1, ?, NULL)`,
+    sealedKey,
+    new Date().toISOString(),
+  );
+  const hasUnlockKey = (file: string): boolean => readFileSync(join(data, file)).includes(sealedKey);
 
   expect(await type('move', '--data', data, '--to', url)).toMatchObject({
     code: 0,
     output: expect.stringContaining('The audit log is valid on both sides'),
   });
+  expect(hasUnlockKey('skep.db.before-move')).toBe(false);
   await expect(server.start()).rejects.toThrow('was moved to PostgreSQL');
   env.SKEP_DATABASE = url;
   await server.start();
@@ -89,6 +99,7 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   await server.stop();
 
   expect(await type('move', '--data', data, '--from', url)).toMatchObject({ code: 0 });
+  expect(hasUnlockKey('skep.db')).toBe(true);
   await expect(server.start()).rejects.toThrow('was moved to SQLite');
   env.SKEP_DATABASE = undefined;
   await server.start();

@@ -42,6 +42,7 @@ it('knows every file that encrypts, hashes or signs with the key', () => {
     'features/webhooks/open.ts',
     'features/webhooks/webhook.ts',
     'hosts/agents/agent-session.ts',
+    'swarm/clusters/stored-unlock-keys.ts',
     'swarm/last-known/rows.ts',
     'swarm/registries/saved.ts',
     'swarm/versions/files.ts',

@@ -294,6 +294,7 @@ it('clusters: most managers are lost long before they report that they have no l
       ...cluster(manager('a', 'REACHABLE'), manager('b', others), manager('c', 'UNREACHABLE', state)),
       name: 'test',
       lockedManagers: [],
+      storedUnlockKey: null,
       formerManagers: [],
       adoptedAt: now,
       readError,

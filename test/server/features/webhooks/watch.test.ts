@@ -34,6 +34,7 @@ const cluster = {
   readError: null,
   formerManagers: [],
   lockedManagers: [],
+  storedUnlockKey: null,
   swarm: null,
   watchedThrough: null,
   nodes: new Map(

@@ -75,6 +75,7 @@ const cluster: Cluster = {
   readError: null,
   formerManagers: [],
   lockedManagers: [],
+  storedUnlockKey: null,
   split: null,
 };
 const codes = (of: Partial<Cluster>, now: Date): string[] =>
