@@ -1,6 +1,7 @@
 // Assembles the agent from its engine client, journal, commands, reports, event watcher and server
 // connection.
 import type { Clock } from '../shared/clock.ts';
+import { getErrorMessage } from '../shared/error-message.ts';
 import { createClockFromSpec } from '../shared/fast-clock.ts';
 import { createCommands } from './commands/commands.ts';
 import { createExecute } from './commands/executors.ts';
@@ -41,6 +42,7 @@ import { importVolume } from './volumes/import-volume.ts';
 export interface Agent {
   /** Waits up to `graceMs` for running effects to finish, then releases all resources. */
   stop(graceMs: number): Promise<void>;
+  isEphemeral(): boolean;
   /** Takes an ephemeral host out of its cluster, and does nothing on any other. It never rejects. */
   prepareForShutdown(): Promise<void>;
 }
@@ -68,7 +70,12 @@ export async function startAgent({
 }): Promise<Agent> {
   const lock = await lockFolder(config.stateFolder);
   const identity = openIdentity(config.stateFolder);
-  const journal = openJournal({ folder: config.stateFolder, now: () => clock.now().getTime() });
+  const journal = openJournal({
+    folder: config.stateFolder,
+    now: () => clock.now().getTime(),
+    onCompactionError: (error) =>
+      log.warn({ error: getErrorMessage(error) }, 'the journal could not be compacted'),
+  });
   const heads = openAuditHeadStore({
     folder: config.stateFolder,
     serverKey: () => identity.membership()?.serverKey,
@@ -220,6 +227,7 @@ export async function startAgent({
       stopped ??= stop(graceMs);
       return stopped;
     },
+    isEphemeral,
     prepareForShutdown: async () => {
       if (!isEphemeral()) return;
       log.info({}, 'the host shuts down: asking the server to remove it');

@@ -1,5 +1,5 @@
 // The agent's entry point. It reads the configuration and handles signals. It exits with 0 after SIGTERM, 2
-// for an invalid configuration, and 1 otherwise. SIGUSR2 announces that the host shuts down.
+// for an invalid configuration, and 1 otherwise.
 import { en } from 'zod/locales';
 import * as z from 'zod/mini';
 import packageJson from '../package.json' with { type: 'json' };
@@ -7,6 +7,7 @@ import { getErrorMessage } from '../shared/error-message.ts';
 import type { Agent } from './agent.ts';
 import { type AgentConfig, ConfigError, readConfig } from './config.ts';
 import { getHelpOrVersion } from './help.ts';
+import { watchForShutdown } from './leave/watch-shutdown.ts';
 import { dial, type PendingConnection } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
 
@@ -65,17 +66,11 @@ async function main(): Promise<void> {
     process.exit(error instanceof ConfigError ? 2 : 1);
   }
   let isStopping = false;
-  let leaving: Promise<void> | undefined;
-  // The systemd unit sends this signal just before SIGTERM, but only if the whole machine stops.
-  process.on('SIGUSR2', () => {
-    leaving ??= agent.prepareForShutdown().finally(() => {
-      leaving = undefined;
-    });
-  });
+  const finishLeave = watchForShutdown(agent, process.env.RUNTIME_DIRECTORY);
   const stop = (): void => {
     if (isStopping) return;
     isStopping = true;
-    Promise.resolve(leaving)
+    finishLeave()
       .then(() => agent.stop(graceMs))
       .finally(() => process.exit(0));
   };

@@ -2,12 +2,14 @@
 
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, realpathSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ResultOf } from '../protocol/results.ts';
 import { findProxy } from '../shared/proxy.ts';
+import { syncPath } from '../shared/sync-path.ts';
 import { CommandFailure } from './commands/failure.ts';
+import { writeSyncedFile } from './durable-file.ts';
 import type { ServerAddress } from './link/dial.ts';
 import { loadTunnelAgent } from './link/tunnel.ts';
 
@@ -87,7 +89,7 @@ export const createUpdateAgent = ({
       .catch((error: Error) => fail(error.message));
     if (sha256Hex(bytes) !== sha256) fail('the program that the server sent is not the one that it named');
     const newPath = `${installed}.new`;
-    writeFileSync(newPath, bytes, { mode: 0o755 });
+    writeSyncedFile(newPath, bytes, 0o755);
     // Do not install a program that this host's Node cannot run.
     await promisify(execFile)(process.execPath, [newPath, '--version'], { timeout: 30_000 }).catch(
       (error: Error) => {
@@ -96,6 +98,7 @@ export const createUpdateAgent = ({
       },
     );
     renameSync(newPath, installed);
+    syncPath(dirname(installed));
     isExiting = true;
     setTimeout(end, exitDelayMs);
     return { isCurrent: false };

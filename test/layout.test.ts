@@ -69,6 +69,7 @@ const inRealTime = [
   'agent/commands/commands.ts',
   'agent/commands/estimate-log-size.ts',
   'agent/leave/request-leave.ts',
+  'agent/leave/watch-shutdown.ts',
   'agent/link/connection.ts',
   'agent/engine/engine-call.ts',
   'agent/engine/engine-trace.ts',

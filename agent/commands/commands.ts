@@ -9,6 +9,7 @@ import {
 } from '../../protocol/commands.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { getErrorMessage } from '../../shared/error-message.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import type { EngineTrace } from '../engine/engine-trace.ts';
 import { failpoint } from '../failpoints.ts';
 import type { CommandEnvelope, Session } from '../link/connection-loop.ts';
@@ -64,7 +65,13 @@ export function createCommands({
   const lanes = createLanes();
   let isStopping = false;
 
-  for (const id of journal.interrupted()) journal.result(id, createInterruption());
+  for (const id of journal.interrupted())
+    try {
+      journal.result(id, createInterruption());
+    } catch (error) {
+      log.error({ command: id, error: getErrorMessage(error) }, 'the journal could not be written');
+      results.set(id, createInterruption());
+    }
   for (const { id, completion } of journal.unconfirmed()) results.set(id, completion);
 
   const sendResult = async (id: string): Promise<void> => {
@@ -129,7 +136,7 @@ export function createCommands({
       await failpoint('command.resultWritten');
     } catch (error) {
       log.error({ command: id, error: getErrorMessage(error) }, 'the journal could not be written');
-      completion ??= toJournalFailure(error);
+      completion ??= toJournalFailure(error, journal.folder);
     }
     const settled = settle(id, completion);
     // The result is sent before the report.
@@ -147,11 +154,11 @@ export function createCommands({
       // An entry that is only accepted means that an earlier process stopped before starting the command. The
       // engine was not called, so it may run now.
       failpoint('command.beforeAccepted');
-      if (entry === undefined) journal.accepted(id, toJournalFields(body));
+      if (entry === undefined) journal.accepted(id, toJournalFields(body), { freesDisk: changesDisk(body) });
       failpoint('command.accepted');
     } catch (error) {
       log.error({ command: id, error: getErrorMessage(error) }, 'the journal could not be written');
-      void settle(id, toJournalFailure(error));
+      void settle(id, toJournalFailure(error, journal.folder));
       return;
     }
     pending.add(id);
@@ -250,8 +257,15 @@ function checkExpiry(now: number, notAfter: number): Completion | undefined {
   return now < notAfter ? undefined : toRefusal('EXPIRED', 'the command arrived too late and did not run');
 }
 
-function toJournalFailure(error: unknown): Completion {
-  const message = `the agent cannot write its journal, so it did nothing: ${getErrorMessage(error)}`;
+function toJournalFailure(error: unknown, folder: string): Completion {
+  const { code } = error as NodeJS.ErrnoException;
+  // The slash makes stat follow the link that systemd creates for the folder.
+  const findLargest = sh`du -xhd 3 "$(stat -c %m ${`${folder}/`})" | sort -h | tail -n 20`;
+  const cause =
+    code === 'ENOSPC' || code === 'EDQUOT'
+      ? `the disk that holds ${folder} is full. Free some space on the host, then try again. To find the largest folders, run there as root: ${findLargest}`
+      : `${getErrorMessage(error)}. Check the disk that holds ${folder}, then try again`;
+  const message = `the agent cannot write its journal, so it did nothing: ${cause}`;
   return toFailedCompletion(new CommandFailure('REFUSED', 'JOURNAL_FAILED', message));
 }
 

@@ -1,14 +1,14 @@
 // The agent's journal of commands that change something. It ensures that each takes effect at most once.
 
-import { closeSync, existsSync, fsyncSync, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
 import { parseJson } from '../../shared/json.ts';
 import { redact, redactFields } from '../../shared/redact.ts';
-import { replaceFile } from '../durable-file.ts';
 import { type Completion, completionSchema } from './completion.ts';
+import { openJournalFile, padding, reserveBytes } from './journal-file.ts';
 
 const journalLineSchema = z.discriminatedUnion('state', [
   z.object({
@@ -53,22 +53,31 @@ const retentionMs = 7 * 24 * 3600 * 1000;
 /** The number of settled commands to retain. The oldest are dropped first. */
 const maxRetainedCommands = 10_000;
 const compactAboveBytes = 4 * 1024 * 1024;
+/** On a full disk, other commands leave this much of the reserve to those that free space, and to results. */
+const pruneReserveBytes = reserveBytes / 2;
 
 /**
  * Opens the journal of a state folder, which has one JSON object per line. An incomplete last line comes from
  * a crash during an append; nothing was done based on it, so it is removed. A confirmed result is dropped
  * once it is older than seven days or not among the newest 10,000.
  *
+ * @param onCompactionError - called if the file could not be rewritten, as on a full disk. The journal still works.
  * @throws Error if any other line is corrupt, because a lost `started` line could let a command run twice
  */
-export function openJournal({ folder, now = Date.now }: { folder: string; now?: () => number }) {
+export function openJournal({
+  folder,
+  now = Date.now,
+  onCompactionError,
+}: {
+  folder: string;
+  now?: () => number;
+  onCompactionError?: (error: unknown) => void;
+}) {
   const path = join(folder, 'journal.jsonl');
   const commands = new Map<string, JournalLine[]>();
   for (const line of readLines(path)) indexLine(redactLine(line));
-  let handle = -1;
-  let bytes = 0;
+  const file = openJournalFile(path);
   let compactAbove = compactAboveBytes;
-  let isBroken = false;
   let pendingSync: Promise<void> | undefined;
   compact();
 
@@ -86,31 +95,21 @@ export function openJournal({ folder, now = Date.now }: { folder: string; now?: 
     const excess = settled.length - maxRetainedCommands;
     for (const [index, [id, lines]] of settled.entries())
       if (index < excess || lines.every((line) => line.at < cutoff)) commands.delete(id);
-    const content = [...commands.values()].flat().map((line) => `${JSON.stringify(line)}\n`);
-    replaceFile(path, content.join(''));
-    if (handle !== -1) closeSync(handle);
-    handle = openSync(path, 'a', 0o600);
-    bytes = Buffer.byteLength(content.join(''));
-    compactAbove = Math.max(compactAboveBytes, 2 * bytes);
+    try {
+      file.replace([...commands.values()].flat().map((line) => JSON.stringify(line)));
+    } catch (error) {
+      onCompactionError?.(error);
+    }
+    compactAbove = Math.max(compactAboveBytes, 2 * file.getUsedBytes());
   }
 
-  function append(line: JournalLine): void {
-    if (isBroken) throw new Error('the journal is closed or could not be repaired; restart the agent');
-    const data = Buffer.from(`${JSON.stringify(line)}\n`);
-    try {
-      if (writeSync(handle, data) !== data.length) throw new Error('the journal was only partly written');
-    } catch (error) {
-      // Remove the partial line, so that the next one is not appended to it.
-      isBroken = true;
-      ftruncateSync(handle, bytes);
-      isBroken = false;
-      throw error;
-    }
-    bytes += data.length;
+  function append(line: JournalLine, minReserveBytes = 0): void {
+    file.append(JSON.stringify(line), minReserveBytes);
     indexLine(line);
   }
 
   return {
+    folder,
     get: (id: string): JournalEntry | undefined => {
       const lines = commands.get(id);
       return lines === undefined ? undefined : toEntry(lines);
@@ -137,8 +136,11 @@ export function openJournal({ folder, now = Date.now }: { folder: string; now?: 
     interrupted: (): string[] =>
       [...commands].filter(([, lines]) => toEntry(lines).state === 'started').map(([id]) => id),
     /** `args` must not contain secrets, and `argsHash` is computed from those redacted arguments. */
-    accepted: (id: string, command: { kind: string; argsHash: string; args: unknown }): void =>
-      append({ state: 'accepted', id, at: now(), ...command }),
+    accepted: (
+      id: string,
+      command: { kind: string; argsHash: string; args: unknown },
+      { freesDisk = false } = {},
+    ): void => append({ state: 'accepted', id, at: now(), ...command }, freesDisk ? 0 : pruneReserveBytes),
     started: (id: string): void => append({ state: 'started', id, at: now() }),
     /**
      * Resolves when all earlier writes are on disk. Callers in the same event loop iteration share one fsync.
@@ -146,22 +148,18 @@ export function openJournal({ folder, now = Date.now }: { folder: string; now?: 
     synced: (): Promise<void> => {
       pendingSync ??= setImmediate().then(() => {
         pendingSync = undefined;
-        fsyncSync(handle);
+        file.sync();
       });
       return pendingSync;
     },
     /** This is not synced. If a power cut loses it, the only cost is that the outcome becomes UNKNOWN. */
     result: (id: string, completion: Completion): void => {
       append({ state: 'result', id, at: now(), completion });
-      if (bytes > compactAbove) compact();
+      if (file.getUsedBytes() > compactAbove) compact();
     },
     /** This is not synced, because a lost confirmation only causes the result to be sent twice. */
     confirmed: (id: string): void => append({ state: 'confirmed', id, at: now() }),
-    close: (): void => {
-      // The descriptor of a closed file may soon be reused for another file.
-      isBroken = true;
-      closeSync(handle);
-    },
+    close: file.close,
   };
 }
 
@@ -184,10 +182,14 @@ function redactLine(line: JournalLine): JournalLine {
 function readLines(path: string): JournalLine[] {
   if (!existsSync(path)) return [];
   const texts = readFileSync(path, 'utf8').split('\n');
-  // The text after the last newline is empty, or a line whose append never finished.
-  return texts.slice(0, -1).map((text, index) => {
-    const parsed = journalLineSchema.safeParse(parseJson(text));
-    if (!parsed.success) throw new Error(`${path}, line ${index + 1} is damaged; check the disk`);
-    return parsed.data;
+  // The text after the last newline is padding, or a line whose append never finished.
+  return texts.slice(0, -1).flatMap((text, index) => {
+    // A power cut can lose one block and keep the next, which leaves padding between lines. What that block should
+    // have contained was never synced, so nothing was done based on it.
+    const start = text.lastIndexOf(padding) + 1;
+    const parsed = journalLineSchema.safeParse(parseJson(text.slice(start)));
+    if (parsed.success) return [parsed.data];
+    if (start > 0) return [];
+    throw new Error(`${path}, line ${index + 1} is damaged; check the disk`);
   });
 }

@@ -1,6 +1,6 @@
 // Stores signed heads of the server's audit log, so that a later rewrite of the log is detected.
 
-import { appendFileSync, closeSync, existsSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { formatAuditHead } from '../../protocol/head-text.ts';
 import { type SignedHead, signedHeadSchema } from '../../protocol/messages.ts';
@@ -39,13 +39,19 @@ export function openAuditHeadStore({
 }) {
   const path = join(folder, 'heads.jsonl');
   let heads = selectRetained(readHeads(path));
-  rewrite();
+  /** False while the file may end in a partial line, to which no head must be appended. */
+  let canAppend = false;
+  try {
+    rewrite();
+  } catch {
+    // A full disk must not keep the agent from starting. The next head tries again, and its failure is logged.
+  }
 
   function rewrite(): void {
-    heads = selectRetained(heads);
-    const content = heads.map((head) => `${JSON.stringify(head)}\n`).join('');
-    // On most starts the file is already correct, so no write is needed.
-    if (!existsSync(path) || readFileSync(path, 'utf8') !== content) replaceFile(path, content);
+    const retained = selectRetained(heads);
+    replaceFile(path, retained.map(formatLine).join(''));
+    heads = retained;
+    canAppend = true;
   }
 
   // Heads of a replaced server key stay as evidence. They never block a new head, because a thief could have sent them.
@@ -67,15 +73,11 @@ export function openAuditHeadStore({
         recordRefusal(folder, head, by);
         return { refused: head, by };
       }
+      if (!canAppend) rewrite();
+      canAppend = false;
+      appendFileSync(path, formatLine(head), { mode: 0o600, flush: true });
+      canAppend = true;
       heads = [...heads, head];
-      try {
-        append(path, head);
-      } catch (error) {
-        // Remove the partial line, so that the next one is not appended to it.
-        heads = heads.slice(0, -1);
-        rewrite();
-        throw error;
-      }
       if (heads.length > 2 * maxRecentHeads + maxDailyHeads) rewrite();
       return { kept: head };
     },
@@ -108,14 +110,8 @@ function readHeads(path: string): SignedHead[] {
     });
 }
 
-function append(path: string, head: SignedHead): void {
-  const handle = openSync(path, 'a', 0o600);
-  try {
-    writeSync(handle, `${JSON.stringify(head)}\n`);
-    fsyncSync(handle);
-  } finally {
-    closeSync(handle);
-  }
+function formatLine(head: SignedHead): string {
+  return `${JSON.stringify(head)}\n`;
 }
 
 function recordRefusal(folder: string, refused: SignedHead, by: SignedHead): void {

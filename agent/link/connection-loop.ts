@@ -112,6 +112,15 @@ export async function maintainConnection({
   let earlyConnection = dialled;
   let serverIndex = 0;
 
+  const updateMembership: Identity['updateMembership'] = (change) => {
+    try {
+      identity.updateMembership(change);
+    } catch (error) {
+      // A full disk must not keep the agent from its server, through which it can be pruned.
+      log.warn({ error: getErrorMessage(error) }, 'the membership could not be saved');
+    }
+  };
+
   const attach = async (connection: Connection, opening: HandshakeContext, url: string): Promise<never> => {
     const { bootId, engineId } = await describe();
     const signature = identity.sign(formatAgentProof(opening, { bootId, engineId }));
@@ -120,7 +129,7 @@ export async function maintainConnection({
     failures = 0;
     const membership = identity.membership();
     if (membership && membership.isEphemeral !== response.isEphemeral)
-      identity.saveMembership({ ...membership, isEphemeral: response.isEphemeral });
+      updateMembership({ isEphemeral: response.isEphemeral });
     log.info({ host: opening.host }, 'attached to the server');
     await failpoint('link.attached');
     if (response.recall) {
@@ -195,8 +204,7 @@ export async function maintainConnection({
       };
       verifyServer(welcome, trusted, handshake);
       const term = verifyTerm(welcome, membership?.term ?? 0, handshake);
-      if (membership !== undefined && term !== (membership.term ?? 0))
-        identity.saveMembership({ ...membership, term });
+      if (membership !== undefined && term !== (membership.term ?? 0)) updateMembership({ term });
       if (membership !== undefined) await attach(connection, handshake, server.url);
       else if (enrolment !== undefined) await enrol(connection, enrolment, welcome.publicKey);
     } finally {

@@ -46,6 +46,12 @@ export function openIdentity(folder: string) {
     sign: (text: string): string => sign(null, Buffer.from(text), privateKey).toString('base64url'),
     /** Undefined until enrolled. */
     membership: (): Membership | undefined => membership,
+    /** Applies the change until the agent stops, even if this throws because it cannot be saved. */
+    updateMembership: (change: Pick<Membership, 'term' | 'isEphemeral'>): void => {
+      if (membership === undefined) return;
+      membership = { ...membership, ...change };
+      replaceFile(getMembershipPath(folder), `${JSON.stringify(membership)}\n`);
+    },
     /** The membership is durable when this returns. */
     saveMembership: (next: Membership): void => {
       replaceFile(getMembershipPath(folder), `${JSON.stringify(next)}\n`);

@@ -34,6 +34,15 @@ download() {
 # has_sha256 FILE SHA256
 has_sha256() { [ "$(sha256sum "$1" | cut -d ' ' -f 1)" = "$2" ]; }
 
+# sync_files ARGUMENT...: an older sync takes no arguments, and then flushes all disks
+sync_files() { sync "$@" 2> /dev/null || sync; }
+
+# replace_file FILE: renames FILE.new, so that a power cut leaves either the old or the new content
+replace_file() {
+  sync_files "$1.new"
+  mv -f "$1.new" "$1"
+}
+
 # start_timer, then pause between attempts: it fails once SKEP_WAIT_SECONDS have passed
 start_timer() { deadline=$(($(get_uptime) + wait_seconds)); }
 pause() { [ "$(get_uptime)" -lt "$deadline" ] && sleep "${1:-1}"; }
@@ -57,7 +66,7 @@ download_from_server() {
 install_agent() {
   download_from_server agent.cjs "$agent_sha256"
   chmod 755 "$programs/agent.cjs.new"
-  mv -f "$programs/agent.cjs.new" "$programs/agent.cjs"
+  replace_file "$programs/agent.cjs"
 }
 
 # Prints the pin of the server key that this host trusts.
@@ -103,12 +112,14 @@ get_setting() {
 set_setting() {
   grep -v "^[[:space:]]*$1=" "$settings" > "$settings.new" || true
   printf '%s=%s\n' "$1" "$2" >> "$settings.new"
-  mv -f "$settings.new" "$settings"
+  replace_file "$settings"
 }
 
 # remove_setting NAME
 remove_setting() {
-  sed -i "/^[[:space:]]*$1=/d" "$settings"
+  grep -q "^[[:space:]]*$1=" "$settings" || return 0
+  sed "/^[[:space:]]*$1=/d" "$settings" > "$settings.new"
+  replace_file "$settings"
 }
 
 # list_without LIST OTHER: prints the items of the comma-separated LIST that OTHER lacks, each once
@@ -151,8 +162,9 @@ write_rights() {
 write_ca() {
   # The agent does not start without its CA file, and the copy is deleted with the agent's folder.
   ca=$(get_setting SKEP_AGENT_CA_FILE)
-  if [ -n "$ca" ] && [ ! -e "$ca" ]; then
-    say "Removing SKEP_AGENT_CA_FILE from $settings, because $ca does not exist."
+  if [ -n "$ca" ] && [ ! -s "$ca" ]; then
+    if [ -e "$ca" ]; then defect='is empty'; else defect='does not exist'; fi
+    say "Removing SKEP_AGENT_CA_FILE from $settings, because $ca $defect."
     remove_setting SKEP_AGENT_CA_FILE
   fi
   case $binding:$agent_urls in
@@ -168,7 +180,7 @@ write_ca() {
     [ -r "$ca" ] || fail "Cannot read the CA file $ca."
     # The agent gets a copy, because its user may not be able to read the original.
     cat "$ca" > "$state/ca.pem.new"
-    mv -f "$state/ca.pem.new" "$state/ca.pem"
+    replace_file "$state/ca.pem"
     set_setting SKEP_AGENT_CA_FILE "$state/ca.pem"
     return 0
   fi
@@ -196,7 +208,10 @@ write_proxy_setting() {
 
 write_settings() {
   mkdir -p "$(dirname "$settings")"
-  if [ ! -e "$settings" ]; then
+  if [ ! -s "$settings" ]; then
+    if [ -e "$settings" ] && [ -e "$state/membership.json" ] && [ -z "${SKEP_ALLOW:-}" ]; then
+      say "Warning: $settings was empty, so what this host allowed is lost. To set it again, use a command of 'skep host add --allow'."
+    fi
     : > "$settings"
     # An enrolled host keeps what it allows.
     [ -e "$state/membership.json" ] || [ -n "${SKEP_ALLOW:-}" ] || set_setting SKEP_AGENT_ALLOW default,services
@@ -255,13 +270,27 @@ create_private_state() {
 # The part before the first dot is no secret.
 get_line_id() { printf '%s' "${secret%%.*}"; }
 
+# The server derives a host's id from its install command and its key (server/hosts/enrolments.ts).
+was_added_by_this_command() {
+  "$node" -e 'const fs = require("fs");
+    const crypto = require("crypto");
+    const [, state, id] = process.argv;
+    const key = crypto.createPublicKey(fs.readFileSync(`${state}/agent.key`)).export({ type: "spki", format: "der" });
+    const hash = crypto.createHash("sha256").update(`${id} ${key.toString("base64url")}`).digest("hex");
+    const { host } = JSON.parse(fs.readFileSync(`${state}/membership.json`));
+    process.exit(host === `host_${hash.slice(0, 16)}` ? 0 : 1)' "$state" "$(get_line_id | sed 's/^skep_enr_//')" 2> /dev/null
+}
+
 # The enrolment secret is in a file of the agent's until it has used it.
 write_secret() {
-  sed -i '/^SKEP_AGENT_ENROLMENT/d' "$settings"
+  remove_setting SKEP_AGENT_ENROLMENT
+  remove_setting SKEP_AGENT_ENROLMENT_FILE
   if [ ! -e "$state/membership.json" ]; then
     printf '%s\n' "$secret" > "$state/enrolment"
     get_line_id > "$state/install-line"
     set_setting SKEP_AGENT_ENROLMENT_FILE "$state/enrolment"
+  elif [ ! -s "$state/install-line" ] && was_added_by_this_command; then
+    get_line_id > "$state/install-line"
   fi
   # systemd gives the folder to the agent's user once, not at each start.
   chown -R "$(stat -L -c %u:%g "$state")" "$state/"
@@ -312,6 +341,7 @@ wait_until_connected() {
     fi
   done
   rm -f "$state/enrolment"
+  sync_files "$state/"
 }
 
 # Succeeds only if this very line has made the host a node.
@@ -345,11 +375,11 @@ wait_until_joined() {
 }
 
 # An ephemeral host needs the command `skep-agent leave`, also if it joins after this script has ended. One that npm has
-# installed is left alone.
+# installed is left alone, but an empty file is what a power cut has left of ours.
 write_command() {
-  [ -n "${SKEP_JOIN:-}" ] || grep -Eqs '"isEphemeral": ?true' "$state/membership.json" || return 0
   file=/usr/local/bin/skep-agent
-  if [ -e "$file" ] || [ -L "$file" ]; then
+  [ -n "${SKEP_JOIN:-}" ] || [ -e "$file" ] || grep -Eqs '"isEphemeral": ?true' "$state/membership.json" || return 0
+  if [ -s "$file" ] || [ -L "$file" ]; then
     grep -qs '^# Written by the install line' "$file" || return 0
   fi
   if {
@@ -358,6 +388,7 @@ write_command() {
     printf 'exec "%s" "%s" "$@"\n' "$node" "$programs/agent.cjs"
   } 2> /dev/null > "$file"; then
     chmod 755 "$file"
+    sync_files "$file" "$(dirname "$file")"
   else
     say "Warning: cannot write $file. If this host is ephemeral, replace 'skep-agent leave' with: $node $programs/agent.cjs leave --state $state"
   fi
@@ -389,6 +420,7 @@ ExecPaths=-/var/lib/private/skep-agent/bin'
   chmod 644 /etc/systemd/system/skep-agent.service
   systemctl daemon-reload
   systemctl --quiet enable skep-agent
+  sync_files -f "$state/" "$settings" /etc/systemd/system
   systemctl stop skep-agent
   rm -f "$status"
   systemctl start skep-agent || fail "The agent does not run. See its log: journalctl --unit skep-agent"
@@ -402,11 +434,13 @@ take_over_container() {
   say "moving the agent out of its container"
   docker stop skep-agent > /dev/null
   docker cp skep-agent:/var/lib/skep-agent/. "$state/"
-  if [ ! -e "$settings" ]; then
+  if [ ! -s "$settings" ]; then
     mkdir -p "$(dirname "$settings")"
     docker inspect --format '{{range .Config.Env}}{{println .}}{{end}}' skep-agent |
       grep '^SKEP_AGENT_' > "$settings" || true
   fi
+  # The container is removed next.
+  sync_files -f "$state/" "$settings"
 }
 
 is_container_running() {
@@ -429,9 +463,12 @@ run_in_container() {
     "$state"/*) ;;
     *) [ ! -f "$ca" ] || set -- "$@" --volume "$ca:$ca:ro" ;;
   esac
+  sync_files -f "$state/" "$settings"
   docker run --detach --name skep-agent --restart always --network host --cap-drop ALL \
     --volume "$socket:$socket" "$@" \
     skep-agent-host "$node" --env-file="$settings" "$programs/agent.cjs" > /dev/null
+  # Docker does not sync all the files of a new image and container.
+  sync_files -f "$(docker info --format '{{.DockerRootDir}}')"
   is_running=is_container_running show_log='docker logs skep-agent'
 }
 
@@ -499,17 +536,18 @@ main() {
   fi
   write_settings
   if [ "$how" = foreground ]; then
+    sync_files -f "$state/" "$settings"
     SKEP_AGENT_ENROLMENT=$secret exec "$node" --env-file="$settings" "$programs/agent.cjs"
   fi
   # An agent that was moved out of its container may have brought another socket.
   find_socket
   write_secret
+  write_command
   case $how in
     systemd) run_by_systemd ;;
     container) run_in_container ;;
     *) fail "SKEP_RUN is systemd, container or foreground." ;;
   esac
-  write_command
   wait_until_connected
   if [ -n "${SKEP_JOIN:-}" ]; then
     wait_until_joined

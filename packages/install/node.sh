@@ -53,7 +53,7 @@ get_platform() {
 install_node() {
   chmod 755 "$node.new"
   if check_node "$node.new" "$1"; then
-    mv -f "$node.new" "$node"
+    replace_file "$node"
   else
     rm -f "$node.new"
     return 1

@@ -51,7 +51,7 @@ const idPrefixPattern = new RegExp(`^[0-9a-f]{${minIdPrefixLength},12}$`);
 
 export const newEnrolmentId = (): string => randomBytes(6).toString('hex');
 const sha256 = (token: string): string => createHash('sha256').update(token).digest('hex');
-/** The id is deterministic, so an agent that retries gets the same host. */
+/** The id is deterministic, so an agent that retries gets the same host. packages/install/agent.sh derives it too. */
 const deriveHostId = (enrolmentId: string, publicKey: string): string =>
   `host_${sha256(`${enrolmentId} ${publicKey}`).slice(0, 16)}`;
 const secretPattern = /^skep_enr_([0-9a-f]{12})\.([A-Za-z0-9_-]{43})$/;

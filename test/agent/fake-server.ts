@@ -31,6 +31,7 @@ export async function startFakeServer(socketPath: string, { heartbeatSeconds = 1
     refuseComplete: false,
     refuseAttach: false,
     isMute: false,
+    isEphemeral: false,
     forge: false,
     term: 0,
     signedTerm: 0,
@@ -86,12 +87,20 @@ export async function startFakeServer(socketPath: string, { heartbeatSeconds = 1
             Buffer.from(input.signature, 'base64url'),
           );
         if (!isProven || mode.refuseAttach) return refuse('UNAUTHENTICATED');
-        return { host: handshake.host, heartbeatSeconds, recall: false };
+        return {
+          host: handshake.host,
+          heartbeatSeconds,
+          recall: false,
+          ...(mode.isEphemeral && { isEphemeral: true }),
+        };
       }
       case 'listen':
         listeners.set(socket, new Set());
         setImmediate(flush);
         return {};
+      case 'leave':
+        // Like a real leave, it is not finished at the first request.
+        return { hasLeft: received.filter(({ field }) => field === 'leave').length > 1 };
       case 'usage':
         return { nextInMs: mode.usageEveryMs };
       default:

@@ -103,7 +103,7 @@ beforeAll(async () => {
     `exec ${findProgram('curl')} --connect-to 127.0.0.1::127.0.0.1: --connect-to ::127.0.0.1:${port} "$@"`,
   );
   const names =
-    'cat chmod cut dirname grep gzip head mkdir mv printenv readlink rm sed sh sha256sum tail tar tr';
+    'cat chmod cut dirname grep gzip head mkdir mv printenv readlink rm sed sh sha256sum sync tail tar tr';
   for (const name of names.split(' ')) symlinkSync(findProgram(name), join(tools, name));
   server = await startSecureApp(folder);
 });

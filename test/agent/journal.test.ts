@@ -1,5 +1,13 @@
 // Tests the journal across crashes: torn writes, corruption, compaction and a full disk.
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -18,6 +26,8 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const command = { kind: 'UpdateNode', argsHash: 'h', args: { node: 'n' } };
 const done: Completion = { outcome: 'DONE', result: { changed: true } };
 const day = 24 * 3600 * 1000;
+/** Returns the file as earlier versions wrote it, without the padding. */
+const readLines = (): Buffer => Buffer.from(readFileSync(path, 'utf8').replace(/\t+$/, ''));
 
 test('restores what was written', () => {
   const first = openJournal({ folder });
@@ -57,9 +67,9 @@ test('keeps all earlier entries, at whichever byte the last append was cut', () 
   const journal = openJournal({ folder });
   journal.accepted('a', command);
   journal.started('a');
-  const whole = readFileSync(path);
+  const whole = readLines();
   journal.result('a', { outcome: 'FAILED', failure: { code: 'NO_LEADER', message: 'żółw 🐢' } });
-  const end = readFileSync(path);
+  const end = readLines();
   fc.assert(
     fc.property(fc.integer({ min: whole.length, max: end.length - 1 }), (cut) => {
       writeFileSync(path, end.subarray(0, cut));
@@ -73,6 +83,41 @@ test('keeps all earlier entries, at whichever byte the last append was cut', () 
     }),
     { numRuns: 30 },
   );
+});
+
+test('keeps the synced entries if a power cut loses a block of later ones', () => {
+  const journal = openJournal({ folder });
+  journal.accepted('a', command);
+  journal.started('a');
+  const syncedBytes = readLines().length;
+  journal.result('a', done);
+  journal.accepted('b', command);
+  journal.accepted('c', command);
+  journal.close();
+  const content = readFileSync(path);
+  for (let end = syncedBytes + 1; end <= content.lastIndexOf('\n'); end++) {
+    writeFileSync(path, Buffer.from(content).fill('\t', syncedBytes, end));
+    const again = openJournal({ folder });
+    expect(again.interrupted()).toEqual(['a']);
+    again.close();
+  }
+});
+
+test('works without its compaction, also after an incomplete last line', () => {
+  let time = 0;
+  const first = openJournal({ folder, now: () => time });
+  first.accepted('old', command);
+  first.started('interrupted');
+  first.close();
+  writeFileSync(path, `${readLines()}{"state":"accepted","id":"${'x'.repeat(500)}`);
+  mkdirSync(`${path}.new`);
+  time = 8 * day;
+  const errors: unknown[] = [];
+  const second = openJournal({ folder, now: () => time, onCompactionError: (error) => errors.push(error) });
+  expect(errors).toHaveLength(1);
+  second.started('new');
+  second.close();
+  expect(openJournal({ folder, now: () => time }).interrupted()).toEqual(['interrupted', 'new']);
 });
 
 test('does not ignore corruption before the last line', () => {

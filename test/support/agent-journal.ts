@@ -12,13 +12,14 @@ export type JournalLine = {
   completion?: { outcome: string; result?: any; failure?: { code: string; message: string } };
 };
 
-/** Returns all lines of an agent's journal, oldest first. */
+/** Returns the lines of an agent's journal, oldest first, except one that is just overwriting the padding. */
 export const readJournal = ({ agent }: Member): JournalLine[] => {
   const path = join(agent.stateDir, 'journal.jsonl');
   if (!existsSync(path)) return [];
   return readFileSync(path, 'utf8')
     .split('\n')
     .slice(0, -1)
+    .filter((line) => !line.includes('\t'))
     .map((line) => JSON.parse(line));
 };
 

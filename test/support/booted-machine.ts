@@ -1,5 +1,5 @@
-// Boots a systemd machine next to a lab host. It runs the local programs under an in-memory overlay, and uses
-// the host's network and engine socket. Its processes end when the host's network is removed.
+// Boots a systemd machine next to a lab host. It runs the local programs under an overlay, in memory or on a disk
+// of its own, and uses the host's network and engine socket. Its processes end when the host's network is removed.
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import type { LabHost } from '../../lab/engines/host.ts';
 import { findRealEngineBlocker } from '../../lab/machines.ts';
+import { createDiskImage, cutDiskPower, fillDisk, listLoopDevices } from './loop-disk.ts';
 import { until } from './until.ts';
 
 const run = promisify(execFile);
@@ -28,19 +29,27 @@ export const getSystemdSkipReason = (): string | null => {
 
 /*
  * Arguments: $1 working directory, $2 the machine's cgroup, $3 the directory of the engine socket, $4
- * hostname, $5 the system root. The rest are local directories to bind, which the overlay may not show
- * because they can be separate mounts. /var/lib is not on the overlay, where systemd 257 would not use the
+ * hostname, $5 the system root, $6 a disk image or nothing. The rest are local directories to bind, which the
+ * overlay may not show because they can be separate mounts.
+ * /var/lib is not on the overlay, where systemd 257 would not use the
  * ID-mapped, noexec mounts that it uses on a real host. /proc/sys and /sys are read-only, so that the units
- * cannot change kernel settings.
+ * cannot change kernel settings. The disk is mounted only in the machine's namespace, so the kernel releases its
+ * loop device with the machine's last process, even if the test is killed.
  */
 const bootScript = `
 set -eu
-folder=$1 group=$2 sockets=$3 hostname=$4 system=$5
-shift 5
+folder=$1 group=$2 sockets=$3 hostname=$4 system=$5 disk=$6
+shift 6
 read -r pid rest < /proc/self/stat
-mount -t tmpfs tmpfs "$folder"
+if [ -n "$disk" ]; then
+  mount -t ext4 -o loop "$disk" "$folder"
+  lib=$folder/lib
+else
+  mount -t tmpfs tmpfs "$folder"
+  lib=$folder/../lib
+fi
 cd "$folder"
-mkdir upper work root groups
+mkdir -p upper work root groups "$lib"
 mount -t cgroup2 cgroup2 groups
 mkdir -p "groups/$group"
 echo 0 > "groups/$group/cgroup.procs"
@@ -56,13 +65,16 @@ mount -t tmpfs -o mode=1777 tmpfs dev/shm
 mount -t proc proc proc
 mount -t tmpfs -o mode=755 tmpfs run
 mount -t tmpfs -o mode=1777 tmpfs tmp
-mount --bind "$folder/../lib" var/lib
-mkdir run/engine old
+mount --bind "$lib" var/lib
+mkdir -p run/engine old
 mount --bind "$sockets" run/engine
 ln -s engine/docker.sock run/docker.sock
 for each; do mkdir -p "./$each"; mount --bind "$each" "./$each"; done
-rm -rf etc/systemd/system/* etc/sysctl.d/* var/log/journal
-: > etc/machine-id
+if [ ! -e ../prepared ]; then
+  rm -rf etc/systemd/system/* etc/sysctl.d/* var/log/journal
+  : > etc/machine-id
+  : > ../prepared
+fi
 pivot_root . old
 echo "$pid"
 exec unshare --cgroup sh -c '
@@ -92,19 +104,36 @@ export type BootedMachine = {
   remove(): void;
 };
 
-/**
- * Boots a systemd machine.
- * @param mounts local directories that must be visible inside it.
- * @param root the root directory of the system.
- */
-export const bootMachine = async (
-  host: LabHost,
-  { group, mounts, root = systemRoot }: { group: string; mounts: readonly string[]; root?: string },
-): Promise<BootedMachine> => {
+export type MachineWithDisk = BootedMachine & {
+  /** Fills the disk with /var/lib/filler, until only root can write. */
+  fillDisk(): void;
+  /** Loses all that was not synced, kills the machine and boots it again. The host's engine keeps running. */
+  cutPowerAndBoot(): Promise<void>;
+};
+
+type BootOptions = {
+  group: string;
+  /** Local directories that must be visible inside the machine. */
+  mounts: readonly string[];
+  /** The root directory of the system. */
+  root?: string;
+};
+
+const createMachineFolder = (): string => {
   // This is on disk, because the temporary directory of the tests is in memory.
   const folder = mkdtempSync('/var/tmp/skep-booted-');
+  for (const name of ['place', 'machine', 'lib']) mkdirSync(join(folder, name));
+  return folder;
+};
+
+/** `pid` is that of the machine's init. */
+const boot = async (
+  host: LabHost,
+  folder: string,
+  { group, mounts, root = systemRoot }: BootOptions,
+  diskImage = '',
+): Promise<BootedMachine & { pid: number }> => {
   const workDir = join(folder, 'place');
-  for (const path of [workDir, join(folder, 'machine'), join(folder, 'lib')]) mkdirSync(path);
   // As in a lab sandbox (lab/engines/sandbox.ts), the outer process stays outside the host's network.
   const machine = spawn(
     'unshare',
@@ -120,7 +149,7 @@ export const bootMachine = async (
         `--net=${host.netns}`,
       ],
       ...['sh', '-c', bootScript, 'boot', join(folder, 'machine'), group, dirname(host.socketPath), 'booted'],
-      ...[root, workDir, ...mounts],
+      ...[root, diskImage, workDir, ...mounts],
     ],
     { detached: true, stdio: ['ignore', 'pipe', 'pipe'] },
   );
@@ -149,5 +178,38 @@ export const bootMachine = async (
     'the machine has booted',
     60_000,
   );
-  return { type, folder: workDir, remove: () => rmSync(folder, { recursive: true, force: true }) };
+  const remove = (): void => rmSync(folder, { recursive: true, force: true });
+  return { type, folder: workDir, remove, pid: Number(pid) };
+};
+
+/** Boots a systemd machine whose changes to the system are in memory. */
+export const bootMachine = (host: LabHost, options: BootOptions): Promise<BootedMachine> =>
+  boot(host, createMachineFolder(), options);
+
+/** Boots a systemd machine that writes to an ext4 disk of its own. */
+export const bootMachineWithDisk = async (
+  host: LabHost,
+  { diskBytes, ...options }: BootOptions & { diskBytes: number },
+): Promise<MachineWithDisk> => {
+  const folder = createMachineFolder();
+  const image = join(folder, 'disk.img');
+  createDiskImage(image, diskBytes);
+  let boots = 0;
+  // No process can enter the cgroup of an earlier boot, in which systemd has enabled controllers.
+  const bootFromDisk = () => boot(host, folder, { ...options, group: `${options.group}-${++boots}` }, image);
+  let current = await bootFromDisk();
+  const getFolderOnDisk = (): string => `/proc/${current.pid}/root/var/lib`;
+  return {
+    type: (...args) => current.type(...args),
+    folder: current.folder,
+    remove: current.remove,
+    fillDisk: () => fillDisk(image, getFolderOnDisk()),
+    cutPowerAndBoot: async () => {
+      cutDiskPower(image, getFolderOnDisk());
+      process.kill(current.pid, 'SIGKILL');
+      // Until then, a new mount would share the file system that was shut down.
+      await until(() => listLoopDevices(image).length === 0, 'the disk is released', 60_000);
+      current = await bootFromDisk();
+    },
+  };
 };

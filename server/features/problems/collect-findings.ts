@@ -268,6 +268,7 @@ export const createFindingCollector = (
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
     if (kind === 'NODE_COPIED' && isSettling) return true;
+    if (kind === 'DISK_FULL' && disks.isUnknown(hosts.find(subject.id))) return true;
     if (subject.kind === 'HOST') return kind !== 'AGENT_SILENT' && isSettling;
     const cluster = clusterId === null ? null : clusters.find(clusterId);
     if (!cluster || cluster.dissolvedAt) return false;

@@ -1,6 +1,6 @@
 // Detects disks that are nearly full. Only such a disk is measured, to name what fills it.
 import { sh } from '../../../shared/shell-quote.ts';
-import { getHostClusterId, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host, isRetiredAndOffline } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { nextStep, stepView } from '../../platform/next-step.ts';
 import type { Platform } from '../../platform/platform.ts';
@@ -148,6 +148,12 @@ export const createDiskDetector = ({
       });
       return [!end && !diagnosis ? { ...finding, graceMs: diagnosisGraceMs } : finding];
     },
+    /** A full disk can stop the agent or the engine, and that must not end the problem of the disk. */
+    isUnknown: (host: Host | null): boolean =>
+      host !== null &&
+      host.status !== 'REVOKED' &&
+      !isRetiredAndOffline(host) &&
+      (host.status !== 'CONNECTED' || !host.report?.swarm || !usageByHost.getHostUsage(host.id)),
     forget: (hostId: string): void => void measurements.delete(hostId),
   };
 };
