@@ -1,4 +1,6 @@
 // Compares a repeated `skep swarm init` with the swarm, for the options that the command applies after initCluster.
+
+import { toSingleLine } from '../shared/printable.ts';
 import { quoteForShell, sh } from '../shared/shell-quote.ts';
 import { CliError } from './cli-error.ts';
 import {
@@ -81,7 +83,7 @@ export const checkRepeatedInit = async (
   throw new CliError(
     'refused',
     'ALREADY_IN_SWARM',
-    `The swarm ${member.cluster.name} exists with other settings: ${differences.map(({ text }) => text).join('; ')}.`,
+    `The swarm ${toSingleLine(member.cluster.name)} exists with other settings: ${differences.map(({ text }) => text).join('; ')}.`,
     `Repeat the command with the current settings, or run: ${differences.map(({ command }) => command).join(' && ')}`,
   );
 };

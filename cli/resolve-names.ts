@@ -90,7 +90,7 @@ export const resolveCluster = async (session: Session, nameOrId?: string): Promi
   if (!only) throw notFoundError('There is no cluster.', noClusterHint);
   if (second)
     throw usageError(
-      `There are several clusters: ${formatNames(active.map((cluster) => cluster.name))}`,
+      `There are several clusters: ${toSingleLine(formatNames(active.map((cluster) => cluster.name)))}`,
       'Choose one with --cluster NAME or SKEP_CLUSTER',
     );
   return only;
@@ -271,7 +271,7 @@ export const resolveSelfNodeId = async (session: Session): Promise<string> => {
     throw new CliError(
       'failed',
       'NO_LEADER',
-      `Cluster ${name} has no leader, so 'self' has no meaning.`,
+      `Cluster ${toSingleLine(name)} has no leader, so 'self' has no meaning.`,
       'Name a host with --on HOST or SKEP_ON',
     );
   return leader.node.id;

@@ -1,5 +1,6 @@
 // What commands do while the managers of a cluster cannot be read.
 import { formatTime } from '../shared/format-time.ts';
+import { toSingleLine } from '../shared/printable.ts';
 import { ClusterStalenessDocument } from './generated/documents.ts';
 import type { Session } from './session.ts';
 
@@ -9,7 +10,7 @@ export const warnStale = async (session: Session, name: string): Promise<void> =
   const cluster = response?.clusters.find((candidate) => candidate.name === name);
   const since = cluster?.staleSince ?? cluster?.servicesStaleSince;
   session.err(
-    `Warning: Cannot read ${name} now; showing the last known state${since ? `, as of ${formatTime(since)}` : ''}`,
+    `Warning: Cannot read ${toSingleLine(name)} now; showing the last known state${since ? `, as of ${formatTime(since)}` : ''}`,
   );
 };
 

@@ -1,6 +1,7 @@
 // The `skep swarm` commands that create, join and leave a swarm, with the flags of the Docker CLI. Each
 // host's agent does the work on that host.
 import type { Command } from 'commander';
+import { toSingleLine } from '../../shared/printable.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { secretAlreadyShownError, usageError } from '../cli-error.ts';
 import {
@@ -152,7 +153,9 @@ export const addSwarm = (runtime: CliRuntime, program: Command): void => {
         const nodeId = (await resolveHost(session, host.id)).swarm?.nodeId ?? '';
         await checkRepeatedInit(session, { cluster, nodeId }, options);
         const status = await reportResult(session, result, () => [
-          session.quiet ? nodeId : `This node (${nodeId}) is already a manager of ${cluster.name}.`,
+          session.quiet
+            ? nodeId
+            : `This node (${nodeId}) is already a manager of ${toSingleLine(cluster.name)}.`,
         ]);
         reportUnchanged(session, [result.operation]);
         return status;

@@ -67,7 +67,8 @@ export const addVolume = (runtime: CliRuntime, program: Command): void => {
       const cluster = await resolveCluster(session);
       const variables = { cluster: cluster.id, node, withSizes: size && !session.quiet };
       const { volumes } = await session.request(VolumesDocument, variables);
-      if (!volumes) throw notFoundError(`There is no cluster ${cluster.name}.`, 'See: skep cluster ls');
+      if (!volumes)
+        throw notFoundError(`There is no cluster ${toSingleLine(cluster.name)}.`, 'See: skep cluster ls');
       const found = filterRows(
         volumes.items,
         filter,

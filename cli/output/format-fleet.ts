@@ -87,7 +87,7 @@ export const formatFleetPlan = (plan: FleetPlan): string => {
 
 export const formatFleet = (cluster: string, fleet: Fleet): string =>
   [
-    `Cluster:\t${cluster}`,
+    `Cluster:\t${toSingleLine(cluster)}`,
     `Applied:\t${formatTimeAgo(fleet.appliedAt)} by ${fleet.actor.name}${fleet.operation ? ` (operation ${fleet.operation.id})` : ''}`,
     `Checked:\t${fleet.checkedAt === null ? 'not since the server started' : formatTimeAgo(fleet.checkedAt)}`,
     ...(fleet.failure

@@ -42,7 +42,7 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
   return [
     `ID:\t\t${id}`,
     `State:\t\t${state}`,
-    ...(cluster ? [`Cluster:\t${cluster.name}`] : []),
+    ...(cluster ? [`Cluster:\t${toSingleLine(cluster.name)}`] : []),
     ...(reason ? [`Reason:\t\t${toSingleLine(reason)}`] : []),
     ...(progress ? [`Progress:\t${progress.done} of ${progress.total} ${progress.unit}`] : []),
     ...(maintenance ? [`At a time:\t${maintenance.maxUnavailable}`] : []),
