@@ -89,7 +89,7 @@ const describeFailingSync = (
     severity: 'ERROR',
     what: `the sync of ${stack} to ${describeCommit(attempt)} is failing`,
     since: hasFailed ? null : new Date(stalledSinceMs ?? 0),
-    cause: (hasFailed ? failure.message : stalled?.detail) ?? 'its new tasks do not start',
+    cause: (hasFailed ? flattenLines(failure.message) : stalled?.detail) ?? 'its new tasks do not start',
     next: nextStep(
       'Push a fix, or wait for the result',
       sh`skep op wait ${operation.id}`,

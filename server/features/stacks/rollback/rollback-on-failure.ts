@@ -1,6 +1,7 @@
 // Implements --rollback-on-failure: deploys the state before a failed deployment again. The targets of the
 // operation keep the failure that caused it.
 
+import { flattenLines } from '../../../../shared/printable.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
@@ -25,7 +26,7 @@ import { listCreatedObjects } from './previous-specs.ts';
 import { isRejected, warnOfBadVersion } from './rollback-target.ts';
 
 const warnNotRestored = (run: Run, message: string, target: string | null = null): void =>
-  run.warn({ code: 'NOT_RESTORED', message, target });
+  run.warn({ code: 'NOT_RESTORED', message: flattenLines(message), target });
 
 /** Tells each target of the deployment what became of it. */
 const markRestoredTargets = (
