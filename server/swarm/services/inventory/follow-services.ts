@@ -28,13 +28,15 @@ type Deps = ResourceDeps & { state: SwarmState; inventory: Inventory; clock: Clo
 
 type Examination = {
   service: CachedService;
+  /** All tasks of the service. The context lacks those whose data was given up. */
+  tasks: readonly Task[];
   context: HomeContext;
   /** The service's own homes, or those of a removed service of the same name. */
   records: readonly DataRecord[];
-  /** The tasks that have started since the last examination. They may already have stopped. */
+  /** The tasks that have run since the last examination, or since data was given up. They may already have stopped. */
   newTasks: readonly Task[];
-  /** Whether its data was given up, so that where its earlier tasks ran no longer counts. */
-  hasGivenUpData: boolean;
+  /** The data that it has given up. Where its earlier tasks ran then no longer counts. */
+  givenUp: readonly DataRecord[];
 };
 
 /** The interval for checking whether data that was left behind still exists. */
@@ -45,6 +47,20 @@ const isMissing = ({ kind, source }: DataHome, resources: HostResources | undefi
 
 const markAsPast = (home: DataHome): DataHome =>
   home.move ? { ...home, move: { ...home.move, isPast: true } } : home;
+
+const isGivenUp = ({ role, isExempt, givenUpAt }: DataRecord): boolean =>
+  role === 'OTHER' && (isExempt || givenUpAt !== undefined);
+
+const wasGivenUpAfter = ({ givenUpAt }: DataRecord, time: string): boolean =>
+  givenUpAt !== undefined && Date.parse(givenUpAt) > Date.parse(time);
+
+/** The cache may still list such a task as running, which must not make its place a home again. */
+const usedGivenUpData = ({ nodeId, createdAt }: Task, givenUp: readonly DataRecord[]): boolean =>
+  givenUp.some((record) => record.nodeId === nodeId && wasGivenUpAfter(record, createdAt));
+
+/** Docker updates a task when it ends, so this also finds those that came and went while the server was down. */
+const hasRunSinceGivingUp = ({ updatedAt }: Task, givenUp: readonly DataRecord[]): boolean =>
+  givenUp.some(({ givenUpAt }) => givenUpAt) && !givenUp.some((record) => wasGivenUpAfter(record, updatedAt));
 
 /** Queries only the hosts of new places, of inherited homes and of data that was left behind. */
 const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examination[]) => {
@@ -73,11 +89,10 @@ const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examinati
 };
 
 const computeHomes = (
-  { service, context, records, newTasks, hasGivenUpData }: Examination,
+  { service, context, records, newTasks, givenUp }: Examination,
   now: Date,
 ): DataHome[] => {
-  if (records.length === 0 && hasGivenUpData) return updateHomes(context, [], now);
-  if (records.length === 0)
+  if (records.length === 0 && givenUp.length === 0)
     return updateHomes(context, findHomesInHistory(context, now), now).map(markAsPast);
   const hasNoData = (record: DataRecord): boolean =>
     (record.serviceId !== service.id || (record.move !== null && record.isShared !== null)) &&
@@ -89,13 +104,18 @@ const computeHomes = (
 };
 
 const computeChange = (inventory: Inventory, item: Examination, now: Date): InventoryChange => {
-  const { service, context, records } = item;
+  const { service, context, records, givenUp } = item;
   const user = { clusterId: service.clusterId, serviceId: service.id, serviceName: service.name };
   // Only tasks have the mounts' options, so a service that is scaled to zero keeps its homes as they are.
   if (context.tasks.length === 0) return { saved: records.map((home) => ({ ...home, ...user, move: null })) };
   const findMount = ({ mount }: DataHome) => context.service.mounts.find(({ source }) => source === mount);
   const places = listCurrentPlaces(context);
-  const findStale = (place: DataHome) => findStaleCopy(inventory.listOnNode(place.nodeId), place);
+  const findCopy = (place: DataHome) => findStaleCopy(inventory.listOnNode(place.nodeId), place);
+  // Once the current copy is given up, a stale copy on which the service runs is all the data that it has.
+  const isLastCopy = ({ source }: DataHome): boolean =>
+    givenUp.some((record) => record.isGivenUp && record.source === source) &&
+    !records.some((home) => home.source === source);
+  const findStale = (place: DataHome) => (isLastCopy(place) ? undefined : findCopy(place));
   const modified = places
     .flatMap((place) => findStale(place) ?? [])
     .map((copy) => ({ ...copy, stale: { ...copy.stale, isModified: true } }));
@@ -117,6 +137,7 @@ const computeChange = (inventory: Inventory, item: Examination, now: Date): Inve
   const superseded = homes.flatMap(({ nodeId, source }) =>
     inventory.listOnNode(nodeId).filter((other) => other.role === 'OTHER' && other.source === source),
   );
+  const revived = homes.flatMap((home) => findCopy(home) ?? []);
   const retired = former.map(
     (home): DataRecord => ({
       ...home,
@@ -127,7 +148,7 @@ const computeChange = (inventory: Inventory, item: Examination, now: Date): Inve
   );
   return {
     saved: [...homes, ...retired, ...modified],
-    removed: [...superseded, ...former.filter(({ isShared }) => isShared !== false)],
+    removed: [...superseded, ...revived, ...former.filter(({ isShared }) => isShared !== false)],
   };
 };
 
@@ -157,13 +178,17 @@ export const createServiceFollower = (deps: Deps) => {
       const tasks = state.tasks(cluster.id, service.id);
       const spec = toCachedImpactService(service, tasks);
       const refilledSlots = restartsAfterSuccess(service) ? (service.replicas ?? 0) : 0;
+      const givenUp = inventory.listOfService(cluster.id, service.id).filter(isGivenUp);
+      const counted = tasks.filter((task) => !usedGivenUpData(task, givenUp));
+      const knownIds = started.get(service.id)?.taskIds;
       return {
         service,
-        context: { service: spec, tasks, nodes: cluster.nodes, resources: new Map(), refilledSlots },
-        newTasks: tasks.filter(({ id }) => started.get(service.id)?.taskIds.has(id) === false),
-        hasGivenUpData: inventory
-          .listOfService(cluster.id, service.id)
-          .some(({ role, isExempt }) => role === 'OTHER' && isExempt),
+        tasks,
+        context: { service: spec, tasks: counted, nodes: cluster.nodes, resources: new Map(), refilledSlots },
+        newTasks: counted.filter((task) =>
+          knownIds ? !knownIds.has(task.id) : hasRunSinceGivingUp(task, givenUp),
+        ),
+        givenUp,
         records: stored.get(service.id) ?? orphans.filter(({ serviceName }) => serviceName === service.name),
       };
     });
@@ -175,14 +200,20 @@ export const createServiceFollower = (deps: Deps) => {
       saved: changes.flatMap(({ saved = [] }) => saved),
       removed: changes.flatMap(({ removed = [] }) => removed),
     });
-    for (const { service, context } of items) {
-      examined.set(service, { tasks: context.tasks, atMs });
+    for (const { service, tasks } of items) {
+      examined.set(service, { tasks, atMs });
       started.set(service.id, {
         clusterId: cluster.id,
-        taskIds: new Set(context.tasks.filter(hasRun).map(({ id }) => id)),
+        taskIds: new Set(tasks.filter(hasRun).map(({ id }) => id)),
       });
     }
     for (const [id, { clusterId }] of started) if (!state.hasService(clusterId, id)) started.delete(id);
+  };
+
+  /** A service is otherwise examined only when its tasks change. */
+  const markAsDue = (clusterId: string, serviceId: string | null): void => {
+    const service = state.service(clusterId, serviceId ?? '');
+    if (service) examined.delete(service);
   };
 
   /** Returns the service's data on machines that are neither nodes nor hosts any longer, and that no task has left. */
@@ -198,8 +229,9 @@ export const createServiceFollower = (deps: Deps) => {
    */
   const acceptMove = async (cluster: Cluster, serviceId: string): Promise<void> => {
     const clusterId = cluster.id;
+    const givenUpAt = clock.now().toISOString();
     const givenUp = listLostData(cluster, serviceId).map(
-      (record): DataRecord => ({ ...record, role: 'OTHER', isExempt: true }),
+      (record): DataRecord => ({ ...record, role: 'OTHER', isExempt: true, givenUpAt }),
     );
     const saved = (inventory.listHomes(clusterId).get(serviceId) ?? []).flatMap((home): DataRecord[] => {
       if (!home.move) return [];
@@ -215,9 +247,25 @@ export const createServiceFollower = (deps: Deps) => {
       .listInCluster(clusterId)
       .filter((record) => saved.some((home) => home.role === 'HOME' && findStaleCopy([record], home)));
     await inventory.apply({ saved: [...saved, ...givenUp], removed: revived });
-    const service = state.service(clusterId, serviceId);
-    if (service) examined.delete(service);
+    markAsDue(clusterId, serviceId);
   };
 
-  return { examineCluster, listLostData, acceptMove };
+  const giveUpData = async (nodeId: string, serviceNames: readonly string[]): Promise<void> => {
+    const givenUpAt = clock.now().toISOString();
+    const removed = inventory
+      .listOnNode(nodeId)
+      .filter(({ role, serviceName }) => role === 'HOME' && serviceNames.includes(serviceName ?? ''));
+    // New ids mark the records as newer than a scan in progress, which may still show their tasks running.
+    const saved = removed.map(({ id: _, ...home }) =>
+      createRecord({ ...home, role: 'OTHER', move: null, isExempt: true, isGivenUp: true, givenUpAt }),
+    );
+    await inventory.apply({ saved, removed });
+    for (const { clusterId, serviceId } of removed) {
+      // A replacement that already runs counts as new again, because its place has not become a home yet.
+      started.delete(serviceId ?? '');
+      markAsDue(clusterId, serviceId);
+    }
+  };
+
+  return { examineCluster, listLostData, acceptMove, giveUpData };
 };

@@ -32,6 +32,8 @@ export type DataRecord = DataHome & {
   isExempt: boolean;
   /** A decommission has left the data behind on request. It stays exempt until a container runs on it again. */
   isGivenUp?: true;
+  /** When the data was given up. Absent in records of 0.4.0 and earlier. */
+  givenUpAt?: string;
   /** Where an anonymous volume is mounted. Agents up to 0.2.0 do not report it. */
   path: string | null;
   /** The running task that has an anonymous volume. */

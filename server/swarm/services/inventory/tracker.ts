@@ -13,7 +13,7 @@ import type { SwarmState } from '../state.ts';
 import { followHosts, hasService } from './follow-hosts.ts';
 import { createServiceFollower, recheckMs } from './follow-services.ts';
 import { type InventoryChange, type JointWrite, loadInventory } from './inventory.ts';
-import { createRecord, type DataRecord, holdsLocalData } from './record.ts';
+import { type DataRecord, holdsLocalData } from './record.ts';
 import { createHostScanner, type RecordFilter } from './scan-hosts.ts';
 import {
   type CompletedMove,
@@ -162,18 +162,9 @@ export const createDataTracker = async (
           .listInCluster(clusterId)
           .filter((record) => record.role !== 'HOME' && record.hostId === hostId && record.source === source),
       })),
-    /** Gives up the data that these services have on a node, so that they count as at home wherever they run. */
+    /** Gives up the data that these services have on a node, so that the places where they run next become their homes. */
     giveUpData: (nodeId: string, serviceNames: readonly string[]): Promise<void> =>
-      update(() => {
-        const removed = inventory
-          .listOnNode(nodeId)
-          .filter(({ role, serviceName }) => role === 'HOME' && serviceNames.includes(serviceName ?? ''));
-        // New ids mark the records as newer than a scan in progress, which may still show their tasks running.
-        const saved = removed.map(({ id: _, ...home }) =>
-          createRecord({ ...home, role: 'OTHER', move: null, isExempt: true, isGivenUp: true }),
-        );
-        return { saved, removed };
-      }).then(wake),
+      exclusively(() => follower.giveUpData(nodeId, serviceNames)).then(wake),
     onChange: inventory.onChange,
     start: (): void => {
       followLoop.start(() => exclusively(followChanges));
