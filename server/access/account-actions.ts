@@ -10,6 +10,7 @@ import { optional } from '../operations/input.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import { needsPermission } from '../operations/needs-permission.ts';
 import { Failure, interrupted, nameTaken } from '../platform/failure.ts';
+import { referenceSchema } from '../platform/reference-schema.ts';
 import { remedies } from '../platform/remedies.ts';
 import { type Account, type Accounts, newAccountId } from './accounts.ts';
 import {
@@ -58,7 +59,6 @@ const newPasswordSchema = z
   .string()
   .min(12, 'must have at least 12 characters')
   .max(200, 'must have at most 200 characters');
-const account = z.string().trim().min(1).max(200);
 
 /**
  * Actions call this again in `validate`, under the account's lock, because it may have become an owner meanwhile.
@@ -144,7 +144,7 @@ export const updateAccountMutation = defineMutation(
   'key:admin',
   z
     .object({
-      account,
+      account: referenceSchema,
       role: z.enum(roleNames).nullish(),
       permissions: permissionsSchema.nullish(),
       clusters: clustersSchema.nullish(),
@@ -212,7 +212,11 @@ export const updateAccountAction = (deps: AccountDeps) =>
       }),
   });
 
-export const deleteAccountMutation = defineMutation('deleteAccount', 'key:admin', z.object({ account }));
+export const deleteAccountMutation = defineMutation(
+  'deleteAccount',
+  'key:admin',
+  z.object({ account: referenceSchema }),
+);
 
 export const deleteAccountAction = (deps: AccountDeps) =>
   defineAction({
@@ -236,7 +240,7 @@ export const setPasswordMutation = defineMutation(
   'setPassword',
   'session:create',
   z.object({
-    account: account.nullish(),
+    account: referenceSchema.nullish(),
     password: newPasswordSchema,
     currentPassword: z.string().max(200).nullish(),
   }),

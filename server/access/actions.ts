@@ -9,6 +9,7 @@ import { assertCallerPresent, runSingleTarget } from '../operations/action-resul
 import { optional } from '../operations/input.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import { Failure } from '../platform/failure.ts';
+import { referenceSchema } from '../platform/reference-schema.ts';
 import { remedies } from '../platform/remedies.ts';
 import { type ApiKey, type ApiKeys, newKeyId } from './api-keys.ts';
 import {
@@ -109,7 +110,7 @@ const requireManagedKey = (
 export const updateApiKeyMutation = defineMutation(
   'updateApiKey',
   'key:admin',
-  z.object({ id: z.string().min(1), grants: grantsSchema }),
+  z.object({ id: referenceSchema, grants: grantsSchema }),
 );
 
 export const updateApiKeyAction = (keys: ApiKeys, principals: Principals) =>
@@ -159,7 +160,7 @@ export const updateApiKeyAction = (keys: ApiKeys, principals: Principals) =>
 export const revokeApiKeyMutation = defineMutation(
   'revokeApiKey',
   'key:admin',
-  z.object({ id: z.string().min(1) }),
+  z.object({ id: referenceSchema }),
 );
 
 export const revokeApiKeyAction = (keys: ApiKeys, principals: Principals) =>

@@ -4,11 +4,12 @@ import { roleNames } from '../../shared/grants.ts';
 import { isPermission, permissions } from '../../shared/permissions.ts';
 import { optional } from '../operations/input.ts';
 import { Failure } from '../platform/failure.ts';
+import { referenceSchema } from '../platform/reference-schema.ts';
 import { type Grant, type Grants, includesOwner, ownerGrants } from './grants.ts';
 import { stackPermissions } from './permissions.ts';
 
 export const permissionsSchema = z.array(z.enum(Object.keys(permissions).filter(isPermission)));
-export const clustersSchema = z.array(z.string().min(1));
+export const clustersSchema = z.array(referenceSchema);
 
 const stackSchema = z.string().trim().min(1).max(60);
 /** An empty list would make the grant useless. */

@@ -4,6 +4,7 @@ import type { Actor } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import { Failure } from '../platform/failure.ts';
+import { referenceSchema } from '../platform/reference-schema.ts';
 import type { AccountDeps } from './account-actions.ts';
 import { assertCanManage, canAdminister, getOwnCluster } from './delegation.ts';
 import type { Session } from './sessions.ts';
@@ -24,7 +25,7 @@ export const canAccessSession = (
 export const revokeSessionMutation = defineMutation(
   'revokeSession',
   'session:create',
-  z.object({ id: z.string().min(1) }),
+  z.object({ id: referenceSchema }),
 );
 
 export const revokeSessionAction = ({ sessions, principals, users, tickets }: Deps) =>

@@ -1,8 +1,10 @@
 // Records denials: the first ones individually and a flood as counts, so that an attacker cannot fill the
 // audit log.
 
+import { redact } from '../../shared/redact.ts';
 import { type Failure, toFailureInfo } from '../platform/failure.ts';
 import { createLoop } from '../platform/loop.ts';
+import { shortenFinding, shortenTargets, shortenToFit } from '../platform/shorten.ts';
 import type { Actor } from './actor.ts';
 import type { AuditDeps } from './deps.ts';
 import type { AuditTarget } from './record.ts';
@@ -37,6 +39,8 @@ type DenialGroup = {
 };
 
 const maxCombinedTargets = 20;
+/** The caller chooses the targets, and a failure can quote them. The record and its event each store both. */
+const maxFieldBytes = 8_000;
 
 /**
  * The first three denials of an authenticated caller are recorded individually for each action. Of other
@@ -104,10 +108,12 @@ export const createDenials = ({
 
   const write = (denial: Denial, input: unknown): Promise<void> =>
     events.transact(async (tx, emit) => {
+      // A cluster's auditors can read its records, and the hint can list the caller's grants for other clusters.
+      const failure = { ...toFailureInfo(denial.failure), ...(denial.clusterId && { hint: null }) };
       await audit.append(tx, emit, {
         ...denial,
-        // A cluster's auditors can read its records, and the hint can list the caller's grants for other clusters.
-        failure: { ...toFailureInfo(denial.failure), ...(denial.clusterId && { hint: null }) },
+        targets: shortenToFit(redact([...(denial.targets ?? [])]), maxFieldBytes, shortenTargets),
+        failure: shortenToFit(redact(failure), maxFieldBytes, shortenFinding),
         phase: 'DENIED',
         input,
       });

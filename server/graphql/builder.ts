@@ -5,6 +5,7 @@ import ScopeAuthPlugin, { type AuthFailure, AuthScopeFailureType } from '@pothos
 import { DateTimeISOResolver, JSONResolver } from 'graphql-scalars';
 import type { Permission } from '../access/permissions.ts';
 import { Failure } from '../platform/failure.ts';
+import { maxReferenceLength } from '../platform/reference-schema.ts';
 import type { Context } from './context.ts';
 import { projectionFields } from './projection.ts';
 
@@ -81,8 +82,8 @@ builder.scalarType('NodeRef', {
     'A node: its full id, exact hostname, or unique id prefix, tried in this order. Otherwise a unique match for its host’s name, or for its hostname ignoring case and domain. Without a cluster, mutations take only full ids, unless you can see exactly one cluster.',
   serialize: (ref) => ref,
   parseValue: (ref) => {
-    if (typeof ref !== 'string' || ref.trim() === '' || ref.length > 255)
-      throw new Failure('BAD_USER_INPUT', 'a NodeRef must have 1 to 255 characters');
+    if (typeof ref !== 'string' || ref.trim() === '' || ref.length > maxReferenceLength)
+      throw new Failure('BAD_USER_INPUT', `a NodeRef must have 1 to ${maxReferenceLength} characters`);
     return ref.trim();
   },
 });

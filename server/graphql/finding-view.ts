@@ -1,11 +1,17 @@
 // Writes a warning, guard or failure for one reader. Its subjects decide what a reader who is limited to stacks may see.
 import { isInStackScope, type Place, type StackScope } from '../../shared/grants.ts';
-import { type FindingDetails, formatSubject, maskFindingDetails, type Subject } from '../platform/finding.ts';
+import {
+  type FindingDetails,
+  formatSubject,
+  maskFindingDetails,
+  namePattern,
+  type Subject,
+} from '../platform/finding.ts';
 import { formatNextStep } from '../platform/next-step.ts';
 import { isInStacks } from '../swarm/clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../swarm/clusters/object-rules/visible-names.ts';
 import type { Context } from './context.ts';
-import { hiddenObjectName, listStackPrefixes, namePattern } from './hide-other-stacks.ts';
+import { hiddenObjectName, listStackPrefixes } from './hide-other-stacks.ts';
 
 type Reader = Pick<Context, 'principals' | 'requester' | 'clusters' | 'state'>;
 

@@ -4,7 +4,7 @@
 import { isInStackScope } from '../../shared/grants.ts';
 import { haveSameGrants } from '../access/grants.ts';
 import type { Actor } from '../audit/actor.ts';
-import { type FindingDetails, maskFindingDetails } from '../platform/finding.ts';
+import { type FindingDetails, maskFindingDetails, namePattern } from '../platform/finding.ts';
 import { getStackName, isInStacks } from '../swarm/clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../swarm/clusters/object-rules/visible-names.ts';
 import type { Context } from './context.ts';
@@ -17,8 +17,6 @@ const messageKeys: ReadonlySet<string> = new Set([
   'summary',
   'reason',
 ]);
-/** Matches the name of an object or a task, without the full stop that may follow it. */
-export const namePattern = /\w+(?:[.-]+\w+)*/g;
 
 export const hiddenObjectName = '[of another stack]';
 

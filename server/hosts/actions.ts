@@ -8,6 +8,7 @@ import { optional } from '../operations/input.ts';
 import { defineMutation, type Mutation } from '../operations/mutation.ts';
 import type { Operation } from '../operations/operation.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
+import { referenceSchema } from '../platform/reference-schema.ts';
 import { remedies } from '../platform/remedies.ts';
 import type { AgentConnections } from './agents/agent-connections.ts';
 import type { HostDeps } from './deps.ts';
@@ -104,7 +105,7 @@ const defineHostAction = <Input extends { id: string }>(
     execute: (run, plan) => run.forEachTarget(async () => void (await work(plan, run.operation.id))),
   });
 
-const hostInputSchema = z.object({ id: z.string().min(1) });
+const hostInputSchema = z.object({ id: referenceSchema });
 
 export const renameHostMutation = defineMutation(
   'renameHost',
@@ -182,7 +183,7 @@ export const revokeHostAction = (
 export const releaseHostMutation = defineMutation(
   'releaseHost',
   'host:enrol',
-  hostInputSchema.extend({ engine: optional(z.string().min(1)) }),
+  hostInputSchema.extend({ engine: optional(referenceSchema) }),
 );
 
 /** Ends a quarantine. `engine` is the engine id to bind the host to, or null to keep the current one. */

@@ -10,6 +10,7 @@ import { defineMutation } from '../operations/mutation.ts';
 import type { Warning } from '../operations/operation.ts';
 import { Failure } from '../platform/failure.ts';
 import { formatNames } from '../platform/format-names.ts';
+import { referenceSchema } from '../platform/reference-schema.ts';
 import { remedies } from '../platform/remedies.ts';
 import type { GetClusterScope } from './actions.ts';
 import { type Enrolment, type Enrolments, minIdPrefixLength } from './enrolments.ts';
@@ -65,7 +66,7 @@ const listHostWarnings = (id: string, hosts: readonly Host[]): Warning[] => {
 export const revokeEnrolmentMutation = defineMutation(
   'revokeEnrolment',
   'host:enrol',
-  z.object({ id: z.string().trim().min(1).max(255) }),
+  z.object({ id: referenceSchema }),
 );
 
 export const revokeEnrolmentAction = ({

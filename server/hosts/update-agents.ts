@@ -7,6 +7,7 @@ import type { Target } from '../operations/operation.ts';
 import { markUnchanged } from '../operations/unchanged.ts';
 import { waitFor } from '../operations/wait.ts';
 import { Failure } from '../platform/failure.ts';
+import { referenceSchema } from '../platform/reference-schema.ts';
 import { findHost, type GetClusterScope, isHostInScope } from './actions.ts';
 import type { HostDeps } from './deps.ts';
 import { getHostClusterId, type Host, hostOffline } from './host.ts';
@@ -68,7 +69,7 @@ const updateAgent = async (
 export const updateAgentsMutation = defineMutation(
   'updateAgents',
   'host:update',
-  z.object({ hosts: z.array(z.string().min(1)).min(1).max(10_000).nullish() }),
+  z.object({ hosts: z.array(referenceSchema).min(1).max(10_000).nullish() }),
 );
 
 export const updateAgentsAction = (deps: UpdateAgentsDeps) =>

@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { isFinal } from '../../shared/operation-states.ts';
 import { Failure } from '../platform/failure.ts';
+import { referenceSchema } from '../platform/reference-schema.ts';
 import { defineAction } from './action.ts';
 import { defineMutation } from './mutation.ts';
 import type { OperationPrincipals } from './operation-access.ts';
@@ -15,7 +16,7 @@ const permission = 'operation:cancel';
 export const cancelOperationMutation = defineMutation(
   'cancelOperation',
   permission,
-  z.object({ id: z.string().min(1) }),
+  z.object({ id: referenceSchema }),
 );
 
 /**

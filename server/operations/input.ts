@@ -22,7 +22,10 @@ const commonInputSchema = z.object({
   dryRun: optional(z.boolean(), false),
   waitSeconds: optional(z.number().min(0).max(120), 45),
   idempotencyKey: optional(z.string().min(1).max(200)),
-  override: optional(z.array(z.enum(guardNames)), []),
+  override: optional(
+    z.array(z.enum(guardNames)).transform((names) => [...new Set(names)]),
+    [],
+  ),
 });
 
 export type CommonInput = z.infer<typeof commonInputSchema>;

@@ -177,7 +177,8 @@ export const createOperationRunner = ({
       // The validated plan and targets must be stored before the first command is sent, because a restart
       // resumes from them. So must the warnings, because a resumed operation is not validated again.
       const { plan, targets } = active.lastSaved;
-      if (action.writesServerData) await persist(active);
+      // A deferred intent is appended by the same write.
+      if (action.writesServerData || operation.isIntentDeferred) await persist(active);
       else if (
         !isDeepStrictEqual([plan, targets], [operation.plan, operation.targets]) ||
         operation.warnings.length > 0

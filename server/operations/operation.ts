@@ -141,10 +141,17 @@ export type Operation = {
   endedAt: Date | null;
   observedAt: Date | null;
   cancellation?: Cancellation | undefined;
+  /**
+   * Set for a large request. Its intent is appended to the audit log when it leaves the queue: complete if it runs,
+   * and shortened if it is refused.
+   */
+  isIntentDeferred?: true | undefined;
 };
 
 /** Whether each part of a save takes tens of milliseconds, which other callers would have to wait for. */
 export const isLargeOperation = ({ targets }: Operation): boolean => targets.length > 500;
+
+type StoredPlan = Pick<Operation, 'plan' | 'locks' | 'isIntentDeferred'> & Partial<Pick<Operation, 'stacks'>>;
 
 const stringifyNullable = (value: unknown): string | null => (value === null ? null : JSON.stringify(value));
 const parseNullable = <T>(text: string | null): T | null => (text === null ? null : JSON.parse(text));
@@ -164,7 +171,12 @@ export const toOperationRow = (operation: Operation): Row => ({
   idempotencyKey: operation.idempotencyKey,
   inputHash: operation.inputHash,
   inputJson: JSON.stringify(operation.input),
-  planJson: JSON.stringify({ plan: operation.plan, locks: operation.locks, stacks: operation.stacks }),
+  planJson: JSON.stringify({
+    plan: operation.plan,
+    locks: operation.locks,
+    stacks: operation.stacks,
+    isIntentDeferred: operation.isIntentDeferred,
+  }),
   targetsJson: JSON.stringify(operation.targets),
   stepsJson: JSON.stringify(operation.steps),
   guardsJson: JSON.stringify(operation.guards),
@@ -197,7 +209,7 @@ export const fromOperationRow = (row: Row): Operation => ({
   idempotencyKey: row.idempotencyKey,
   inputHash: row.inputHash,
   input: JSON.parse(row.inputJson),
-  ...(parseNullable<{ plan: unknown; locks: string[]; stacks?: Operation['stacks'] }>(row.planJson) ?? {
+  ...(parseNullable<StoredPlan>(row.planJson) ?? {
     plan: null,
     locks: [],
   }),
@@ -224,5 +236,6 @@ export const toOperationScalars = ({
   input: ___,
   report: ____,
   stacks: _____,
+  isIntentDeferred: ______,
   ...scalars
 }: Operation): unknown => scalars;

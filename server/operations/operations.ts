@@ -15,6 +15,7 @@ import { noopTrace, type Trace } from '../platform/trace.ts';
 import type { AnyAction, ResolvedAction } from './action.ts';
 import { failIfDatabaseStalls } from './database-stall.ts';
 import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
+import { isLargeRequest } from './limit-refusal.ts';
 import { markUnresolved } from './mark-unresolved.ts';
 import { notFoundForStackGrants, refuseAt } from './needs-permission.ts';
 import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
@@ -268,6 +269,7 @@ export const createOperations = ({
     operation: Operation,
     request: Pick<RunOptions, 'waitMs' | 'secrets' | 'transient'>,
   ): Promise<Submitted> => {
+    if (action && isLargeRequest(operation)) operation.isIntentDeferred = true;
     const recorded = recordIntent(operation);
     try {
       const options = { ...request, recorded, recovered: false, resumed: false };

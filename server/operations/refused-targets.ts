@@ -17,7 +17,6 @@ export type FindTarget = (lookup: Lookup, target: NamedTarget) => Promise<FoundT
 
 /** A lookup can query the database, and a request can have thousands of targets. */
 const maxLookups = 20;
-const maxDeniedNameLength = 255;
 
 const getClusterReference = (input: unknown): string | null => {
   const { cluster } = input as { cluster?: unknown };
@@ -56,7 +55,7 @@ export const findRefusedTargets = (
   );
 
 /**
- * A caller without the permission chooses these names, so only a few short ones are recorded. It gets nothing of them
+ * A caller without the permission chooses these names, so only a few are recorded. It gets nothing of them
  * back, and can read the record only if it can see its machines.
  */
 export const findDeniedTargets = async (
@@ -68,9 +67,5 @@ export const findDeniedTargets = async (
   const parsed = action.input.safeParse(omitCommonInput(input));
   const named = (parsed.success ? (action.namedTargets?.(parsed.data) ?? []) : []).slice(0, maxLookups);
   const lookup = { actor, cluster: getClusterReference(input), includesHiddenMachines: true };
-  const { targets, clusterId } = await findTargets(findTarget, lookup, named);
-  return {
-    targets: targets.map((target) => ({ ...target, name: target.name.slice(0, maxDeniedNameLength) })),
-    clusterId,
-  };
+  return findTargets(findTarget, lookup, named);
 };

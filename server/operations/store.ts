@@ -9,6 +9,7 @@ import { rethrowAsAuditUnavailable } from '../platform/database/database-error.t
 import type { Emit } from '../platform/events/event.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
+import { shortenRefusal, shortenRequest } from './limit-refusal.ts';
 import {
   fromOperationRow,
   isLargeOperation,
@@ -39,7 +40,14 @@ const cachePerSnapshot = <Result extends object>(derive: (snapshot: Operation) =
     return result;
   };
 };
-const redactSnapshot = cachePerSnapshot(redactOperation);
+const toStoredSnapshot = cachePerSnapshot((operation) =>
+  operation.state === 'REFUSED' ? shortenRefusal(redactOperation(operation)) : redactOperation(operation),
+);
+/** A queued operation may yet be refused. Its row is then replaced, but its events stay. */
+const toEventSnapshot = cachePerSnapshot((operation) => {
+  const stored = toStoredSnapshot(operation);
+  return operation.isIntentDeferred && operation.state === 'QUEUED' ? shortenRequest(stored) : stored;
+});
 const toRow = cachePerSnapshot(toOperationRow);
 
 const yieldIfLarge = (operation: Operation): Promise<void> | undefined =>
@@ -58,8 +66,8 @@ const emitOperation = (
     clusterId: operation.clusterId,
     stack: operation.stack,
     subjectId: operation.id,
-    before: before && toOperationScalars(redactSnapshot(before)),
-    after: toOperationScalars(redactSnapshot(operation)),
+    before: before && toOperationScalars(toEventSnapshot(before)),
+    after: toOperationScalars(toEventSnapshot(operation)),
     changes: oldState === operation.state ? [] : [{ path: 'state', old: oldState, new: operation.state }],
     operationId: operation.id,
   });
@@ -108,16 +116,17 @@ export const createOperationStore = ({
     });
 
   return {
-    /** Stores the operation and its intent in one transaction, before anything is changed. */
+    /** Stores the operation and, unless that is deferred, its intent in one transaction, before anything is changed. */
     open: async (operation: Operation): Promise<void> => {
       await failpoint('audit.beforeIntent');
       await events.transact(async (tx, emit) => {
-        tx.$sql.insert('Operation', toRow(redactSnapshot(operation)));
+        const stored = toStoredSnapshot(operation);
+        tx.$sql.insert('Operation', toRow(stored));
         await yieldIfLarge(operation);
-        await appendIntent(tx, emit, operation);
+        if (!operation.isIntentDeferred) await appendIntent(tx, emit, stored);
         await yieldIfLarge(operation);
         await emitOperation(emit, 'ADDED', operation, null);
-        if (operation.endedAt) await appendOutcome(tx, emit, operation);
+        if (operation.endedAt) await appendOutcome(tx, emit, stored);
         await failpoint('audit.intentWritten');
       });
       if (operation.endedAt) onEnd(operation);
@@ -136,15 +145,17 @@ export const createOperationStore = ({
       await failpoint(ended ? 'audit.beforeOutcome' : 'operation.beforeSave');
       const write = async (tx: Transaction, emit: Emit): Promise<void> => {
         await yieldIfLarge(operation);
-        const redacted = redactSnapshot(operation);
+        const stored = toStoredSnapshot(operation);
         await yieldIfLarge(operation);
-        tx.$sql.update('Operation', operation.id, toRow(redacted), toRow(redactSnapshot(previous)));
+        tx.$sql.update('Operation', operation.id, toRow(stored), toRow(toStoredSnapshot(previous)));
+        if (operation.isIntentDeferred && previous.state === 'QUEUED' && operation.state !== 'QUEUED')
+          await appendIntent(tx, emit, operation.state === 'REFUSED' ? stored : previous);
         await yieldIfLarge(operation);
         if (unsaved) await emitOperation(emit, 'UPDATED', unsaved, previous);
         await emitOperation(emit, 'UPDATED', operation, unsaved ?? previous);
         await yieldIfLarge(operation);
         if (!ended) return;
-        await appendOutcome(tx, emit, operation);
+        await appendOutcome(tx, emit, stored);
         await failpoint('audit.outcomeWritten');
       };
       // This write shares a commit with the observations of the change.

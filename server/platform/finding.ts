@@ -29,6 +29,9 @@ export type FindingDetails = {
   isMultiline?: boolean;
 };
 
+/** Matches the name of an object or a task, without the full stop that may follow it. */
+export const namePattern = /\w+(?:[.-]+\w+)*/g;
+
 const maxMergedTitles = 3;
 
 const toSubject = (object: Subject, detail?: string, nextStep?: NextStep): Subject => ({

@@ -8,12 +8,13 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { authorizeSteps, type CreateEnrolmentDeps } from './create-enrolment.ts';
 
 export const confirmEnrolmentsMutation = defineMutation(
   'confirmEnrolments',
   'host:enrol',
-  z.object({ ids: optional(z.array(z.string().trim().min(1).max(255)).min(1).max(1_000)) }),
+  z.object({ ids: optional(z.array(referenceSchema).min(1).max(1_000)) }),
 );
 
 export type ConfirmEnrolmentsDeps = CreateEnrolmentDeps & { suspendedEnrolments: SuspendedEnrolments };

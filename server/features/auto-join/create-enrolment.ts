@@ -14,6 +14,7 @@ import { assertCallerPresent, runSingleTarget } from '../../operations/action-re
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { checkWritable, findCluster, requireCluster } from '../../swarm/clusters/find.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import { nodeLabelsInputSchema } from '../../swarm/nodes/labels.ts';
@@ -24,7 +25,7 @@ const minutesPerDay = 24 * 60;
 const defaultJoiningHosts = 100;
 
 const joinSchema = z.object({
-  cluster: z.string().min(1),
+  cluster: referenceSchema,
   labels: nodeLabelsInputSchema,
   availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']), 'ACTIVE'),
   ephemeralMinutes: optional(

@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { isPinLabel } from '../../../shared/service-pins.ts';
 import { optional } from '../../operations/input.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { clusterNameSchema, joinAddressFields, swarmInitFields } from '../../swarm/clusters/actions/init.ts';
 import { networkOptionsSchema } from '../../swarm/networks/create.ts';
 import { labelKeySchema, pinLabelIssue } from '../../swarm/nodes/labels.ts';
@@ -13,11 +14,9 @@ import { stackNameSchema, stackSourceFields } from '../stacks/source.ts';
 /** The only supported version of the format. */
 export const documentVersion = 1;
 
-const refSchema = z.string().trim().min(1, 'must not be empty').max(255);
-
 const matchSchema = z
   .object({
-    name: optional(refSchema).describe('Name of the host; `*` matches any characters.'),
+    name: optional(referenceSchema).describe('Name of the host; `*` matches any characters.'),
     engineLabels: optional(z.record(z.string(), z.string())).describe(
       'Labels of the host’s engine (`dockerd --label`).',
     ),
@@ -28,7 +27,7 @@ const matchSchema = z
 
 const nodeSchema = z
   .object({
-    host: optional(refSchema).describe('One host, by name or id. Overrides `match`.'),
+    host: optional(referenceSchema).describe('One host, by name or id. Overrides `match`.'),
     match: optional(matchSchema).describe('All enrolled hosts that match these conditions.'),
     role: z.enum(['MANAGER', 'WORKER']),
     availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']), 'ACTIVE'),

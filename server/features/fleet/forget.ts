@@ -4,6 +4,7 @@ import type { GetClusterScope } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import { fleetLockKey } from './apply.ts';
 import type { ApplyFleetDeps } from './execute-step.ts';
@@ -11,7 +12,7 @@ import type { ApplyFleetDeps } from './execute-step.ts';
 export const forgetFleetMutation = defineMutation(
   'forgetFleet',
   'fleet:apply',
-  z.object({ cluster: z.string().min(1) }),
+  z.object({ cluster: referenceSchema }),
 );
 
 export const forgetFleetAction = ({

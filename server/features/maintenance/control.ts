@@ -10,6 +10,7 @@ import { defineMutation, type Mutation } from '../../operations/mutation.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
@@ -73,7 +74,7 @@ const toControlRequest = ({ clock, operation: { actor } }: Run): ControlRequest 
   by: actor.name ?? actor.id ?? 'an unknown user',
 });
 
-const controlInputSchema = z.object({ operation: z.string().min(1) });
+const controlInputSchema = z.object({ operation: referenceSchema });
 
 /** @param change applies the request to the plan. */
 const defineControlAction = (
@@ -118,7 +119,7 @@ export const resumeMaintenanceAction = (deps: MaintenanceControlDeps) =>
   });
 
 const proceedInputSchema = controlInputSchema.extend({
-  nodes: z.array(z.string().trim().min(1)).min(1, 'must name at least one node').max(1_000).nullish(),
+  nodes: z.array(referenceSchema).min(1, 'must name at least one node').max(1_000).nullish(),
 });
 
 const grantGoAhead = (

@@ -6,6 +6,7 @@ import type { EngineStartReport } from '../../../protocol/report.ts';
 import type { ProbedPort } from '../../hosts/preflight/published-ports.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import type { Availability } from '../../swarm/clusters/observe/observation.ts';
 import type { Baseline } from '../../swarm/drain/baseline.ts';
 import type { GracefulPlan } from '../../swarm/drain/graceful.ts';
@@ -46,7 +47,7 @@ export type NodeSelector = z.infer<typeof selectorSchema>;
 
 export const maintenanceInputSchema = z
   .object({
-    cluster: z.string().min(1),
+    cluster: referenceSchema,
     nodes: nodesInputSchema.shape.nodes.nullish(),
     selector: selectorSchema.nullish(),
     maxUnavailable: optional(z.number().int().min(1).max(100), 1),

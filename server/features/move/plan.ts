@@ -4,17 +4,17 @@ import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import type { Availability } from '../../swarm/clusters/observe/observation.ts';
-import { serviceRefSchema } from '../../swarm/services/input.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
 export const moveServiceMutation = defineMutation(
   'moveService',
   'volume:move',
   z.object({
-    cluster: z.string().min(1),
-    service: serviceRefSchema,
-    to: optional(z.string().trim().min(1, 'must not be empty').max(255)),
+    cluster: referenceSchema,
+    service: referenceSchema,
+    to: optional(referenceSchema),
     deadlineSeconds: optional(z.number().int().min(1).max(604_800)),
   }),
 );

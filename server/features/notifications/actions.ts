@@ -10,6 +10,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import {
@@ -45,7 +46,7 @@ export type CreatedChannel = { id: string; secret: string | null };
 
 const secrets = ['url', 'password', 'token'];
 const targetKind = 'NOTIFICATION_CHANNEL';
-const idSchema = z.object({ id: z.string().min(1) });
+const idSchema = z.object({ id: referenceSchema });
 const namedTargets = ({ id }: { id: string }) => [{ kind: targetKind, name: id }];
 
 /** @throws Failure NOT_FOUND, also if the channel is out of scope. */

@@ -9,6 +9,7 @@ import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findCluster, listClustersInScope } from '../../swarm/clusters/find.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
@@ -30,13 +31,14 @@ const maxSilences = 1_000;
 const maxSilencesInStacks = 100;
 const maxSeconds = 30 * 86_400;
 
-const referenceSchema = optional(z.string().trim().min(1).max(500));
+/** The id of a problem contains names, and a stack is the value of a label, so both can be longer than a reference. */
+const longReferenceSchema = optional(z.string().trim().min(1).max(500));
 const inputSchema = z
   .object({
-    problem: referenceSchema,
-    cluster: referenceSchema,
-    node: referenceSchema,
-    stack: referenceSchema,
+    problem: longReferenceSchema,
+    cluster: optional(referenceSchema),
+    node: optional(referenceSchema),
+    stack: longReferenceSchema,
     seconds: z
       .number()
       .min(1, 'must be at least 1')
@@ -150,7 +152,7 @@ export const createSilenceAction = (deps: SilenceDeps) =>
 export const deleteSilenceMutation = defineMutation(
   'deleteSilence',
   'problem:silence',
-  z.object({ id: z.string().min(1) }),
+  z.object({ id: referenceSchema }),
 );
 
 export const deleteSilenceAction = (deps: SilenceDeps) =>

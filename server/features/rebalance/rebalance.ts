@@ -5,15 +5,16 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
 import { findServiceByRef } from '../../swarm/services/deps.ts';
-import { deadlineSchema, serviceRefSchema } from '../../swarm/services/input.ts';
+import { deadlineSchema } from '../../swarm/services/input.ts';
 import { getRebalanceLock, rebalanceService, selectServices } from './execute.ts';
 import { assertCanRebalance, type RebalanceDeps } from './plan.ts';
 
 const inputSchema = z.object({
-  cluster: z.string(),
-  services: optional(z.array(serviceRefSchema).min(1, 'must name at least one service').max(500)),
+  cluster: referenceSchema,
+  services: optional(z.array(referenceSchema).min(1, 'must name at least one service').max(500)),
   deadlineSeconds: deadlineSchema,
 });
 

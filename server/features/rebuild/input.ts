@@ -1,11 +1,11 @@
 // The input of rebuildCluster.
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
+import { maxReferenceLength, referenceSchema } from '../../platform/reference-schema.ts';
 import { secretOrConfigKinds, secretOrConfigNameSchema } from '../../swarm/secrets/secret-or-config.ts';
 import { withValueFields } from '../../swarm/secrets/value.ts';
 
-const nameSchema = z.string().trim().min(1).max(255);
-const namesSchema = optional(z.array(nameSchema).max(5_000), []);
+const namesSchema = optional(z.array(referenceSchema).max(5_000), []);
 
 /** A secret input is one string. This one is JSON: pairs of a name and a value in base64. */
 const createValuesSchema = (maxBytes: number) =>
@@ -17,13 +17,13 @@ const createValuesSchema = (maxBytes: number) =>
   );
 
 export const rebuildInputSchema = z.object({
-  cluster: z.string().min(1),
-  into: z.string().min(1),
-  confirm: z.string(),
+  cluster: referenceSchema,
+  into: referenceSchema,
+  confirm: z.string().max(maxReferenceLength),
   poweredOff: namesSchema,
   skip: namesSchema,
   startEmpty: namesSchema,
-  placements: optional(z.array(z.object({ service: nameSchema, node: nameSchema })).max(5_000), []),
+  placements: optional(z.array(z.object({ service: referenceSchema, node: referenceSchema })).max(5_000), []),
   secrets: createValuesSchema(secretOrConfigKinds.SECRET.maxBytes),
   configs: createValuesSchema(secretOrConfigKinds.CONFIG.maxBytes),
 });

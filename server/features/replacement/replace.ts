@@ -6,6 +6,7 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Database } from '../../platform/database/database.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { ReplacementDeps } from './deps.ts';
 import { executeReplacement } from './execute.ts';
@@ -17,8 +18,8 @@ export const replaceHostMutation = defineMutation(
   'replaceHost',
   'host:update',
   z.object({
-    hostId: z.string().min(1),
-    replacementId: z.string().min(1),
+    hostId: referenceSchema,
+    replacementId: referenceSchema,
     role: optional(z.enum(['WORKER', 'MANAGER']), 'WORKER' as const),
   }),
 );

@@ -9,6 +9,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
@@ -52,7 +53,7 @@ import { getServiceLockKeys, serviceLockTimeoutMs, stackLockKey } from './stack-
 
 const flagSchema = optional(z.boolean(), false);
 const inputSchema = z.object({
-  cluster: z.string().min(1).max(255),
+  cluster: referenceSchema,
   stack: stackNameSchema,
   ...stackSourceFields,
   ...deployOptionFields,

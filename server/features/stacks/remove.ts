@@ -10,6 +10,7 @@ import type { Target, Warning } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
@@ -38,8 +39,8 @@ import { getServiceLockKeys, serviceLockTimeoutMs, stackLockKey } from './stack-
 import { getStackLabel, readStackState, type StackState } from './stack-state.ts';
 
 const inputSchema = z.object({
-  cluster: z.string().min(1),
-  stack: z.string().trim().min(1, 'must not be empty').max(255),
+  cluster: referenceSchema,
+  stack: referenceSchema,
   detach: optional(z.boolean(), false),
   deadlineSeconds: deadlineSchema,
 });

@@ -9,6 +9,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { requireOperation } from '../../operations/require-operation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { describeBlocker } from '../../platform/remedies.ts';
 import {
   type ChildRecord,
@@ -56,7 +57,7 @@ const toPlannedStep = ({ mutation, input, kind, things }: UndoStep, index: numbe
 export const undoOperationMutation = defineMutation(
   'undoOperation',
   permission,
-  z.object({ id: z.string().min(1) }),
+  z.object({ id: referenceSchema }),
 );
 
 export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {

@@ -10,6 +10,7 @@ import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
@@ -28,10 +29,10 @@ export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'comman
 };
 
 const inputSchema = z.object({
-  hosts: z.array(z.string().min(1)).min(1).max(100),
+  hosts: z.array(referenceSchema).min(1).max(100),
   allImages: optional(z.boolean(), false),
-  volumes: optional(z.array(z.string().min(1).max(255)).max(1_000), []),
-  logs: optional(z.array(z.string().min(1).max(255)).max(1_000), []),
+  volumes: optional(z.array(referenceSchema).max(1_000), []),
+  logs: optional(z.array(referenceSchema).max(1_000), []),
   onlyItems: z.array(z.string().min(1).max(64)).max(100_000).nullish(),
 });
 type Input = z.infer<typeof inputSchema>;

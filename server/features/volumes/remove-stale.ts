@@ -8,6 +8,7 @@ import { getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
 import { listNodeIdsByName } from '../../swarm/nodes/reference.ts';
@@ -32,9 +33,9 @@ export const removeStaleVolumeMutation = defineMutation(
   'removeStaleVolume',
   'host:prune',
   z.object({
-    cluster: z.string().min(1),
-    volume: z.string().trim().min(1).max(255),
-    node: z.string().trim().min(1).nullish(),
+    cluster: referenceSchema,
+    volume: referenceSchema,
+    node: referenceSchema.nullish(),
   }),
 );
 

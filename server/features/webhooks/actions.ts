@@ -11,6 +11,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import { Failure, interrupted, nameTaken, remedy } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { nextStep, repeatStep } from '../../platform/next-step.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { Seal } from '../../platform/seal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
@@ -219,7 +220,7 @@ export const updateWebhookMutation = defineMutation(
   'webhook:write',
   z
     .object({
-      id: z.string().min(1),
+      id: referenceSchema,
       name: optional(webhookNameSchema),
       url: optional(z.string()),
       alarms: optional(alarmKindsSchema),
@@ -301,7 +302,7 @@ export const rotateWebhookSecretMutation = defineMutation(
   'rotateWebhookSecret',
   'webhook:write',
   z.object({
-    id: z.string().min(1),
+    id: referenceSchema,
     overlapHours: optional(z.number().min(0).max(720), 24),
   }),
 );
@@ -350,7 +351,7 @@ export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
 export const deleteWebhookMutation = defineMutation(
   'deleteWebhook',
   'webhook:write',
-  z.object({ id: z.string().min(1) }),
+  z.object({ id: referenceSchema }),
 );
 
 export const deleteWebhookAction = (deps: WebhookDeps) =>

@@ -1,6 +1,7 @@
 // Input schemas that the webhook actions share.
 import * as z from 'zod';
 import { isLinkLocal, parseOutboundUrl } from '../../platform/outbound-url.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { type AlarmKind, alarmKinds } from './alarms.ts';
 import { type ChangeKind, changeKinds } from './change-kinds.ts';
 
@@ -31,6 +32,6 @@ export const changeKindsSchema = z
   .transform((kinds) => changeKinds.filter((kind) => kinds.includes(kind)));
 
 export const webhookClustersSchema = z
-  .array(z.string().min(1))
+  .array(referenceSchema)
   .min(1, 'must not be empty; leave it out for all clusters')
   .max(1_000);

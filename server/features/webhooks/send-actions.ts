@@ -6,6 +6,7 @@ import { defineAction } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { remedies } from '../../platform/remedies.ts';
 import { findWebhook, resolveWebhookTarget, type WebhookDeps } from './actions.ts';
 import { testMessageType } from './alarms.ts';
@@ -45,7 +46,7 @@ export const sendTestMessage = async (
 export const testWebhookMutation = defineMutation(
   'testWebhook',
   'webhook:write',
-  z.object({ id: z.string().min(1) }),
+  z.object({ id: referenceSchema }),
 );
 
 export const testWebhookAction = (deps: WebhookDeps) =>
@@ -76,7 +77,7 @@ export const testWebhookAction = (deps: WebhookDeps) =>
 export const redeliverMutation = defineMutation(
   'redeliver',
   'webhook:write',
-  z.object({ delivery: z.string().min(1) }),
+  z.object({ delivery: referenceSchema }),
 );
 
 export const redeliverAction = (deps: WebhookDeps) =>

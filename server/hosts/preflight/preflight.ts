@@ -5,6 +5,7 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { remedies } from '../../platform/remedies.ts';
 import { findHost, type GetClusterScope, getReachableHost } from '../actions.ts';
 import type { HostDeps } from '../deps.ts';
@@ -56,11 +57,11 @@ const address = z.string().trim().min(1).max(255);
 
 const inputSchema = z
   .object({
-    cluster: optional(z.string().min(1)),
+    cluster: optional(referenceSchema),
     hosts: z
       .array(
         z.object({
-          host: z.string().min(1),
+          host: referenceSchema,
           advertiseAddr: optional(address),
           dataPathAddr: optional(address),
         }),

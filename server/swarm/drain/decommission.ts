@@ -13,6 +13,7 @@ import { skipTarget } from '../../operations/skip-targets.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure, remedy } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { assertNoFormerNamesake } from '../membership/former-namesakes.ts';
@@ -48,7 +49,7 @@ const inputSchema = drainInputSchema.extend({
   force: optional(z.boolean(), false),
   forget: optional(z.boolean(), false),
   moveData: optional(z.boolean(), false),
-  leaveData: optional(z.array(z.string().trim().min(1).max(255)).max(1_000), []),
+  leaveData: optional(z.array(referenceSchema).max(1_000), []),
 });
 
 /** The permissions for the individual steps, which the caller needs in addition to the action's own. */

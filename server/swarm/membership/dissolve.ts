@@ -11,6 +11,7 @@ import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, ignoreFailure, remedy } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { nextStep } from '../../platform/next-step.ts';
+import { maxReferenceLength, referenceSchema } from '../../platform/reference-schema.ts';
 import { toCause } from '../clusters/changes/history-entry.ts';
 import { recordNodeChanges } from '../clusters/changes/node-changes.ts';
 import { toNodeScalars } from '../clusters/changes/publish.ts';
@@ -24,7 +25,7 @@ import { toQuorumImpact } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './deps.ts';
 import { leaveHost } from './leave.ts';
 
-const inputSchema = z.object({ cluster: z.string().min(1), confirm: z.string() });
+const inputSchema = z.object({ cluster: referenceSchema, confirm: z.string().max(maxReferenceLength) });
 type Input = z.infer<typeof inputSchema>;
 /** `members` is in leaving order. A host leaves only if it is still the node `nodeId`. */
 type Plan = Input & { members: { hostId: string; nodeId: string; manager: boolean }[] };

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import type { Host } from '../../hosts/host.ts';
 import { optional } from '../../operations/input.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { joinAddressFields } from '../clusters/actions/init.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
@@ -11,14 +12,14 @@ import type { Clusters } from '../clusters/registry.ts';
 import { nodeLabelsInputSchema } from '../nodes/labels.ts';
 
 const hostInputSchema = z.object({
-  host: z.string().min(1),
+  host: referenceSchema,
   ...joinAddressFields,
   labels: nodeLabelsInputSchema,
 });
 
 export const joinInputSchema = z
   .object({
-    cluster: z.string().min(1),
+    cluster: referenceSchema,
     hosts: z.array(hostInputSchema).min(1, 'must name at least one host').max(1_000),
     role: optional(z.enum(['WORKER', 'MANAGER'])),
     availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN'])),

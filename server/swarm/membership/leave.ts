@@ -21,6 +21,7 @@ import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { type ExpectationDetails, leftPath } from '../clusters/changes/attribution.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkWritable } from '../clusters/find.ts';
@@ -45,7 +46,7 @@ import { checkForcedLeave, type ForcedLeaveDeps } from './leave-by-force.ts';
 import { withLeavingManagerPaused } from './pause-leaving-manager.ts';
 
 const inputSchema = z.object({
-  hosts: z.array(z.string().min(1)).min(1, 'must name at least one host').max(1_000),
+  hosts: z.array(referenceSchema).min(1, 'must name at least one host').max(1_000),
   force: optional(z.boolean(), false),
 });
 type Plan = {

@@ -12,6 +12,7 @@ import type { Guard, Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
+import { maxReferenceLength, referenceSchema } from '../../platform/reference-schema.ts';
 import { checkAddressIsLocal, defaultListenAddr, joinAddressFields } from '../clusters/actions/init.ts';
 import { getRotationCount } from '../clusters/changes/ca-rotation.ts';
 import { readCauses, toCause } from '../clusters/changes/history-entry.ts';
@@ -27,9 +28,9 @@ import { toQuorumImpact } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './deps.ts';
 
 const inputSchema = z.object({
-  cluster: z.string().min(1),
-  host: z.string().min(1),
-  confirm: z.string(),
+  cluster: referenceSchema,
+  host: referenceSchema,
+  confirm: z.string().max(maxReferenceLength),
   ...joinAddressFields,
 });
 type Input = z.infer<typeof inputSchema>;

@@ -13,6 +13,7 @@ import { markUnchanged } from '../../operations/unchanged.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, interrupted, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { readUnlockKey } from '../clusters/actions/unlock-key.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkWritable } from '../clusters/find.ts';
@@ -22,7 +23,7 @@ import { isAutolocked } from '../clusters/settings.ts';
 import type { MembershipDeps } from './deps.ts';
 
 const inputSchema = z.object({
-  hosts: z.array(z.string().min(1)).min(1, 'must name at least one host').max(1_000),
+  hosts: z.array(referenceSchema).min(1, 'must name at least one host').max(1_000),
   // swarmkit manager/encryption: 32 bytes in unpadded base64.
   unlockKey: optional(
     z

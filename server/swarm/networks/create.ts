@@ -19,6 +19,7 @@ import type { Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import {
   isCidr,
   normalizeAddress,
@@ -87,7 +88,7 @@ export const networkOptionsSchema = z.object({
   labels: labelsInputSchema,
 });
 const inputSchema = networkOptionsSchema.extend({
-  cluster: z.string().min(1),
+  cluster: referenceSchema,
   spec: optional(createSpecInputSchema(networkFields)),
 });
 /** `spec` is absent in plans from earlier versions. */

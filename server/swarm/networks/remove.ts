@@ -6,6 +6,7 @@ import { defineAction } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { remedies } from '../../platform/remedies.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
@@ -13,7 +14,7 @@ import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-man
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { findNetwork, listAttachedServices, readNetworks } from './network.ts';
 
-const inputSchema = z.object({ cluster: z.string().min(1), network: z.string().trim().min(1) });
+const inputSchema = z.object({ cluster: referenceSchema, network: referenceSchema });
 
 export const removeNetworkMutation = defineMutation('removeNetwork', 'network:write', inputSchema);
 

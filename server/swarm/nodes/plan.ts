@@ -5,6 +5,7 @@ import type { Requester } from '../../audit/actor.ts';
 import type { ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
@@ -12,8 +13,8 @@ import { isSuperseded } from '../clusters/superseded.ts';
 import type { FindNodes } from './reference.ts';
 
 export const nodesInputSchema = z.object({
-  nodes: z.array(z.string().trim().min(1)).min(1, 'must name at least one node').max(1_000),
-  cluster: optional(z.string()),
+  nodes: z.array(referenceSchema).min(1, 'must name at least one node').max(1_000),
+  cluster: optional(referenceSchema),
 });
 export type NodesInput = z.infer<typeof nodesInputSchema>;
 export type NodesPlan = { clusterId: string; nodeIds: string[] };

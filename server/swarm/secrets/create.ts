@@ -5,6 +5,7 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation, type Mutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { labelsInputSchema } from '../nodes/labels.ts';
@@ -19,7 +20,7 @@ import { withValueFields } from './value.ts';
 
 const pluginSchema = optional(z.string().trim().min(1).max(255));
 const fieldsSchema = z.object({
-  cluster: z.string().min(1),
+  cluster: referenceSchema,
   name: secretOrConfigNameSchema,
   labels: labelsInputSchema,
   templateDriver: pluginSchema,

@@ -7,6 +7,7 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation, type Mutation } from '../../operations/mutation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
@@ -19,7 +20,6 @@ import {
   secretOrConfigKinds,
 } from './secret-or-config.ts';
 
-const refSchema = z.string().trim().min(1);
 type RemoveInput = { cluster: string; secret?: string; config?: string };
 
 /**
@@ -53,12 +53,12 @@ export const removeSecretOrConfig = async (
 export const removeSecretMutation = defineMutation(
   'removeSecret',
   'secret:write',
-  z.object({ cluster: z.string().min(1), secret: refSchema }),
+  z.object({ cluster: referenceSchema, secret: referenceSchema }),
 );
 export const removeConfigMutation = defineMutation(
   'removeConfig',
   'config:write',
-  z.object({ cluster: z.string().min(1), config: refSchema }),
+  z.object({ cluster: referenceSchema, config: referenceSchema }),
 );
 
 export const removeSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfigKind) => {

@@ -8,6 +8,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import { formatLocalData } from '../nodes/impact/local-data.ts';
@@ -22,10 +23,10 @@ export const acceptDataMoveMutation = defineMutation(
   'acceptDataMove',
   'service:write',
   z.object({
-    cluster: z.string().min(1),
-    service: z.string().min(1),
-    to: z.string().trim().min(1).nullish(),
-    from: z.string().trim().min(1).nullish(),
+    cluster: referenceSchema,
+    service: referenceSchema,
+    to: referenceSchema.nullish(),
+    from: referenceSchema.nullish(),
   }),
 );
 

@@ -12,6 +12,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
@@ -66,7 +67,7 @@ export const replicasModeIssue = {
 
 const inputSchema = z
   .object({
-    cluster: z.string(),
+    cluster: referenceSchema,
     ...createServiceFields,
     env: envInputSchema,
     ...imageInputFields,

@@ -51,5 +51,3 @@ export const serviceNameSchema = z
   .trim()
   .max(63)
   .regex(...objectNameRule);
-
-export const serviceRefSchema = z.string().trim().min(1, 'must not be empty').max(255);

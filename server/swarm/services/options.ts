@@ -7,6 +7,7 @@ import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { dedupeLabels, labelInputSchema } from '../nodes/labels.ts';
 import {
   defineOption,
@@ -20,12 +21,10 @@ import {
   toNanos,
 } from './define-option.ts';
 
+const withoutControlCharacters = (schema: z.ZodString) =>
+  schema.refine((text) => !/[\p{Cc}]/u.test(text), 'must have no control characters');
 const singleLineSchema = (maxLength: number) =>
-  z
-    .string()
-    .min(1, 'must not be empty')
-    .max(maxLength)
-    .refine((text) => !/[\p{Cc}]/u.test(text), 'must have no control characters');
+  withoutControlCharacters(z.string().min(1, 'must not be empty').max(maxLength));
 const secondsSchema = z.number().min(0).max(31_536_000);
 const countSchema = z.number().int().min(0).max(1_000_000);
 const bytesSchema = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
@@ -48,7 +47,7 @@ const defineLabelsOption = (at: 'Labels' | 'TaskTemplate.ContainerSpec.Labels') 
 
 /** `ref` is an id or a name. Null in the other fields selects Docker's default. */
 const fileReferenceSchema = z.object({
-  ref: singleLineSchema(255),
+  ref: withoutControlCharacters(referenceSchema),
   fileName: optional(singleLineSchema(255)),
   uid: optional(singleLineSchema(20)),
   gid: optional(singleLineSchema(20)),
@@ -268,8 +267,11 @@ export const serviceOptions = {
   updateConfig: definePolicyOption('UpdateConfig'),
   rollbackConfig: definePolicyOption('RollbackConfig'),
   networks: {
-    ...defineOption(z.array(singleLineSchema(255)).max(100), 'TaskTemplate.Networks', readStrings, (refs) =>
-      refs.map((Target) => ({ Target })),
+    ...defineOption(
+      z.array(withoutControlCharacters(referenceSchema)).max(100),
+      'TaskTemplate.Networks',
+      readStrings,
+      (refs) => refs.map((Target) => ({ Target })),
     ),
     // Services from before API 1.25 have their networks outside the task template.
     read: (spec: ServiceSpec): string[] =>

@@ -13,6 +13,7 @@ import type { Warning } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { type NextStep, nextStep } from '../../platform/next-step.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findCluster } from '../clusters/find.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { usesSavedCredentials } from '../registries/credentials.ts';
@@ -38,7 +39,7 @@ const username = z
   .max(255)
   .regex(/^[^:\p{Cc}]+$/u, 'must have no colon or control characters');
 
-const commonInputFields = { cluster: z.string(), registry };
+const commonInputFields = { cluster: referenceSchema, registry };
 type RegistryPlan = { clusterId: string; registry: string };
 
 const target = (name: string) => ({ kind: 'REGISTRY', name });

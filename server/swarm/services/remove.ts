@@ -9,6 +9,7 @@ import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
@@ -16,7 +17,7 @@ import { hasNotEnded, type Task } from '../tasks/tasks.ts';
 import { toServiceSubject } from '../versions/service-state.ts';
 import { emptyContent } from '../versions/version.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
-import { deadlineSchema, serviceRefSchema } from './input.ts';
+import { deadlineSchema } from './input.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
 import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { predictServiceEffect } from './plan/service-effect.ts';
@@ -26,8 +27,8 @@ import { saveBeforeWrite } from './save-before-write.ts';
 import { getUserSetFields } from './swarm-service.ts';
 
 const inputSchema = z.object({
-  cluster: z.string(),
-  service: serviceRefSchema,
+  cluster: referenceSchema,
+  service: referenceSchema,
   deadlineSeconds: deadlineSchema,
 });
 

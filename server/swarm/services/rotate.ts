@@ -12,6 +12,7 @@ import { refuseAt } from '../../operations/needs-permission.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
 import { findCommonStack } from '../../platform/indexed-stack.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { getApprovedAccess } from '../approvals/approved-findings.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager } from '../clusters/managers/query-manager.ts';
@@ -33,7 +34,7 @@ import { withValueFields } from '../secrets/value.ts';
 import { applyServiceApprovals, classifyStoredSpec } from './approved-access.ts';
 import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { executeRotation, type RotationPlan } from './execute-rotation.ts';
-import { deadlineSchema, serviceRefSchema } from './input.ts';
+import { deadlineSchema } from './input.ts';
 import { chooseNextVersionName, hasNonFileReference } from './new-version.ts';
 import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { predictForServices } from './plan/service-effect.ts';
@@ -41,13 +42,12 @@ import { warnOfMixedEngines } from './plan/warnings.ts';
 import { getHostAccessGrants } from './privileged.ts';
 
 const commonInputSchema = z.object({
-  cluster: z.string().min(1),
+  cluster: referenceSchema,
   name: optional(secretOrConfigNameSchema),
-  services: optional(z.array(serviceRefSchema).max(500)),
+  services: optional(z.array(referenceSchema).max(500)),
   removeOld: optional(z.boolean(), false),
   deadlineSeconds: deadlineSchema,
 });
-const refSchema = z.string().trim().min(1, 'is empty');
 type Input = z.infer<typeof commonInputSchema> & { value: string; secret?: string; config?: string };
 
 /**
@@ -91,12 +91,12 @@ const findSuccessor = (
 export const rotateSecretMutation = defineMutation(
   'rotateSecret',
   'secret:write',
-  withValueFields(commonInputSchema.extend({ secret: refSchema }), secretOrConfigKinds.SECRET.maxBytes),
+  withValueFields(commonInputSchema.extend({ secret: referenceSchema }), secretOrConfigKinds.SECRET.maxBytes),
 );
 export const rotateConfigMutation = defineMutation(
   'rotateConfig',
   'config:write',
-  withValueFields(commonInputSchema.extend({ config: refSchema }), secretOrConfigKinds.CONFIG.maxBytes),
+  withValueFields(commonInputSchema.extend({ config: referenceSchema }), secretOrConfigKinds.CONFIG.maxBytes),
 );
 
 export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, kind: SecretOrConfigKind) => {

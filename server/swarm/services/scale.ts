@@ -7,12 +7,13 @@ import { defineAction } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import { awaitStoppedTasks } from './await-stopped.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
-import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
+import { deadlineSchema, detachSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
 import { assertFitsPin } from './pins/rules.ts';
 import type { LocalDataDeps } from './plan/local-data-warnings.ts';
@@ -26,9 +27,9 @@ import { createProgressAggregator } from './rollout/progress-aggregator.ts';
 import { isStuck } from './rollout/stuck.ts';
 
 const inputSchema = z.object({
-  cluster: z.string(),
+  cluster: referenceSchema,
   services: z
-    .array(z.object({ service: serviceRefSchema, replicas: z.number().int().min(0).max(1_000_000) }))
+    .array(z.object({ service: referenceSchema, replicas: z.number().int().min(0).max(1_000_000) }))
     .min(1, 'must name at least one service')
     .max(500),
   deadlineSeconds: deadlineSchema,

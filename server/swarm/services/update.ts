@@ -13,6 +13,7 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { getApprovedAccess } from '../approvals/approved-findings.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
@@ -22,7 +23,7 @@ import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { applyServiceApprovals, classifyStoredSpec } from './approved-access.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
-import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
+import { deadlineSchema, detachSchema, envInputSchema, readEnvInput } from './input.ts';
 import { listMovedTasks, needsForcedUpdate } from './moved-tasks.ts';
 import {
   getPlannedOptions,
@@ -58,8 +59,8 @@ import { checkSwapSupport } from './swap.ts';
 import { getEnvName } from './swarm-service.ts';
 
 const inputSchema = z.object({
-  cluster: z.string(),
-  service: serviceRefSchema,
+  cluster: referenceSchema,
+  service: referenceSchema,
   env: envInputSchema,
   setEnv: envInputSchema,
   removeEnv: optional(z.array(z.string().max(255)).max(1_000)),

@@ -11,6 +11,7 @@ import { assertCallerPresent, runSingleTarget } from '../../operations/action-re
 import { defineMutation } from '../../operations/mutation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
+import { referenceSchema } from '../../platform/reference-schema.ts';
 import { readWritableCluster, type SpecDeps } from '../clusters/actions/write-swarm-spec.ts';
 import { anyValue } from '../clusters/changes/attribution.ts';
 import type { TokenRole } from '../clusters/cluster.ts';
@@ -20,7 +21,7 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { findJoinRoleRefusal, type JoinPermissionDeps } from './join-permissions.ts';
 
-const tokenInputSchema = z.object({ cluster: z.string().min(1), role: z.enum(['WORKER', 'MANAGER']) });
+const tokenInputSchema = z.object({ cluster: referenceSchema, role: z.enum(['WORKER', 'MANAGER']) });
 type TokenInput = z.infer<typeof tokenInputSchema>;
 
 const toEngineRole = (role: TokenRole): 'worker' | 'manager' => (role === 'MANAGER' ? 'manager' : 'worker');

@@ -1,6 +1,7 @@
 // The input of followStack, and the options that it gives each stack.
 import * as z from 'zod';
 import { optional } from '../../../operations/input.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { getResourceKey } from '../../../swarm/approvals/approval.ts';
 import { resourceSchema } from '../../stacks/approvals/approve.ts';
 import { stackNameSchema } from '../../stacks/source.ts';
@@ -83,8 +84,8 @@ export type SensitiveInput = {
 export const sensitiveFields = { variables: variablesSchema, localFiles: localFilesSchema };
 
 export const followInputSchema = z.object({
-  cluster: z.string().min(1).max(255),
-  repository: z.string().trim().min(1).max(255),
+  cluster: referenceSchema,
+  repository: referenceSchema,
   commit: commitIdSchema,
   stacks: z
     .array(stackSchema)

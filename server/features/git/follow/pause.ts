@@ -9,6 +9,7 @@ import { defineMutation, type Mutation } from '../../../operations/mutation.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
 import { withMessage } from '../../../platform/finding.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { findCluster } from '../../../swarm/clusters/find.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
@@ -21,7 +22,7 @@ import { hasNewInputs } from './sync-state.ts';
 
 export type SourceActionDeps = { gitSources: GitSources; clusters: Clusters; scopeOf: GetClusterScope };
 
-export const sourceInputSchema = z.object({ cluster: z.string().min(1).max(255), stack: stackNameSchema });
+export const sourceInputSchema = z.object({ cluster: referenceSchema, stack: stackNameSchema });
 type Input = z.output<typeof sourceInputSchema>;
 
 /** Held while a source is added, replaced or removed. */

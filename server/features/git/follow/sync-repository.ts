@@ -7,6 +7,7 @@ import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import { notFoundOrHidden } from '../../../operations/needs-permission.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { findWritableCluster } from '../../../swarm/clusters/find.ts';
 import { stackNameSchema } from '../../stacks/source.ts';
 import type { PreviewDeps } from '../plan/preview-stack.ts';
@@ -21,8 +22,8 @@ import { predictSyncRisks, reportSyncRisks } from './sync-warnings.ts';
 import { rethrowVisibleError } from './visible-error.ts';
 
 const inputSchema = z.object({
-  cluster: z.string().min(1).max(255),
-  repository: z.string().trim().min(1).max(255),
+  cluster: referenceSchema,
+  repository: referenceSchema,
   stacks: optional(z.array(stackNameSchema).min(1, 'must not be empty').max(1_000)),
   commit: commitIdSchema,
   pull: optional(z.boolean(), false),

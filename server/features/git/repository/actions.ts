@@ -7,6 +7,7 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import type { Operation, Warning } from '../../../operations/operation.ts';
 import { Failure, interrupted, nameTaken } from '../../../platform/failure.ts';
 import { uuidv7 } from '../../../platform/ids.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
 import { findCluster } from '../../../swarm/clusters/find.ts';
 import { applyUpdate, listChanges } from './apply-update.ts';
@@ -34,7 +35,7 @@ type SavePlan = { id: string; sealed: string };
 
 const maxRepositories = 200;
 const defaultIntervalSeconds = 60;
-const referenceFields = { cluster: z.string(), repository: z.string().max(255) };
+const referenceFields = { cluster: referenceSchema, repository: referenceSchema };
 const checkedFields = ['url', 'branch', 'hostKeys', 'caCertificate', 'variables'] as const;
 const contentFields: ReadonlySet<string> = new Set(['url', 'branch', 'variables']);
 
@@ -89,7 +90,12 @@ const resolveRepository = (
 export const addRepositoryMutation = defineMutation(
   'addRepository',
   'repository:write',
-  z.object({ cluster: z.string(), name: repositoryNameSchema, url: repositoryUrlSchema, ...settingFields }),
+  z.object({
+    cluster: referenceSchema,
+    name: repositoryNameSchema,
+    url: repositoryUrlSchema,
+    ...settingFields,
+  }),
 );
 
 export const addRepositoryAction = (deps: RepositoryDeps) => {

@@ -6,6 +6,7 @@ import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import { uuidv7 } from '../../../platform/ids.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { approvalKinds, getResourceKey } from '../../../swarm/approvals/approval.ts';
 import { findWritableCluster } from '../../../swarm/clusters/find.ts';
 import type { StacksDeps } from '../plan/checks.ts';
@@ -40,14 +41,12 @@ export const resourceSchema = z
   });
 
 const inputSchema = z.object({
-  cluster: z.string().min(1).max(255),
+  cluster: referenceSchema,
   stack: stackNameSchema,
   resources: z
     .array(
       resourceSchema.safeExtend({
-        grantees: optional(
-          z.array(z.string().trim().min(1).max(255)).min(1, 'must name a key or user').max(50),
-        ),
+        grantees: optional(z.array(referenceSchema).min(1, 'must name a key or user').max(50)),
       }),
     )
     .min(1, 'must not be empty')

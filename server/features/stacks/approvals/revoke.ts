@@ -4,6 +4,7 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import type { Approval } from '../../../swarm/approvals/approval.ts';
 import { findCluster } from '../../../swarm/clusters/find.ts';
 import type { StacksDeps } from '../plan/checks.ts';
@@ -12,9 +13,9 @@ import { findApproverRefusal } from './approver.ts';
 import { describeApproval, getApprovalsLock } from './record.ts';
 
 const inputSchema = z.object({
-  cluster: z.string().min(1).max(255),
+  cluster: referenceSchema,
   stack: stackNameSchema,
-  ids: z.array(z.string().min(1).max(255)).min(1, 'must not be empty').max(5_000),
+  ids: z.array(referenceSchema).min(1, 'must not be empty').max(5_000),
 });
 
 type RevokePlan = { clusterId: string; stack: string; ids: string[] };

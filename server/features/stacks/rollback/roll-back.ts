@@ -8,6 +8,7 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import { noEffect } from '../../../operations/task-effect.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
@@ -43,8 +44,8 @@ import type { RollbackBudget } from './rollback-budget.ts';
 import { createRefusal } from './rollback-target.ts';
 
 const inputSchema = z.object({
-  cluster: z.string().min(1),
-  stack: z.string().trim().min(1).max(255),
+  cluster: referenceSchema,
+  stack: referenceSchema,
   to: optional(z.number().int().min(1, 'must be a version number, which starts at 1')),
   credentials: optional(credentialsListSchema),
   deadlineSeconds: deadlineSchema,

@@ -6,6 +6,7 @@ import { optional } from '../../../operations/input.ts';
 import { defineMutation, type Mutation } from '../../../operations/mutation.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import { findCluster, requireCluster } from '../find.ts';
@@ -19,7 +20,7 @@ const checkName = ({ clusters }: Deps, id: string, name: string | null): void =>
     throw nameTaken(name, 'cluster');
 };
 
-const clusterInputSchema = z.object({ cluster: z.string().min(1) });
+const clusterInputSchema = z.object({ cluster: referenceSchema });
 
 /** Defines an action that targets one cluster by id. */
 const defineClusterAction = <Input extends { cluster: string }>(

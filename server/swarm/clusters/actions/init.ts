@@ -23,6 +23,7 @@ import { waitUntilObserved } from '../../../operations/wait.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
 import { hostSubject } from '../../../platform/finding.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { anyValue, joinedPath } from '../changes/attribution.ts';
 import type { Cluster } from '../cluster.ts';
 import { type ClusterDiscovery, defaultClusterName } from '../observe/discover.ts';
@@ -53,7 +54,7 @@ export const swarmInitFields = {
 };
 
 const inputSchema = z.object({
-  host: z.string().min(1),
+  host: referenceSchema,
   name: optional(clusterNameSchema),
   ...joinAddressFields,
   ...swarmInitFields,

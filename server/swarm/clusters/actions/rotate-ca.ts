@@ -11,6 +11,7 @@ import type { Warning } from '../../../operations/operation.ts';
 import { computeDeadline, waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure, remedy } from '../../../platform/failure.ts';
 import { nextStep } from '../../../platform/next-step.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findNodesWithOldCertificate, getRotationCount } from '../changes/ca-rotation.ts';
 import type { CaRotation } from '../cluster.ts';
@@ -20,7 +21,7 @@ import type { FreshRead } from '../observe/read.ts';
 import { readWritableCluster, type SpecDeps, updateSwarmSpec } from './write-swarm-spec.ts';
 
 const inputSchema = z.object({
-  cluster: z.string().min(1),
+  cluster: referenceSchema,
   deadlineSeconds: optional(z.number().int().min(1).max(86_400), 300),
 });
 

@@ -7,6 +7,7 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster, requireCluster } from '../find.ts';
 import { isReachable } from '../health/quorum.ts';
@@ -21,7 +22,7 @@ import {
 } from './store-unlock-key.ts';
 import { readWritableCluster, type SpecDeps, updateSwarmSpec } from './write-swarm-spec.ts';
 
-const inputSchema = z.object({ cluster: z.string().min(1) });
+const inputSchema = z.object({ cluster: referenceSchema });
 type Input = z.infer<typeof inputSchema>;
 
 /** A manager without a leader hangs for 20 seconds, and the caller's request would end before the fallback. */

@@ -10,6 +10,7 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster } from '../find.ts';
 import { hasSettings, isAutolocked, toSpecValues } from '../settings.ts';
@@ -45,7 +46,7 @@ const externalCaSchema = z
   }));
 
 const inputSchema = z.object({
-  cluster: z.string().min(1),
+  cluster: referenceSchema,
   externalCas: optional(z.array(externalCaSchema).max(20)),
   autolock: optional(z.boolean()),
   certificateExpirySeconds: optional(

@@ -6,9 +6,10 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster, requireCluster } from '../../clusters/find.ts';
 import { isSchedulable } from '../../nodes/impact/cluster-model.ts';
-import { deadlineSchema, serviceRefSchema } from '../input.ts';
+import { deadlineSchema } from '../input.ts';
 import type { ServiceRead } from '../read.ts';
 import { applyPinToSpec, awaitTasks, checkPinWrites, readTarget, recordPinChange } from './apply-pin.ts';
 import { listOccupiedNodeIds } from './data-places.ts';
@@ -21,9 +22,9 @@ export const pinServiceMutation = defineMutation(
   'pinService',
   'service:write',
   z.object({
-    cluster: z.string().min(1),
-    service: serviceRefSchema,
-    hosts: optional(z.array(z.string().trim().min(1)).max(1_000)),
+    cluster: referenceSchema,
+    service: referenceSchema,
+    hosts: optional(z.array(referenceSchema).max(1_000)),
     deadlineSeconds: deadlineSchema,
   }),
 );

@@ -6,8 +6,8 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import { noEffect } from '../../../operations/task-effect.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { nextStep } from '../../../platform/next-step.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../../clusters/find.ts';
-import { serviceRefSchema } from '../input.ts';
 import { predictSpecChanges } from '../plan/service-effect.ts';
 import { applyPinToSpec, checkPinWrites, readTarget, recordPinChange } from './apply-pin.ts';
 import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
@@ -18,7 +18,7 @@ import { formatData, type PinSubject, toDataFinding, warnOfRestart } from './val
 export const unpinServiceMutation = defineMutation(
   'unpinService',
   'service:write',
-  z.object({ cluster: z.string().min(1), service: serviceRefSchema }),
+  z.object({ cluster: referenceSchema, service: referenceSchema }),
 );
 
 /** A task that waits for its host starts elsewhere at once, which is a safety check. Any other may do so later. */

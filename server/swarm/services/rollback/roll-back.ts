@@ -11,13 +11,14 @@ import type { Warning } from '../../../operations/operation.ts';
 import { noEffect } from '../../../operations/task-effect.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure, interrupted } from '../../../platform/failure.ts';
+import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../../clusters/find.ts';
 import { getStackName } from '../../clusters/object-rules/stack-scope.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../../networks/network.ts';
 import { imageInputFields } from '../../registries/credentials.ts';
 import { toServiceSubject } from '../../versions/service-state.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from '../deps.ts';
-import { deadlineSchema, detachSchema, serviceRefSchema } from '../input.ts';
+import { deadlineSchema, detachSchema } from '../input.ts';
 import { getSpecKind } from '../kinds/service-kind.ts';
 import { assertFitsPin } from '../pins/rules.ts';
 import { warnOfRollbackChanges } from '../plan/differences.ts';
@@ -64,8 +65,8 @@ const warnOfRun = (name: string, current: ServiceRead | null, target: ServiceSpe
 };
 
 const inputSchema = z.object({
-  cluster: z.string(),
-  service: serviceRefSchema,
+  cluster: referenceSchema,
+  service: referenceSchema,
   to: optional(z.number().int().min(1)),
   credentials: imageInputFields.credentials,
   deadlineSeconds: deadlineSchema,
