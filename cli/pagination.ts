@@ -4,6 +4,11 @@ export type Page<Node> = {
   pageInfo: { hasNextPage: boolean; endCursor: string | null };
 };
 
+type FetchPage<Node> = (page: {
+  first: number;
+  after: string | null;
+}) => Promise<Page<Node> | null | undefined>;
+
 /** The largest page of operations, audit records and deliveries that the server returns. */
 const maxPageSize = 100;
 
@@ -13,7 +18,7 @@ const maxPageSize = 100;
  */
 export const fetchFirstNodes = async <Node>(
   count: number,
-  fetchPage: (page: { first: number; after: string | null }) => Promise<Page<Node> | null | undefined>,
+  fetchPage: FetchPage<Node>,
   includes: (node: Node) => boolean = () => true,
 ): Promise<Node[]> => {
   const nodes: Node[] = [];
@@ -26,6 +31,16 @@ export const fetchFirstNodes = async <Node>(
     after = page.pageInfo.hasNextPage ? page.pageInfo.endCursor : null;
   } while (after !== null && nodes.length < count);
   return nodes.slice(0, count);
+};
+
+/** Like `fetchFirstNodes`, and also returns whether the connection has more than `count`. */
+export const fetchLimitedNodes = async <Node>(
+  count: number,
+  fetchPage: FetchPage<Node>,
+  includes?: (node: Node) => boolean,
+): Promise<{ nodes: Node[]; hasMore: boolean }> => {
+  const nodes = await fetchFirstNodes(count + 1, fetchPage, includes);
+  return { nodes: nodes.slice(0, count), hasMore: nodes.length > count };
 };
 
 /**

@@ -29,6 +29,8 @@ import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parsePositiveCount, parseTime } from '../values.ts';
 
+const defaultCount = 50;
+
 const columns: Column<Row>[] = [
   ['SEQ', ({ seq }) => String(seq)],
   ['AT', ({ at }) => at],
@@ -132,7 +134,13 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         .option('--outcome <state>', 'records with this outcome, such as REFUSED')
         .addOption(parsedOption('--since <time>', 'start time: 2h (ago), or 2026-11-30T08:00:00Z', parseTime))
         .addOption(parsedOption('--until <time>', 'end time', parseTime))
-        .addOption(parsedOption('-n, --last <count>', 'number of records; default 50', parsePositiveCount))
+        .addOption(
+          parsedOption(
+            '-n, --last <count>',
+            `number of records; default ${defaultCount}, or all with --since`,
+            parsePositiveCount,
+          ),
+        )
         .option('--summary', 'one sentence for each change, with old and new values')
         .option('-f, --follow', 'keep showing new records until Ctrl-C'),
     async (session, _, options) => {
@@ -165,18 +173,24 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       const { eventCursor } = options.follow
         ? await session.request(EventCursorDocument, {})
         : { eventCursor: undefined };
-      const read = () => readLastRecords(session, filter, options.last ?? 50, includes);
-      const records = await read().catch((error: unknown) => {
+      const count = options.last ?? (from === undefined ? defaultCount : Number.POSITIVE_INFINITY);
+      const read = () => readLastRecords(session, filter, count, includes);
+      const { records, hasOlder } = await read().catch((error: unknown) => {
         if (!lacksMachineFilter(error)) throw error;
         filter = { ...filter, machine: undefined, target };
         return read();
       });
+      const noteOlderRecords = (): void => {
+        if (hasOlder && options.last === undefined)
+          session.err(`Only the last ${count} records are shown. For more, use --since or --last.`);
+      };
       if (eventCursor === undefined && !printsSentences) {
         printList(
           session,
           records.map(toRow),
           summary ? [...columns, ['SUMMARY', (row) => row.summary ?? '']] : columns,
         );
+        noteOlderRecords();
         return 'succeeded';
       }
       const printRecord = (record: AuditRecordFieldsFragment): void =>
@@ -184,6 +198,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
           session.format === 'json' ? formatJson(toRow(record), 0) : formatRecordLine(toRow(record)),
         );
       for (const record of records) printRecord(record);
+      noteOlderRecords();
       if (eventCursor === undefined) return 'succeeded';
       let lastSeq = records.at(-1)?.seq ?? 0;
       for await (const { auditRecorded } of session.subscribe(

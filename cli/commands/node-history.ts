@@ -18,7 +18,7 @@ import {
 } from '../generated/documents.ts';
 import { isUnknownQueryError } from '../older-server.ts';
 import { type Column, printList } from '../output/print.ts';
-import { fetchFirstNodes, type Page } from '../pagination.ts';
+import { fetchFirstNodes, fetchLimitedNodes, type Page } from '../pagination.ts';
 import { getSelectedClusterId, resolveNodeRefs } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { asText, parseEnum, parseLabel, parsePositiveCount, parseTime } from '../values.ts';
@@ -157,9 +157,12 @@ const printHistory = async (session: Session, names: string[], options: HistoryO
   const filter = { cluster, machines: ids.length > 0 ? ids : undefined, since, until };
   const print = async <Row extends { id: string; clusterId: string }>(listing: Listing<Row>) => {
     const count = last ?? (since === undefined ? defaultCount : Number.POSITIVE_INFINITY);
-    const newest = await fetchFirstNodes(count + 1, listing.fetchPage, listing.matches);
-    const rows = newest.slice(0, count).reverse();
-    const hasOlder = newest.length > count;
+    const { nodes: newest, hasMore: hasOlder } = await fetchLimitedNodes(
+      count,
+      listing.fetchPage,
+      listing.matches,
+    );
+    const rows = newest.reverse();
     const [oldest] = rows;
     if (oldest || session.format === 'json') printList(session, rows, listing.columns, ({ id }) => id);
     else if (!session.quiet) session.err(`No ${listing.noun} found.`);

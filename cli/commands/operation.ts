@@ -35,7 +35,7 @@ import { formatSteps, formatSubjects, getCause } from '../output/format-finding.
 import { formatJson } from '../output/format-json.ts';
 import { type Column, formatTimeAgo, printList } from '../output/print.ts';
 import { createProgressReporter } from '../output/progress.ts';
-import { fetchFirstNodes } from '../pagination.ts';
+import { fetchLimitedNodes } from '../pagination.ts';
 import { getSelectedClusterId } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import { parseDuration, parseEnum, parsePositiveCount } from '../values.ts';
@@ -56,6 +56,8 @@ const formatSummary = (operation: Summarized): string => {
   const { text, values } = getSummaryParts(operation);
   return toSingleLine(appendValues(text, values));
 };
+
+const defaultCount = 20;
 
 const columns: Column<OperationFieldsFragment & OperationSummaryFragment>[] = [
   ['ID', ({ id }) => id],
@@ -159,19 +161,25 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
           ),
         )
         .addOption(
-          parsedOption('-n, --last <count>', 'number of operations; default 20', parsePositiveCount),
+          parsedOption(
+            '-n, --last <count>',
+            `number of operations; default ${defaultCount}`,
+            parsePositiveCount,
+          ),
         ),
-    async (session, _, { open, stack, action, state, last = 20 }) => {
+    async (session, _, { open, stack, action, state, last }) => {
       const cluster = await getSelectedClusterId(session);
       const filter = { open, stack, ...toActionFilter(action), state, cluster };
       // Without a filter, the parent of each step is in the list too. Scripts get all operations.
       const foldsSteps = session.format === 'table' && !session.quiet && !stack && !action && !state;
-      const operations = await fetchFirstNodes(
-        last,
+      const { nodes: operations, hasMore } = await fetchLimitedNodes(
+        last ?? defaultCount,
         async (page) => (await session.request(OperationsDocument, { filter, ...page })).operations,
         ({ parentOperationId }) => !foldsSteps || !parentOperationId,
       );
       printList(session, operations, columns);
+      if (hasMore && last === undefined)
+        session.err(`Only the last ${defaultCount} operations are shown. For more, use --last.`);
       return 'succeeded';
     },
   );

@@ -15,7 +15,7 @@ import {
   type WebhookDeliveryState,
 } from '../generated/documents.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../output/print.ts';
-import { fetchFirstNodes, type Page } from '../pagination.ts';
+import { fetchLimitedNodes, type Page } from '../pagination.ts';
 import { resolveWebhook } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
@@ -43,6 +43,8 @@ const deliveryColumns: Column<DeliveryFieldsFragment>[] = [
   ['NEXT', ({ nextAttemptAt }) => nextAttemptAt ?? ''],
 ];
 
+const defaultCount = 20;
+
 type DeliveryOptions = { state?: WebhookDeliveryState[]; last?: number };
 
 const addDeliveryOptions = (command: Command): Command =>
@@ -54,7 +56,9 @@ const addDeliveryOptions = (command: Command): Command =>
         parseEnum('PENDING', 'FAILED', 'SUCCEEDED'),
       ),
     )
-    .addOption(parsedOption('-n, --last <count>', 'number of deliveries; default 20', parsePositiveCount));
+    .addOption(
+      parsedOption('-n, --last <count>', `number of deliveries; default ${defaultCount}`, parsePositiveCount),
+    );
 
 type FetchDeliveries = (
   session: Session,
@@ -76,12 +80,14 @@ export const addListDeliveries = (
     `deliveries <${argument}>`,
     info,
     addDeliveryOptions,
-    async (session, [ref = ''], { state, last = 20 }) => {
-      const deliveries = await fetchFirstNodes(
-        last,
+    async (session, [ref = ''], { state, last }) => {
+      const { nodes: deliveries, hasMore } = await fetchLimitedNodes(
+        last ?? defaultCount,
         async (page) => (await fetchDeliveries(session, ref, { ...page, state }))?.deliveries,
       );
       printList(session, deliveries, deliveryColumns);
+      if (hasMore && last === undefined)
+        session.err(`Only the last ${defaultCount} deliveries are shown. For more, use --last.`);
       return 'succeeded';
     },
   );

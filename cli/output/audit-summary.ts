@@ -13,7 +13,7 @@ import {
   AuditLogDocument,
   type AuditRecordFieldsFragment,
 } from '../generated/documents.ts';
-import { fetchFirstNodes } from '../pagination.ts';
+import { fetchLimitedNodes } from '../pagination.ts';
 import type { Session } from '../session.ts';
 
 type AuditRecord = AuditRecordFieldsFragment;
@@ -55,13 +55,13 @@ export const readLastRecords = async (
   filter: AuditFilter,
   count: number,
   includes: (record: AuditRecord) => boolean,
-): Promise<AuditRecord[]> => {
-  const records = await fetchFirstNodes(
+): Promise<{ records: AuditRecord[]; hasOlder: boolean }> => {
+  const { nodes, hasMore } = await fetchLimitedNodes(
     count,
     async (page) => (await session.request(AuditLogDocument, { filter, ...page })).auditLog,
     includes,
   );
-  return records.reverse();
+  return { records: nodes.reverse(), hasOlder: hasMore };
 };
 
 /** Servers up to 0.3.0 return no sentences. */

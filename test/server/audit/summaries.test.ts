@@ -147,6 +147,26 @@ it('filters by an outcome in any letter case, and refuses an unknown one', async
   );
 });
 
+it('lists all records with --since, and otherwise says that there are more', async () => {
+  for (let index = 0; index < 51; index += 1)
+    await perform('unpinService', { cluster, service: `s${index}` });
+  const count = async (line: string): Promise<[rows: number, err: string]> => {
+    const { out, err } = await skep(`${line} --action unpinService`);
+    return [out.match(/^.*\bs\d+\b.*$/gm)?.length ?? 0, err];
+  };
+  const note = 'Only the last 50 records are shown. For more, use --since or --last.\n';
+  expect(await count('audit --since 1d')).toEqual([102, '']);
+  expect(await count('audit --since 1d --summary')).toEqual([51, '']);
+  expect(await count('audit --since 1d -n 3')).toEqual([3, '']);
+  expect(await count('audit')).toEqual([50, note]);
+  expect(await count('audit --summary')).toEqual([50, note]);
+  expect(await count('op ls')).toEqual([
+    20,
+    'Only the last 20 operations are shown. For more, use --last.\n',
+  ]);
+  expect(await count('op ls -n 60')).toEqual([51, '']);
+});
+
 it('tells a team nothing from the input, from other stacks, or from masked values', async () => {
   const grants = [{ role: 'OPERATOR', stacks: ['shop', 'blog'] }];
   const key = await createKey({ name: 'team', grants });
