@@ -24,17 +24,30 @@ export const hiddenObjectName = '[of another stack]';
 export const listStackPrefixes = (name: string): string[] =>
   [...name.matchAll(/_/g)].map(({ index }) => name.slice(0, index));
 
-const mapMessages = (value: unknown, map: (message: string) => string): unknown => {
-  if (Array.isArray(value)) return value.map((item) => mapMessages(item, map));
+/** Moves and removals of volumes name the containers that use a volume, which may belong to no service. */
+const containerPattern = /(?<=the container )[\w.-]+(?= uses | used | did not stop |, which )/g;
+
+/** @param hiddenIds are removed where they are the `target` of a warning or a step. */
+const mapMessages = (
+  value: unknown,
+  map: (message: string) => string,
+  hiddenIds: ReadonlySet<unknown> = new Set(),
+): unknown => {
+  if (Array.isArray(value)) return value.map((item) => mapMessages(item, map, hiddenIds));
   if (value === null || typeof value !== 'object') return value;
   const entries = Object.entries(value).map(([key, item]) => [
     key,
-    typeof item === 'string' && messageKeys.has(key) ? map(item) : mapMessages(item, map),
+    typeof item === 'string' && messageKeys.has(key) ? map(item) : mapMessages(item, map, hiddenIds),
   ]);
   const details = 'message' in value && maskFindingDetails(value as FindingDetails, map);
   // The hint and the steps of this refusal list all grants of its actor.
   const isForbidden = 'hint' in value && 'code' in value && value.code === 'FORBIDDEN';
-  return { ...Object.fromEntries(entries), ...details, ...(isForbidden && { hint: null, nextSteps: [] }) };
+  return {
+    ...Object.fromEntries(entries),
+    ...details,
+    ...('target' in value && hiddenIds.has(value.target) && { target: null }),
+    ...(isForbidden && { hint: null, nextSteps: [] }),
+  };
 };
 
 /**
@@ -60,11 +73,15 @@ export const hideOtherStacks = <Value>(
   const services = state.services(clusterId);
   const isVisibleByName = new Map(services.map((service) => [service.name, isInStacks(stacks, service)]));
   const stackNames = new Set(services.map(getStackName));
+  const containerNames = new Set(JSON.stringify(value)?.match(containerPattern));
   const hideName = (name: string): string => {
     const isVisible = isVisibleByName.get(name);
     if (isVisible !== undefined) return isVisible ? name : hiddenServiceName;
+    // The container of a task is named SERVICE.SLOT.ID.
+    if (containerNames.has(name) && !isVisibleByName.get(name.split('.')[0] ?? '')) return hiddenObjectName;
     const owner = listStackPrefixes(name).findLast((prefix) => stackNames.has(prefix));
     return owner === undefined || isInStackScope(stacks, owner) ? name : hiddenObjectName;
   };
-  return mapMessages(value, (message) => message.replace(namePattern, hideName)) as Value;
+  const hiddenIds = new Set(services.filter(({ name }) => !isVisibleByName.get(name)).map(({ id }) => id));
+  return mapMessages(value, (message) => message.replace(namePattern, hideName), hiddenIds) as Value;
 };

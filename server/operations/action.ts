@@ -19,6 +19,11 @@ export type ResolvedAction<Plan, Transient = object> = {
    */
   stacks?: readonly (string | null)[];
   /**
+   * The stacks whose objects change, if the action needs its permission for the whole cluster nevertheless. If that is
+   * one stack, its team sees the operation, but cannot cancel or undo it. Defaults to `stacks`.
+   */
+  affectedStacks?: readonly (string | null)[] | undefined;
+  /**
    * Everything that `execute` needs. It must be plain JSON, because a restarted server resumes from it. It
    * may contain secrets only in the sensitive fields of a spec: those are masked when the plan is stored, and
    * a restarted server does not send them.

@@ -31,7 +31,12 @@ export const cancelOperationAction = (getOperations: () => Operations, principal
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, requester) => {
       const deps = { operations: getOperations, principals };
-      const { clusterId, stacks, action, targets } = await requireOperation(deps, requester, permission, id);
+      const { clusterId, stack, stacks, action, targets } = await requireOperation(
+        deps,
+        requester,
+        permission,
+        id,
+      );
       // The audit log of a machine then shows who cancelled its drain or maintenance.
       const machines = targets
         .filter((target) => target.id !== null && (target.kind === 'NODE' || target.kind === 'HOST'))
@@ -39,6 +44,7 @@ export const cancelOperationAction = (getOperations: () => Operations, principal
       return {
         clusterId,
         stacks,
+        affectedStacks: [stack],
         plan: { id },
         targets: [{ kind: 'OPERATION', id, name: action }, ...machines],
       };

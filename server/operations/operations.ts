@@ -220,7 +220,7 @@ export const createOperations = ({
         );
       operation.clusterId = resolved.clusterId;
       operation.stacks = stacks;
-      operation.stack = toIndexedStack(findCommonStack(stacks));
+      operation.stack = toIndexedStack(findCommonStack(resolved.affectedStacks ?? stacks));
       operation.plan = resolved.plan;
       operation.locks = [...(resolved.locks ?? [])];
       operation.targets = resolved.targets.map((target) => ({ ...target, state: 'PENDING', failure: null }));

@@ -17,9 +17,12 @@ export const requireOperation = async (
   const found = await operations().find(id);
   const clusters = principals.getClusterScope(actor, 'operation:read', scope?.includesStackGrants);
   const operation = found?.clusterId == null || (clusters?.includes(found.clusterId) ?? true) ? found : null;
-  if (operation && canAccessOperation(principals, actor, permission, operation)) return operation;
+  // A team sees some operations that need a grant for the whole cluster, such as a move of its service.
+  const stack = !operation || operation.stacks.includes(null) ? null : operation.stack;
+  if (operation && canAccessOperation(principals, actor, permission, { ...operation, stack }))
+    return operation;
   if (!operation || !canAccessOperation(principals, actor, 'operation:read', operation))
     throw new Failure('NOT_FOUND', `no operation ${id}`, remedies.listOperations);
-  const place = { cluster: operation.clusterId, stack: operation.stack };
+  const place = { cluster: operation.clusterId, stack };
   throw needsPermission({ principals }, actor, place, 'this operation', permission);
 };

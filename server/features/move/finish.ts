@@ -11,7 +11,7 @@ import { uuidv7 } from '../../platform/ids.ts';
 import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { MoveDeps } from './deps.ts';
-import { listMoveLocks, listMoveTargets } from './move.ts';
+import { listMoveLocks, listMoveStacks, listMoveTargets } from './move.ts';
 import { releaseHolders } from './release-holders.ts';
 import { settleMove } from './settle.ts';
 import { hasPartialCopy, type MoveRecord, mustKeepCopy } from './store.ts';
@@ -45,7 +45,13 @@ export const finishMoveAction = (deps: MoveDeps) =>
       const locks = move.pending.includes('SERVICES')
         ? listMoveLocks(move)
         : listMoveLocks(move).filter((lock) => lock.startsWith('node:'));
-      return { clusterId, plan: { clusterId, moveId }, targets: listMoveTargets(move), locks };
+      return {
+        clusterId,
+        affectedStacks: listMoveStacks(move),
+        plan: { clusterId, moveId },
+        targets: listMoveTargets(move),
+        locks,
+      };
     },
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     execute: async (run, { moveId }) => {

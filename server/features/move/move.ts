@@ -5,6 +5,7 @@ import type { Warning } from '../../operations/operation.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { findServiceByRef, getServiceLock } from '../../swarm/services/deps.ts';
 import { stackLockKey } from '../stacks/stack-lock.ts';
 import type { MoveDeps } from './deps.ts';
@@ -17,6 +18,9 @@ export const listMoveLocks = ({ clusterId, services, source, target }: PlannedMo
   ...new Set(services.flatMap(({ stack }) => (stack === null ? [] : stackLockKey(clusterId, stack)))),
   ...[source, target].map(({ nodeId }) => `node:${nodeId}`),
 ];
+
+export const listMoveStacks = ({ services }: PlannedMove): (string | null)[] =>
+  services.map(({ stack }) => stack);
 
 export const listMoveTargets = ({ services, source, target }: PlannedMove) => [
   ...services.map(({ id, name }) => ({ kind: 'SERVICE', id, name })),
@@ -48,13 +52,15 @@ export const moveServiceAction = (deps: MoveDeps) => {
     resolve: async (input, requester): Promise<ResolvedAction<MovePlan, { warnings: Warning[] }>> => {
       const cluster = findWritableCluster(deps, input.cluster, requester);
       const clusterId = cluster.id;
-      const { id, name } = (await findServiceByRef(deps, cluster, input.service)).service;
+      const { service } = await findServiceByRef(deps, cluster, input.service);
+      const { id, name } = service;
       const targetNodeId =
         input.to === null ? undefined : deps.find.one(input.to, clusterId, requester).node.id;
       const { move, warnings } = await planOne({ clusterId, serviceIds: [id], targetNodeId });
       const parentLocks = listParentLocks(requester);
       return {
         clusterId,
+        affectedStacks: move ? listMoveStacks(move) : [getStackName(service)],
         plan: { clusterId, move, deadlineSeconds: input.deadlineSeconds },
         transient: { warnings },
         targets: move ? listMoveTargets(move) : [{ kind: 'SERVICE', id, name }],

@@ -7,6 +7,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { findServiceByRef } from '../../swarm/services/deps.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
 import { getRebalanceLock, rebalanceService, selectServices } from './execute.ts';
@@ -32,6 +33,7 @@ export const rebalanceClusterAction = (deps: RebalanceDeps) =>
       const { services, warnings } = await selectServices(deps, cluster.id, requester.actor, serviceIds);
       return {
         clusterId: cluster.id,
+        affectedStacks: named?.map(({ service }) => getStackName(service)),
         plan: { clusterId: cluster.id, deadlineSeconds, warnings },
         targets: services.map((service) => ({ kind: 'SERVICE', ...service })),
         locks: [getRebalanceLock(cluster.id)],

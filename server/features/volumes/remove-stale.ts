@@ -11,9 +11,11 @@ import { Failure } from '../../platform/failure.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { listNodeIdsByName } from '../../swarm/nodes/reference.ts';
-import { getServiceLock } from '../../swarm/services/deps.ts';
+import { getServiceLock, type ServicesDeps } from '../../swarm/services/deps.ts';
 import type { DataRecord } from '../../swarm/services/inventory/record.ts';
+import { findStackOfRemovedService } from '../../swarm/services/pins/resolve.ts';
 import { checkDiskCommandAllowed } from '../usage/disk.ts';
 import { checkLastCopy } from './check-last-copy.ts';
 import {
@@ -39,7 +41,9 @@ export const removeStaleVolumeMutation = defineMutation(
   }),
 );
 
-export const removeStaleVolumeAction = (deps: VolumeDeps & Pick<ClusterDeps, 'scopeOf'>) => {
+export const removeStaleVolumeAction = (
+  deps: VolumeDeps & Pick<ClusterDeps, 'scopeOf'> & Pick<ServicesDeps, 'versions'>,
+) => {
   const { hosts, commands, agentConnections, dataTracker } = deps;
 
   /** @throws Failure NOT_FOUND, HOST_OFFLINE, NOT_ALLOWED */
@@ -110,6 +114,18 @@ export const removeStaleVolumeAction = (deps: VolumeDeps & Pick<ClusterDeps, 'sc
     run.changed(hostId, [{ path: `volumes.${volume}`, old: true, new: false }]);
   };
 
+  /** Returns the stacks of the services that use or used the volume. */
+  const listStacks = (ref: VolumeRef): Promise<(string | null)[]> =>
+    Promise.all(
+      listRecords(deps, ref).flatMap(({ serviceId, serviceName }) => {
+        const service = deps.state.service(ref.clusterId, serviceId ?? '');
+        if (service) return Promise.resolve(getStackName(service));
+        return serviceName === null
+          ? []
+          : findStackOfRemovedService(deps.versions, ref.clusterId, serviceName);
+      }),
+    );
+
   return defineAction({
     ...removeStaleVolumeMutation,
     affectsTasks: false,
@@ -126,6 +142,7 @@ export const removeStaleVolumeAction = (deps: VolumeDeps & Pick<ClusterDeps, 'sc
       const serviceIds = new Set(listRecords(deps, ref).flatMap(({ serviceId }) => serviceId ?? []));
       return {
         clusterId: cluster.id,
+        affectedStacks: await listStacks(ref),
         plan: { ...ref, hostId },
         targets: [{ kind: 'HOST', id: hostId, name }],
         // A move or an accepted copy would make this volume the current one.

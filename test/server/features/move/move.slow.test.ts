@@ -1,6 +1,7 @@
 // A move takes a service and its data to another node, or puts everything back.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startOperation, waitForOperation } from '../../../support/operations.ts';
+import { createPerform } from '../../../support/perform.ts';
 import { readProblemHistory } from '../../../support/problem-log.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 import { until } from '../../../support/until.ts';
@@ -93,6 +94,59 @@ describe('moveService, on SIMULATED engines', () => {
     );
     const back = await swarm.move('db', { to: source.host.hostname });
     expect(back.failure).toMatchObject({ code: 'NO_TARGET', message: expect.stringContaining('stale copy') });
+  });
+
+  it('shows a team what an admin does with the data of its service, and nothing of other stacks', async () => {
+    const { system, cluster, source } = swarm;
+    const inStack = (stack: string) => ({ 'com.docker.stack.namespace': stack });
+    await swarm.startDatabase('shop_db', inStack('shop'));
+    const neighbor = await swarm.startDatabase('zebra_db', inStack('zebra'));
+    const grants = [{ role: 'OPERATOR', stacks: ['shop'] }];
+    const { key } = (await swarm.perform('createApiKey', { cluster: undefined, name: 'team', grants }))
+      .payload;
+    const team = system.as(key);
+
+    const { id, resume } = await startHeldMove('shop_db');
+    const cancellation = await createPerform(system.server.url, key)('cancelOperation', { id });
+    expect(cancellation).toMatchObject({ state: 'REFUSED', failure: { code: 'FORBIDDEN' } });
+    resume();
+    const move = await waitForOperation(system.graphql, id);
+    expect(move.state).toBe('SUCCEEDED');
+    expect(move.warnings).toContainEqual(
+      expect.objectContaining({ code: 'LOCAL_DATA', target: neighbor.id }),
+    );
+
+    await swarm.waitForNoHolders();
+    const engine = getSimulatedEngine(source.host);
+    engine.runContainer('zebra-backup', { volume: 'shop_db_data', target: '/data' });
+    const refused = await swarm.perform('removeStaleVolume', { cluster, volume: 'shop_db_data' });
+    expect(refused.failure).toMatchObject({
+      code: 'IN_USE',
+      message: expect.stringContaining('zebra-backup'),
+    });
+    const changes = [
+      await swarm.perform('acceptDataMove', { service: 'shop_db' }),
+      await swarm.perform('unpinService', { service: 'shop_db' }),
+      await swarm.perform('pinService', { service: 'shop_db' }),
+    ];
+
+    const finding = 'code message title subjects { subjectId name detail } nextSteps { text command }';
+    const { operations } = await team(`{ operations(first: 20) { edges { node {
+      id stack summary targets { targetId name } steps { target detail } warnings { target ${finding} } failure { hint ${finding} }
+    } } } }`);
+    const { auditLog } = await team(`{ auditLog(first: 100) { edges { node {
+      operationId phase summary input targets { targetId name } changes { path old new } failure { hint ${finding} }
+    } } } }`);
+    const [listed, records] = [operations, auditLog].map(({ edges }) => edges.map(({ node }: any) => node));
+    for (const operation of [move, refused, ...changes]) {
+      expect(listed, operation.action).toContainEqual(
+        expect.objectContaining({ id: operation.id, stack: 'shop' }),
+      );
+      const own = records.filter(({ operationId }: any) => operationId === operation.id);
+      expect(own.map(({ phase }: any) => phase)).toEqual(['OUTCOME', 'INTENT']);
+    }
+    expect(JSON.stringify(records)).toContain('moved shop_db from n2 to n3');
+    expect(JSON.stringify([listed, records])).not.toMatch(new RegExp(`zebra|${neighbor.id}`));
   });
 
   it('starts no task on a partial copy when docker deploys the stack during the move', async () => {
