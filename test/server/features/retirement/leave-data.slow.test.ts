@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { type DataSwarm, findWarning, startDataSwarm } from '../../../support/data-swarm.ts';
+import { callDocker } from '../../../support/docker.ts';
 import { createService } from '../../../support/services.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -78,6 +79,10 @@ it('protects a place at which the service starts, and which it leaves, while the
 
 it('protects the new place of a volume, a host folder and one of several replicas', async () => {
   const names = ['db', 'files', 'pair'];
+  // Without a task history, the removal of the node changes no task, which would prompt the server to look again.
+  const { Spec, Version } = await callDocker<any>(manager.host, 'GET', '/swarm');
+  const spec = { ...Spec, Orchestration: { TaskHistoryRetentionLimit: 1 } };
+  await callDocker(manager.host, 'POST', `/swarm/update?version=${Version.Index}`, spec);
   await createService(manager.host, {
     name: 'files',
     container: { Mounts: [{ Type: 'bind', Source: '/srv/files', Target: '/data' }] },
