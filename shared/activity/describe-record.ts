@@ -38,9 +38,9 @@ export const formatRecordActor = ({
 export const isChange = ({ action }: { action: string }): boolean =>
   !/^(sign(In|Out)|preflight)$/.test(action);
 
-/** Skep 0.3.0 and earlier did not mark unchanged targets, but these actions recorded each change. */
+/** These actions record each change. A record from Skep 0.3.0 or earlier, or one without targets, marks nothing as unchanged. */
 const recordsAllChanges =
-  /^(promoteNodes|demoteNodes|drainNodes|setNodeAvailability|updateNodeLabels|scaleService)$/;
+  /^(confirmEnrolments|promoteNodes|demoteNodes|drainNodes|setNodeAvailability|updateNodeLabels|scaleService)$/;
 
 const withoutValues = (text: string): Description => ({ text, values: '' });
 

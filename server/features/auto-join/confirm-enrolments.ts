@@ -8,6 +8,7 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
+import { markUnchanged } from '../../operations/unchanged.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { authorizeSteps, type CreateEnrolmentDeps } from './create-enrolment.ts';
 
@@ -70,8 +71,9 @@ export const confirmEnrolmentsAction = (deps: ConfirmEnrolmentsDeps) => {
       return { warnings };
     },
     execute: (run) =>
-      run.forEachTarget(async ({ id }) => {
-        if (id === null || !suspendedEnrolments.has(id)) return;
+      run.forEachTarget(async (target) => {
+        const { id } = target;
+        if (id === null || !suspendedEnrolments.has(id)) return markUnchanged(run, target);
         await enrolments.confirm(id);
         run.changed(id, [{ path: 'isSuspended', old: true, new: false }]);
       }),
