@@ -133,8 +133,8 @@ describe.skipIf(findRealEngineBlocker() !== null)('an install line on real engin
   }, 200_000);
 
   it('says that an install command is suspended, and deletes its secret once it is revoked', async () => {
-    const host = at(machines, 2);
-    await resetToBareHost(host);
+    const host = await lab.addHost({ version: '20.10' });
+    await installCurl([host]);
     const command = await createLine({ name: 'restored' });
     const sql = `UPDATE "Enrolment" SET "suspendedAt" = "createdAt" WHERE "hostName" = 'restored'`;
     await queryDatabase(folder, sql);
