@@ -9,6 +9,7 @@ const pollIntervalMs = 1_000;
 /** @returns a function that stops polling and resolves once a validation in progress has finished. */
 export const interruptBlockers = <Blocker>({
   listBlockers,
+  recordIntent,
   cancelBlocker,
   canValidate,
   validate,
@@ -17,6 +18,8 @@ export const interruptBlockers = <Blocker>({
   log,
 }: {
   listBlockers: () => readonly Blocker[];
+  /** A cancellation is a change, so the intent must be in the audit log first. */
+  recordIntent: () => Promise<void>;
   cancelBlocker: (blocker: Blocker) => void;
   canValidate: () => Promise<boolean>;
   validate: () => Promise<Failure | null>;
@@ -28,11 +31,13 @@ export const interruptBlockers = <Blocker>({
   const poll = async (): Promise<void> => {
     if (listBlockers().length === 0 || !(await canValidate())) return;
     const refusal = await validate();
-    if (!refusal) listBlockers().forEach(cancelBlocker);
     // Refuse only on the second failure in a row: the blocker may be in the middle of writing what this
     // operation needs.
-    else if (wasRefused) refuse(refusal);
+    if (refusal && wasRefused) refuse(refusal);
     wasRefused = refusal !== null;
+    if (refusal) return;
+    await recordIntent();
+    listBlockers().forEach(cancelBlocker);
   };
   let pendingPoll: Promise<void> | null = null;
   const pollIfIdle = (): void => {

@@ -13,7 +13,7 @@ import { type ActiveOperation, cancelActiveOperation } from './active-operation.
 import { interruptBlockers } from './interrupt.ts';
 import { createLocks } from './locks.ts';
 import type { createMergeObservedChanges } from './observed-changes.ts';
-import type { Cancellation, Operation } from './operation.ts';
+import { type Cancellation, lacksIntent, type Operation } from './operation.ts';
 import { canAccessOperation, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { computeOutcome, type OperationOutcome } from './outcome.ts';
 import { createRun, OperationStoppedError, toReportedFailure } from './run.ts';
@@ -141,6 +141,11 @@ export const createOperationRunner = ({
         const all = [...activeOperations.values()];
         return all.slice(0, all.indexOf(active)).filter(isBlocker);
       },
+      recordIntent: async () => {
+        if (!lacksIntent(active.lastSaved)) return;
+        operation.isIntentDeferred = undefined;
+        await persist(active);
+      },
       cancelBlocker: (other) => void cancelActiveOperation(other, `replaced by operation ${operation.id}`),
       canValidate: async () => !recovered || ((await action.isReachable?.(operation.plan)) ?? true),
       validate: () => findRefusal(action, operation, transient),
@@ -178,7 +183,7 @@ export const createOperationRunner = ({
       // resumes from them. So must the warnings, because a resumed operation is not validated again.
       const { plan, targets } = active.lastSaved;
       // A deferred intent is appended by the same write.
-      if (action.writesServerData || operation.isIntentDeferred) await persist(active);
+      if (action.writesServerData || lacksIntent(active.lastSaved)) await persist(active);
       else if (
         !isDeepStrictEqual([plan, targets], [operation.plan, operation.targets]) ||
         operation.warnings.length > 0

@@ -142,11 +142,14 @@ export type Operation = {
   observedAt: Date | null;
   cancellation?: Cancellation | undefined;
   /**
-   * Set for a large request. Its intent is appended to the audit log when it leaves the queue: complete if it runs,
-   * and shortened if it is refused.
+   * Set for a large request. Its intent is appended to the audit log when it leaves the queue or cancels another
+   * operation. The intent is complete unless the request is refused.
    */
   isIntentDeferred?: true | undefined;
 };
+
+export const lacksIntent = ({ isIntentDeferred, state }: Operation): boolean =>
+  isIntentDeferred === true && state === 'QUEUED';
 
 /** Whether each part of a save takes tens of milliseconds, which other callers would have to wait for. */
 export const isLargeOperation = ({ targets }: Operation): boolean => targets.length > 500;

@@ -114,6 +114,7 @@ export const createOperationSaving = ({
     const { operation, save } = active;
     const isStored = (): boolean =>
       (active.lastSaved.state === 'QUEUED') === (operation.state === 'QUEUED') &&
+      active.lastSaved.isIntentDeferred === operation.isIntentDeferred &&
       isDeepStrictEqual(active.lastSaved.plan, operation.plan) &&
       isDeepStrictEqual(active.lastSaved.locks, operation.locks);
     for (let attempt = 0; attempt < maxPersistAttempts; attempt += 1) {

@@ -13,6 +13,7 @@ import { shortenRefusal, shortenRequest } from './limit-refusal.ts';
 import {
   fromOperationRow,
   isLargeOperation,
+  lacksIntent,
   type Operation,
   toOperationRow,
   toOperationScalars,
@@ -46,7 +47,7 @@ const toStoredSnapshot = cachePerSnapshot((operation) =>
 /** A queued operation may yet be refused. Its row is then replaced, but its events stay. */
 const toEventSnapshot = cachePerSnapshot((operation) => {
   const stored = toStoredSnapshot(operation);
-  return operation.isIntentDeferred && operation.state === 'QUEUED' ? shortenRequest(stored) : stored;
+  return lacksIntent(operation) ? shortenRequest(stored) : stored;
 });
 const toRow = cachePerSnapshot(toOperationRow);
 
@@ -148,7 +149,7 @@ export const createOperationStore = ({
         const stored = toStoredSnapshot(operation);
         await yieldIfLarge(operation);
         tx.$sql.update('Operation', operation.id, toRow(stored), toRow(toStoredSnapshot(previous)));
-        if (operation.isIntentDeferred && previous.state === 'QUEUED' && operation.state !== 'QUEUED')
+        if (lacksIntent(previous) && !lacksIntent(operation))
           await appendIntent(tx, emit, operation.state === 'REFUSED' ? stored : previous);
         await yieldIfLarge(operation);
         if (unsaved) await emitOperation(emit, 'UPDATED', unsaved, previous);

@@ -290,6 +290,29 @@ describe('a large request', () => {
       { phase: 'INTENT', input: { set } },
     ]);
   });
+
+  it('has its intent in the audit log before it cancels a stuck operation', async () => {
+    const service = 'stuck';
+    await perform('createService', { cluster, name: service, image: 'bb:1', replicas: 0 });
+    const change = { cluster, service, replicas: 1, constraints: ['node.labels.disk == none'] };
+    const stuck = await perform('updateService', { ...change, waitSeconds: 0 });
+    const labels = createLabels('x'.repeat(1_000));
+    const repair = await perform('updateService', {
+      cluster,
+      service,
+      replicas: 0,
+      labels,
+      waitSeconds: 100,
+    });
+    expect(repair.state).toBe('SUCCEEDED');
+    const records = await readAuditRecords(system.graphql, { action: 'updateService' });
+    expect(records.slice(-4)).toMatchObject([
+      { operationId: stuck.id, phase: 'INTENT' },
+      { operationId: repair.id, phase: 'INTENT', input: { labels } },
+      { operationId: stuck.id, phase: 'OUTCOME', outcome: 'CANCELLED' },
+      { operationId: repair.id, phase: 'OUTCOME' },
+    ]);
+  });
 });
 
 it('leaves an audit log that can be read and verified', async () => {
