@@ -16,15 +16,18 @@ const quoteWithEscapes = (text: string): string =>
     .map((each) => (/['\\]/.test(each) || hasControlCharacters(each) ? toOctalEscapes(each) : each))
     .join('')}'`;
 
-/**
- * Quotes a value as one shell word on one line, so that nothing in it is executed. Quotes do not keep a program from
- * reading `--help` as an option, so such a value gets a leading space, which `skep` removes again.
- */
-export const quoteForShell = (value: string | number): string => {
-  const text = String(value).replace(optionPattern, ' -');
+/** Quotes a text as one shell word on one line, so that nothing in it is executed. The text may be an option. */
+export const quoteShellWord = (text: string): string => {
   if (/^[\w@%+=:,./-]+$/.test(text)) return text;
   return hasControlCharacters(text) ? quoteWithEscapes(text) : `'${text.replaceAll("'", "'\\''")}'`;
 };
+
+/**
+ * Quotes a value for a printed command. Quotes do not keep a program from reading `--help` as an option, so such a
+ * value gets a leading space, which `skep` removes again.
+ */
+export const quoteForShell = (value: string | number): string =>
+  quoteShellWord(String(value).replace(optionPattern, ' -'));
 
 /** Removes the space that `quoteForShell` puts before a leading dash. */
 export const restoreLeadingDash = (argument: string): string => argument.replace(/^ -/, '-');

@@ -6,7 +6,7 @@ import { rename, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { quoteForShell } from '../../shared/shell-quote.ts';
+import { quoteShellWord } from '../../shared/shell-quote.ts';
 import type { LabHost } from '../engines/host.ts';
 import type { ReferenceSwarm } from './swarm.ts';
 import { writeWrapper } from './workstation.ts';
@@ -114,7 +114,7 @@ export async function startControl(swarm: ReferenceSwarm, socketPath: string): P
   ];
   await writeFile(
     join(binFolder, 'lab'),
-    `#!/bin/sh\nexec ${curl.map(quoteForShell).join(' ')} --data-raw "$*"\n`,
+    `#!/bin/sh\nexec ${curl.map(quoteShellWord).join(' ')} --data-raw "$*"\n`,
     {
       mode: 0o755,
     },

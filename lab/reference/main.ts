@@ -1,7 +1,7 @@
 // `npm run reference-swarm`: runs the reference swarm until Ctrl-C.
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { quoteForShell } from '../../shared/shell-quote.ts';
+import { quoteShellWord } from '../../shared/shell-quote.ts';
 import { findRealEngineBlocker } from '../engines/can-run.ts';
 import { claimsFolder } from '../engines/lab-claims.ts';
 import { engineVersions, isEngineVersion, stableVersion } from '../engines/packages.ts';
@@ -24,7 +24,7 @@ const formatInstructions = (
 ): string => `
 The reference swarm runs. In another terminal:
 
-  export PATH=${quoteForShell(workstation.binFolder)}:$PATH
+  export PATH=${quoteShellWord(workstation.binFolder)}:$PATH
 
 Each machine is a command. It runs its arguments, as in "manager docker service ls", or opens a shell:
 

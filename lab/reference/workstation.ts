@@ -2,7 +2,7 @@
 // stack files and a home folder of its own.
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { quoteForShell } from '../../shared/shell-quote.ts';
+import { quoteShellWord } from '../../shared/shell-quote.ts';
 import type { LabHost } from '../engines/host.ts';
 import type { Lab } from '../engines/lab.ts';
 
@@ -20,7 +20,7 @@ const dist = join(import.meta.dirname, '../../dist');
 
 /** Writes a script that runs `command` followed by its own arguments, or by `defaultArgument` if it has none. */
 export function writeWrapper(path: string, command: readonly string[], defaultArgument = ''): Promise<void> {
-  const line = command.map(quoteForShell).join(' ');
+  const line = command.map(quoteShellWord).join(' ');
   return writeFile(path, `#!/bin/sh\n[ $# -gt 0 ] || set -- ${defaultArgument}\nexec ${line} "$@"\n`, {
     mode: 0o755,
   });

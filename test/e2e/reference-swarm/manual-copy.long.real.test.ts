@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { listManualCopySteps } from '../../../server/swarm/services/inventory/manual-copy.ts';
-import { quoteForShell } from '../../../shared/shell-quote.ts';
+import { quoteShellWord } from '../../../shared/shell-quote.ts';
 import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { readProblemHistory } from '../../support/problem-log.ts';
@@ -20,7 +20,7 @@ import {
 
 /** The lab has no SSH server. So a command runs on the workstation, and its programs enter the two machines. */
 const writePrograms = (folder: string, source: LabHost, target: LabHost): void => {
-  const enter = (host: LabHost): string => `exec nsenter ${host.nsenterArgs().map(quoteForShell).join(' ')}`;
+  const enter = (host: LabHost): string => `exec nsenter ${host.nsenterArgs().map(quoteShellWord).join(' ')}`;
   const scripts = {
     tar: `${enter(source)} tar "$@"`,
     docker: `${enter(source)} docker "$@"`,
