@@ -35,7 +35,7 @@ export const corePromises: readonly ProductPromise[] = [
         name: 'an intent is on disk before the engine is called, even if the server dies right then',
         broken: {
           file: 'server/operations/store.ts',
-          find: 'await appendIntent(tx, emit, operation);',
+          find: 'if (!operation.isIntentDeferred) await appendIntent(tx, emit, stored);',
           replace: '',
         },
       },
@@ -384,8 +384,8 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         name: 'of a hundred that try one secret at once, one is enrolled',
         broken: {
           file: 'server/hosts/enrolments.ts',
-          find: 'usedAt: null, expiresAt: { gt: now } });',
-          replace: 'expiresAt: { gt: now } });',
+          find: '  suspendedAt: null,\n  usedAt: null,\n',
+          replace: '  suspendedAt: null,\n',
         },
       },
     ],

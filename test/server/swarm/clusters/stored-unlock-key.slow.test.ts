@@ -8,10 +8,12 @@ import { type Clock, createClock } from '../../../../shared/clock.ts';
 import { listJournaledCommands } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
 import { ensureRowsFile, postgresLacks, queryDatabase } from '../../../support/database.ts';
+import { readShellBlocks } from '../../../support/doc-commands.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { startInProcessServer } from '../../../support/in-process.ts';
 import { runKilledAtFailpoint } from '../../../support/kill-at-failpoint.ts';
+import { createManualShell, prepare } from '../../../support/manual-shell.ts';
 import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createAdminCli } from '../../../support/skep.ts';
@@ -70,13 +72,15 @@ const lockManager = async (): Promise<void> => {
   await restartEngine(manager);
   await waitUntilLocked(manager);
 };
-const unlockManager = async (unlockKey: string): Promise<void> => {
-  const unlocked = await admin('unlockHosts', { hosts: [manager.hostId], unlockKey, waitSeconds: 120 });
-  expect(unlocked).toMatchObject({ state: 'SUCCEEDED' });
-  await until(
+const waitUntilWritable = () =>
+  until(
     async () => (await owner('rotateUnlockKey', { cluster, dryRun: true })).state === 'SUCCEEDED',
     'the cluster can be changed',
   );
+const unlockManager = async (unlockKey: string): Promise<void> => {
+  const unlocked = await admin('unlockHosts', { hosts: [manager.hostId], unlockKey, waitSeconds: 120 });
+  expect(unlocked).toMatchObject({ state: 'SUCCEEDED' });
+  await waitUntilWritable();
 };
 const rotateAsAdmin = async (): Promise<string> => {
   const rotated = await admin('rotateUnlockKey', { cluster });
@@ -137,7 +141,9 @@ describe(`an unlock key that its creator may not read (${enginesLabel})`, () => 
     expect(problem.nextStep.command).toBe(command);
     expect((await skep('cluster advice test')).out).toContain(command);
     expect((await admin('rotateJoinToken', { cluster, role: 'WORKER' })).failure.hint).toContain(command);
-    await unlockManager(key);
+    const steps = at(readShellBlocks('docs/swarm-keys.md', '### If you may not read the key'), 0);
+    await prepare(createManualShell(system), `${steps}\nrm unlock-key`);
+    await waitUntilWritable();
   });
 
   it('is deleted ten minutes after its first reveal, also after a restart', async () => {
