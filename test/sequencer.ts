@@ -4,7 +4,13 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 /** Vitest starts files by size, but a long-running file that starts late delays the end of the whole run. */
 const longestFiles = [
   'deployments/deployments.long',
+  'operations/refusal-size.slow',
+  'upgrade/data.slow',
   'web/pages.slow',
+  'upgrade/data-postgres.slow',
+  'upgrade/programs.slow',
+  'machines/machines.slow',
+  'auto-join/restore.slow',
   'backup/refusals.long',
   'maintenance/roll.slow',
   'web/main-job.slow',
@@ -43,7 +49,6 @@ const longestFiles = [
   'cli/commands.long',
   'access/matrix.slow',
   'refusals/refusals.long',
-  'upgrade/data.slow',
   'promises/recorded-first',
   'docs/swarm.slow',
   'docs/services.slow',

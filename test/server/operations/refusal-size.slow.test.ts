@@ -8,6 +8,7 @@ import { createGrowthMeter } from '../../support/database-growth.ts';
 import { listNodes } from '../../support/docker.ts';
 import { waitForOperation } from '../../support/operations.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
+import { repetitions } from '../../support/repetitions.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
@@ -76,16 +77,14 @@ describe('every string of every mutation', () => {
   const hasLongValues = ({ scalar, path }: StringField): boolean =>
     ['String', 'JSON'].includes(scalar) && !['reason', 'idempotencyKey'].includes(path.join());
   /** The largest size that a field accepts stores the most, so each list is tried until one passes. */
-  const sizeSeries = (field: StringField): Size[][] => [
-    [oversizedLength, ...(hasLongValues(field) ? [65_536, 4_096] : []), 255].map((length) => ({
-      length,
-      items: 1,
-    })),
-    ...(field.isInList
-      ? [[5_000, 1_000, 100, 50].map((items) => ({ length: items > 1_000 ? 8 : 60, items }))]
-      : []),
-    ...(field.isInList ? [[500, 100, 20].map((items) => ({ length: 255, items }))] : []),
-  ];
+  const sizeSeries = (field: StringField): Size[][] => {
+    const lengths = [oversizedLength, ...(hasLongValues(field) ? [65_536, 4_096] : []), 255];
+    const longLists = [
+      [5_000, 1_000, 100, 50].map((items) => ({ length: items > 1_000 ? 8 : 60, items })),
+      [500, 100, 20].map((items) => ({ length: 255, items })),
+    ];
+    return repetitions([lengths.map((length) => ({ length, items: 1 }))], field.isInList ? longLists : []);
+  };
 
   const viewerKeys: string[] = [];
   /** Only the first three denials of a key for a mutation get a record of their own. */
