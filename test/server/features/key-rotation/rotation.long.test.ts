@@ -99,6 +99,9 @@ beforeAll(async () => {
     username: 'ci',
     password: 'registry-password',
   });
+  // Skep stores the unlock key of an admin, who may not read it.
+  const { key: adminKey } = (await perform('createApiKey', { name: 'admin', role: 'ADMIN' })).payload;
+  await perform('updateCluster', { cluster, autolock: true }, adminKey);
   const channelInput = { name: 'ops', type: 'JSON', url: receiver.url, token: 'secret-token' };
   channel = (await perform('createNotificationChannel', channelInput)).payload;
   webhook = await perform('createWebhook', { ...idempotentInput, url: receiver.url });
