@@ -106,6 +106,7 @@ const createNode = (
   updatedAt: at,
   version: 10,
   downSince: null,
+  health: { state: 'HEALTHY', cause: null, since: null },
   hostId,
 });
 

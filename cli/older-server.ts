@@ -71,23 +71,27 @@ export const fragmentsAfter030 = [
   'EnrolmentJoinFields',
 ];
 
-/** Matches each error that a server can report first about those fragments. */
+/** The fragments of that sort that 0.4.0 cannot serve either. */
+export const fragmentsAfter040 = ['NodeHealthFields', 'AdviceFields'];
+
+/** Matches each error that a server can report first about the fragments after 0.3.0. */
 const missingDetailsPattern =
   /^(?:Cannot query field "(?:title|subjects|ask|flags)" on type "(?:GuardResult|Warning|Failure|NextStep)"|Cannot query field "changes" on type "Webhook"|Unknown type "(?:Subject|NextStep|EnrolmentJoin)")/;
 
-/** 0: the server has all fields. 1: it is 0.3.0. 2: it is 0.2.0. 3: it is older. */
-export type ServerAge = 0 | 1 | 2 | 3;
+/** 0: the server has all fields. 1: it is 0.4.0. 2: it is 0.3.0. 3: it is 0.2.0. 4: it is older. */
+export type ServerAge = 0 | 1 | 2 | 3 | 4;
 
 /** Returns the least age of a server that sends this error. It validates first, so nothing was executed. */
 export const inferServerAge = (error: unknown): ServerAge => {
   const message = error instanceof Error ? error.message : '';
   const isRejected = (field: string): boolean => message.startsWith(`Cannot query field "${field}" `);
-  if (fieldsAfter030.some(isRejected) || missingDetailsPattern.test(message)) return 1;
-  if (newestFields.some(isRejected)) return 2;
+  if (isRejected('health') || isRejected('adviceCause')) return 1;
+  if (fieldsAfter030.some(isRejected) || missingDetailsPattern.test(message)) return 2;
+  if (newestFields.some(isRejected)) return 3;
   return message.startsWith('Cannot query field "services" on type "Impact"') ||
     message.startsWith('Unknown argument "allowStale" on field "Query.stacks"') ||
     newerFields.some(isRejected)
-    ? 3
+    ? 4
     : 0;
 };
 

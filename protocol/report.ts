@@ -8,6 +8,17 @@ const nullByDefault = <T extends z.core.SomeType>(schema: T) => z._default(z.nul
 
 export const localStates = ['INACTIVE', 'PENDING', 'ACTIVE', 'ERROR', 'LOCKED'] as const;
 
+/**
+ * Whether an engine in the state `error` runs its node. It keeps that state after it has restarted the
+ * node by itself, as after a promotion that first dialled a lost manager, and clears only the message (moby
+ * daemon/cluster/noderunner.go, State and handleReadyEvent).
+ */
+export const hasRecoveredFromError = (
+  nodeId: string | null | undefined,
+  controlAvailable: boolean,
+  error: string | null | undefined,
+): boolean => Boolean(nodeId) && (controlAvailable || !error);
+
 const addressSchema = z.object({ interface: stringSchema, address: stringSchema, prefixLength: z.number() });
 
 const engineSchema = z.object({

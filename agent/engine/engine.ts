@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type Docker from 'dockerode';
 import type * as z from 'zod/mini';
+import { hasRecoveredFromError } from '../../protocol/report.ts';
 import * as disk from './disk-schemas.ts';
 import type { DockerCall } from './docker-client.ts';
 import { dial, withBody, withoutBody, withRegistryAuth } from './docker-options.ts';
@@ -123,8 +124,11 @@ export function createEngine({
         ...localRead,
         useNewConnection: true,
       });
-    wasMember = info.Swarm.LocalNodeState !== 'inactive';
-    return info;
+    const { LocalNodeState: state, NodeID, ControlAvailable, Error: error } = info.Swarm;
+    wasMember = state !== 'inactive';
+    return state === 'error' && hasRecoveredFromError(NodeID, ControlAvailable, error)
+      ? { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'active' } }
+      : info;
   };
 
   return {

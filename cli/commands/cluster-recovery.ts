@@ -5,7 +5,7 @@ import { clusterNotFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { ClusterAdviceDocument, RecoverClusterDocument } from '../generated/documents.ts';
 import { translateLegacyText } from '../legacy-wording.ts';
-import { formatRecoveryPlan } from '../output/format-recovery.ts';
+import { formatAdvice, formatRecoveryPlan } from '../output/format-recovery.ts';
 import { resolveCluster, resolveHostsOrSelected } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 
@@ -29,11 +29,13 @@ export const addClusterRecovery = (runtime: CliRuntime, cluster: Command): void 
       const { id, name } = await resolveCluster(session, ref);
       const { cluster: found } = await session.request(ClusterAdviceDocument, { id });
       if (!found) throw clusterNotFoundError(ref ?? id);
-      const { advice } = found.quorum;
+      // Servers up to 0.4.0 have only the text.
+      const { advice, adviceCause } = found.quorum;
       const isDissolved = found.state === 'DISSOLVED';
       if (session.format === 'json') session.out(JSON.stringify(found, null, 2));
       else if (isDissolved) session.out(describeDissolved(name));
-      else if (advice !== null) session.out(translateLegacyText(advice));
+      else if (advice !== null)
+        session.out(adviceCause ? formatAdvice(adviceCause, found.quorum) : translateLegacyText(advice));
       else if (!session.quiet) session.out('Nothing to do: the quorum is fine.');
       if (found.recoveryPlan && session.format !== 'json')
         session.out(formatRecoveryPlan(found.recoveryPlan));

@@ -1,6 +1,7 @@
 // `skep node`: manages nodes, with the commands and flags of the Docker CLI.
 
 import type { Command } from 'commander';
+import { formatEnum } from '../../shared/wording.ts';
 import { showFound, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
@@ -57,6 +58,10 @@ type NodeRow = NodesQuery['nodes']['edges'][number]['node'];
 const formatManagerStatus = ({ managerStatus: status }: NodeRow): string =>
   status === null ? '' : status.leader ? 'Leader' : capitalize(status.reachability);
 
+/** Servers up to 0.4.0 report no health. */
+const formatHealth = ({ health }: Partial<NodeRow>): string =>
+  health ? `${capitalize(health.state)}${health.cause ? ` (${formatEnum(health.cause)})` : ''}` : '';
+
 const fetchNodes = async (session: Session): Promise<NodeRow[]> => {
   const cluster = await getSelectedClusterId(session);
   const clusters = cluster === undefined ? undefined : [cluster];
@@ -105,14 +110,17 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
         ['ENGINE VERSION', (row) => row.engineVersion],
       ];
       if (hasSeveralClusters) columns.push(['CLUSTER', (row) => row.cluster.name]);
-      if (session.template === undefined && session.format !== 'json' && !session.quiet)
+      if (session.template === undefined && session.format !== 'json' && !session.quiet) {
         columns.push(...(await createMachineColumns(session, allNodes)));
+        // While all is well, the table is the same as Docker's.
+        if (nodes.some(({ health }) => health?.cause)) columns.push(['HEALTH', formatHealth]);
+      }
       printList(
         session,
         nodes,
         columns,
         (row) => row.id,
-        (row) => ({ ID: row.id, Self: isSelf(row), TLSStatus: 'Ready' }),
+        (row) => ({ ID: row.id, Self: isSelf(row), TLSStatus: 'Ready', Health: formatHealth(row) }),
       );
       if (nodes.length === 0 && filter === undefined) session.hint(noClusterHint);
       return 'succeeded';

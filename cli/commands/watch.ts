@@ -25,6 +25,8 @@ type WatchEvent = {
   subject: string;
   changes: Change[];
   causedBy: CausingOperation;
+  /** Explains a change that no operation caused. */
+  note?: string;
   event: object;
 };
 
@@ -40,8 +42,21 @@ async function* subscribeToTopic(
   switch (topic) {
     case 'NODES': {
       const filter = cluster === undefined ? undefined : { clusters: [cluster] };
-      for await (const { nodeChanged: event } of session.subscribe(NodeChangedDocument, { filter }, options))
-        yield { ...event, subject: `node ${event.node.hostname}`, causedBy: event.operation, event };
+      for await (const { nodeChanged: event } of session.subscribe(
+        NodeChangedDocument,
+        { filter },
+        options,
+      )) {
+        const { node, changes, operation: causedBy } = event;
+        const isHealth = changes.some(({ path }) => path.startsWith('health.'));
+        yield {
+          ...event,
+          subject: `node ${node.hostname}`,
+          causedBy,
+          event,
+          ...(isHealth && { note: node.health.summary }),
+        };
+      }
       return;
     }
     case 'HOSTS':
@@ -85,13 +100,15 @@ async function* subscribeToTopic(
   }
 }
 
-const formatEvent = ({ at, kind, subject, changes, causedBy }: WatchEvent): string => {
+const formatEvent = ({ at, kind, subject, changes, causedBy, note }: WatchEvent): string => {
   const changesText = changes
     .map(({ path, old, new: newValue }) => `${path}: ${formatValue(old)} → ${formatValue(newValue)}`)
     .join(', ');
   const causeText = causedBy
     ? ` (${causedBy.action} by ${causedBy.actor.name}${causedBy.reason ? `: ${causedBy.reason}` : ''})`
-    : '';
+    : note
+      ? `: ${note}`
+      : '';
   return toSingleLine(
     `${at} ${kind.toLowerCase()} ${subject}${changesText === '' ? '' : ` ${changesText}`}${causeText}`,
   );

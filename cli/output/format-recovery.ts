@@ -1,7 +1,8 @@
-// Formats the ways out for a cluster that has lost all managers.
+// Formats the ways out for a cluster that has lost managers.
 
 import { toSingleLine } from '../../shared/printable.ts';
-import type { ClusterAdviceQuery } from '../generated/documents.ts';
+import { capitalize } from '../../shared/wording.ts';
+import type { AdviceFieldsFragment, ClusterAdviceQuery } from '../generated/documents.ts';
 import { formatTimeAgo } from './print.ts';
 
 type RecoveryPlan = NonNullable<NonNullable<ClusterAdviceQuery['cluster']>['recoveryPlan']>;
@@ -17,6 +18,18 @@ export const formatSteps = (heading: string, steps: RecoveryPlan['restoreSteps']
           ...(command === null ? [] : [`       ${command}`]),
         ]),
       ];
+
+export const formatAdvice = (
+  cause: string,
+  { adviceSteps, adviceAlternatives }: AdviceFieldsFragment,
+): string =>
+  [
+    `${capitalize(cause)}.`,
+    ...formatSteps('To repair it:', adviceSteps),
+    ...adviceAlternatives.flatMap(({ text, command }) =>
+      command === null ? ['', `${text}.`] : ['', `${text}:`, `       ${command}`],
+    ),
+  ].join('\n');
 
 export const formatRecoveryPlan = (plan: RecoveryPlan): string => {
   const { observedAt, exportSteps, restoreSteps, rebuildSteps } = plan;

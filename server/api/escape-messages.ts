@@ -5,6 +5,7 @@ import { toPrintableLines, toSingleLine } from '../../shared/printable.ts';
 
 const messageFieldNames: ReadonlySet<string> = new Set([
   'advice',
+  'adviceCause',
   'allValues',
   'cause',
   'detail',

@@ -2,6 +2,7 @@
 
 import type { HostAddress, HostReport } from '../../protocol/report.ts';
 import { Failure } from '../platform/failure.ts';
+import type { EngineRun } from './engine-run.ts';
 
 /** The size limit for a report as JSON. A host with a hundred addresses needs 10,000 characters. */
 const maxReportCharacters = 262_144;
@@ -114,10 +115,14 @@ export type Host = {
   status: HostStatus;
   /** The agent's latest report, or null before the first one. */
   report: HostReport | null;
+  /** The registry derives it from the reports, and does not store it. */
+  engineRun?: EngineRun | undefined;
   enrolledAt: Date;
   /** The enrolment that added it. It can be null for a host from 0.3.0 or earlier. */
   enrolmentId: string | null;
   lastSeenAt: Date | null;
+  /** Whether its last connection fell silent. An agent that is merely stopped closes it. This is not stored. */
+  hasTimedOut?: boolean | undefined;
   revokedAt: Date | null;
   quarantine: Quarantine | null;
   /** The host's current or last node and its cluster, or null if it was never a node. */

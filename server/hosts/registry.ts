@@ -1,8 +1,7 @@
 // The host registry. Each host is a database row, and is cached in memory with its agent's latest report.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Host as Row } from '../../prisma/generated/client.ts';
-import { type HostReport, reportSchema } from '../../protocol/report.ts';
+import type { HostReport } from '../../protocol/report.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import { createBatcher } from '../platform/batcher.ts';
 import { diffValues } from '../platform/changes.ts';
@@ -13,9 +12,11 @@ import { Failure, nameTaken } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';
 import { remedies } from '../platform/remedies.ts';
 import { formatCopyReset } from './copies.ts';
-import { type Host, type Quarantine, toHostScalars } from './host.ts';
+import { followEngineRun } from './engine-run.ts';
+import { type Host, toHostScalars } from './host.ts';
 import { type HostHistory, loadHostHistories, sortFormerHosts } from './host-history.ts';
 import { createHostIndex } from './host-index.ts';
+import { fromRow, toColumns } from './host-row.ts';
 import {
   applyRemovedNode,
   followMembership,
@@ -28,11 +29,6 @@ import { type ReturnTerms, releaseEnrolmentUse, toReturnJson } from './return-ti
 
 export type Hosts = Awaited<ReturnType<typeof createHosts>>;
 
-const parseQuarantine = (json: string): Quarantine => {
-  const parsed = JSON.parse(json);
-  return { ...parsed, at: new Date(parsed.at) };
-};
-
 /** A host that is still connected is another machine. Otherwise its agent was probably reinstalled. */
 const engineClaimedHint = (owner: Host): string => {
   const { id, name, status } = owner;
@@ -41,49 +37,6 @@ const engineClaimedHint = (owner: Host): string => {
     ? `if ${copyHint}`
     : `if you reinstalled its agent, run ${sh`skep host revoke ${id} && skep host forget ${id}`} to remove the earlier host ${name} and free its name. If ${copyHint}`;
 };
-
-const fromRow = (
-  { reportJson, quarantineJson, membershipId, clusterId, renamesJson, autoJoinJson, ...row }: Row,
-  history: HostHistory,
-): Host => ({
-  ...row,
-  ...history,
-  ...(autoJoinJson !== null && { autoJoin: JSON.parse(autoJoinJson) }),
-  ...(renamesJson === null
-    ? { renames: [] }
-    : (JSON.parse(renamesJson) as Pick<Host, 'renames' | 'lastKnownNames'>)),
-  status: row.revokedAt
-    ? 'REVOKED'
-    : quarantineJson
-      ? 'QUARANTINED'
-      : row.lastSeenAt
-        ? 'DISCONNECTED'
-        : 'ENROLLED',
-  report: reportJson === null ? null : reportSchema.parse(JSON.parse(reportJson)),
-  quarantine: quarantineJson === null ? null : parseQuarantine(quarantineJson),
-  membership: membershipId && clusterId ? { nodeId: membershipId, clusterId } : null,
-});
-const toColumns = ({
-  id: _,
-  status: __,
-  report,
-  quarantine,
-  membership,
-  memberships: ___,
-  replaces: ____,
-  renames,
-  lastKnownNames,
-  autoJoin,
-  ...rest
-}: Host): Omit<Row, 'id'> => ({
-  ...rest,
-  reportJson: report && JSON.stringify(report satisfies HostReport),
-  membershipId: membership?.nodeId ?? null,
-  clusterId: membership?.clusterId ?? null,
-  quarantineJson: quarantine && JSON.stringify(quarantine),
-  autoJoinJson: autoJoin ? JSON.stringify(autoJoin) : null,
-  renamesJson: renames.length > 0 || lastKnownNames ? JSON.stringify({ renames, lastKnownNames }) : null,
-});
 
 /** The maximum number of changes per transaction. Each blocks other callers for up to a quarter of a millisecond. */
 const maxBatchSize = 100;
@@ -170,6 +123,7 @@ export const createHosts = async ({
     const next: Host = { ...before, ...change, ...followMembership(before, change, clock.now()) };
     // An unchanged report, as after each reconnect, needs neither a write nor a second copy in memory.
     if (isDeepStrictEqual(next.report, before.report)) next.report = before.report;
+    if (change.report) next.engineRun = followEngineRun(before.engineRun, change.report, clock.now());
     // A connection that was just admitted or just closed overrides neither state.
     if (next.revokedAt) next.status = 'REVOKED';
     else if (next.quarantine) next.status = 'QUARANTINED';

@@ -69,8 +69,9 @@ export const failureCodes = {
   NOT_IN_SWARM: 'The host is not in a swarm.',
   NOT_MANAGER: 'The host is not a manager.',
   JOIN_PENDING: 'The engine still tries an earlier join. Let it leave first.',
+  MANAGER_REMAINS: 'The cluster has no quorum, but a manager is left from which it can be recovered.',
   LAST_MANAGER: 'This is the only manager.',
-  AUTOLOCK_ON: 'Docker cannot recover a locked swarm. Start the other managers.',
+  AUTOLOCK_ON: 'Docker cannot recover a locked swarm. Start the other managers, or rebuild the cluster.',
   AUTOLOCK_OFF: 'Autolock is off, so there is no unlock key.',
   UNLOCK_KEY_NEEDED:
     'No unlocked manager can provide the unlock key, or the host is not a listed manager. Enter the key.',

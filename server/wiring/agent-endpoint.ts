@@ -25,7 +25,6 @@ export const wireAgentEndpoint = ({
     requestLeave: createLeaveHandler(deps),
     identityRule: createIdentityRule(deps),
     recordReport: createRecordReport({ ...deps, onStored: swarm.outages.noteReport }),
-    onTimeout: swarm.outages.noteTimeout,
     restoreDetector: createRestoreDetector({ ...deps, onOlder: onRestoreDetected }),
     notice: swarm.notice,
     usage: features.usage.record,

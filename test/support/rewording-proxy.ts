@@ -14,6 +14,7 @@ const proseKeys: ReadonlySet<string> = new Set([
   'summary',
   'waitReason',
   'advice',
+  'adviceCause',
 ]);
 
 /** No pattern of several words matches the result, and a test can still tell which sentence it was. */

@@ -46,7 +46,7 @@ describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browse
     const key = await dialog.getByRole('textbox', { name: 'unlock key' }).inputValue();
     await getHost(0).stop();
     await openStep('Show recovery steps');
-    await dialog.getByText('If no manager comes back').click();
+    await dialog.getByText('If too few managers come back').click();
     await dialog.getByRole('heading', { name: 'rebuild it in a new swarm' }).waitFor();
     expect(await findViolations(page)).toEqual([]);
     await getHost(0).start();

@@ -190,8 +190,7 @@ describe.skipIf(browserSkipReason)(
       await Promise.all(system.members.map(({ agent }) => agent.stop()));
       await page.getByRole('link', { name: 'Overview', exact: true }).click();
       await page.getByText('No manager of test answers').waitFor();
-      await page.getByRole('row').getByText('Not responding').waitFor();
-      await page.getByRole('row', { name: /Ready as of \d/ }).waitFor();
+      await page.getByRole('row').getByText('Not responding').nth(1).waitFor();
       expect(await page.getByText('As a result').count()).toBe(0);
       expect(await page.locator('.state.ok, .comb .ok').count()).toBe(0);
       expect(await page.locator('body').innerText()).not.toMatch(/\d of \d up|, live/);
@@ -199,8 +198,12 @@ describe.skipIf(browserSkipReason)(
         .getByRole('link', { name: /^Nodes/ })
         .first()
         .click();
-      await page.getByRole('row').getByText('Agent not connected').first().waitFor();
-      await page.getByRole('row').filter({ hasText: 'Not responding' }).getByRole('link').click();
+      await page
+        .getByRole('row')
+        .filter({ hasText: 'Not responding' })
+        .filter({ hasText: 'Manager' })
+        .getByRole('link')
+        .click();
       await page.getByText('Unknown until the cluster can be read.').waitFor();
       expect(await page.locator('main').innerText()).not.toContain('leader');
     });

@@ -3,9 +3,9 @@ import { getLineNodeId } from '../../hosts/auto-join.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { JoinLine, JoinLines } from '../../hosts/join-lines.ts';
 import { type Cluster, isUnfinishedJoin, type ObservedNode } from '../../swarm/clusters/cluster.ts';
+import { getDetectionMs } from '../../swarm/clusters/health/health-delays.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
-import { getDetectionMs } from '../../swarm/outages/outage-rules.ts';
 
 /** `node` is the one that the line made, if the cluster lists it. */
 export type EphemeralHost = {

@@ -9,7 +9,9 @@ import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { ApprovalStore } from '../../swarm/approvals/store.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import { isListedMissing } from '../../swarm/clusters/health/diagnose-node.ts';
 import type { NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
+import type { Outages } from '../../swarm/outages/open.ts';
 import { isHome, isLocal } from '../../swarm/services/inventory/locate-data.ts';
 import { locateCachedData } from '../../swarm/services/inventory/service-data.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
@@ -42,13 +44,14 @@ import { type DeliveryTarget, detectFailingDeliveries } from './detect-deliverie
 import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { createFlappingDetector } from './detect-flapping.ts';
-import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
+import { detectHostProblems } from './detect-hosts.ts';
 import { detectJoinLineProblems, type JoinLineSources } from './detect-join-lines.ts';
 import { addJoinFindings } from './detect-joins.ts';
 import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
 import { detectCopiedNode, detectOrphanedHost } from './detect-memberships.ts';
 import { addMoveFindings } from './detect-moves.ts';
 import { createNetworkDetector } from './detect-network.ts';
+import { detectNodeProblems } from './detect-nodes.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
 import { detectPinProblems, linkToPinProblems } from './detect-pins.ts';
 import { detectUnfinishedRebuilds, refineForRebuilds } from './detect-rebuilds.ts';
@@ -71,6 +74,7 @@ import { refineRollbacks } from './refine-rollbacks.ts';
 
 export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
+  outages: Pick<Outages, 'isReporting'>;
   explainTask: TaskExplainer;
   usage: Usage;
   versions: Pick<VersionStore, 'list' | 'readContent'>;
@@ -100,7 +104,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   keyRotatedAt: Date | null;
 } & JoinLineSources;
 
-/** Agents need this long to reconnect after a start. Until then, earlier problems are assumed to persist. */
+/** Agents can need this long to reconnect after a start. Until theirs has, an earlier problem is assumed to persist. */
 const settleMs = 30_000;
 
 /**
@@ -118,7 +122,7 @@ export const createFindingCollector = (
   const risks = createRiskDetector({ state, clock, log, wake });
   const network = createNetworkDetector(sources);
   const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
-  const detectFlapping = createFlappingDetector(connectionGraceMs, published, clock.now());
+  const detectFlapping = createFlappingDetector(connectionGraceMs, published, clock.now(), hosts);
   const detectAgentlessCopies = createAgentlessCopyDetector(hosts);
   const disks = createDiskDetector({ diagnoseDisk: sources.diagnoseDisk, usage, state, wake, clock, log });
   const detectServerCertificate = createServerCertificateDetector(sources.getServerCertificate);
@@ -171,13 +175,20 @@ export const createFindingCollector = (
         ...detectOverdueFetches(sources.repositories.listStored(cluster.id), gitSources, connectionGraceMs),
         ...gitSources.flatMap((source) => detectSyncDrift(sources, source)),
       );
-      // There is no newer data for a cluster that cannot be read.
-      if (cluster.readError) continue;
+      if (cluster.readError) {
+        // Only an agent can tell more about a node that was down, such as that it is back but locked.
+        for (const node of cluster.nodes.values()) {
+          const host = isListedMissing(node) ? hosts.findByMember(node.id) : null;
+          if (host && sources.outages.isReporting(host))
+            findings.push(...detectNodeProblems(cluster, node, hosts, connectionGraceMs));
+        }
+        continue;
+      }
       await mapInSlices([...cluster.nodes.values()], (node) =>
         findings.push(
           ...detectCopiedNode(cluster, node, hosts, connectionGraceMs),
-          ...detectNodeProblems(cluster, node, hosts, connectionGraceMs, (diagnosis) =>
-            addCutOffWriters(sources, cluster.id, node, diagnosis),
+          ...detectNodeProblems(cluster, node, hosts, connectionGraceMs, (explanation) =>
+            addCutOffWriters(sources, cluster.id, node, explanation),
           ),
         ),
       );
@@ -253,6 +264,19 @@ export const createFindingCollector = (
     return refineForRebuilds(sources, operations, addMoveFindings(sources, operations, all));
   };
 
+  /** Whether the agent has yet to report what shows if this problem of its host has ended. */
+  const isHostUnknown = ({ kind, subject, clusterId }: Problem): boolean => {
+    // Rejected agents are not hosts, and are known only when they try again.
+    if (kind === 'HOST_REJECTED') return true;
+    const host = hosts.find(subject.id);
+    if (!host || kind === 'AGENT_SILENT' || kind === 'HOST_QUARANTINED') return false;
+    if (!sources.outages.isReporting(host)) return true;
+    if (kind === 'CLOCK_DIFFERENCE') return usage.clockAheadMs(host.id) === null;
+    if (kind === 'MEMORY_FULL' || kind === 'DISK_UNREADABLE') return usage.getHostUsage(host.id) === null;
+    const needsNodes = kind === 'HOST_ORPHANED' || kind === 'JOIN_FAILED';
+    return needsNodes && Boolean(clusters.find(clusterId ?? '')?.readError);
+  };
+
   /**
    * Whether it is unknown if an earlier problem has ended, because its source is unreadable or has not been
    * read since the server started.
@@ -274,7 +298,7 @@ export const createFindingCollector = (
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
     if (kind === 'NODE_COPIED' && isSettling) return true;
     if (kind === 'DISK_FULL' && disks.isUnknown(hosts.find(subject.id))) return true;
-    if (subject.kind === 'HOST') return kind !== 'AGENT_SILENT' && isSettling;
+    if (subject.kind === 'HOST') return isSettling && isHostUnknown(problem);
     const cluster = clusterId === null ? null : clusters.find(clusterId);
     if (!cluster || cluster.dissolvedAt) return false;
     if (kind === 'LOW_SPARE_CAPACITY' || kind === 'REPLICAS_ON_ONE_NODE')

@@ -8,15 +8,15 @@ import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
-import type { Diagnosis } from './detect-hosts.ts';
+import type { CauseAndSteps } from './detect-nodes.ts';
 
-/** If there are such tasks, stopping them becomes the first step of the diagnosis. */
+/** If there are such tasks, stopping them becomes the first step. */
 export const addCutOffWriters = (
   { state, dataTracker }: { state: SwarmState; dataTracker: DataTracker },
   clusterId: string,
   node: NodeObservation,
-  diagnosis: Diagnosis,
-): Diagnosis => {
+  explanation: CauseAndSteps,
+): CauseAndSteps => {
   const writers = state.services(clusterId).flatMap((service) => {
     if (service.mode !== 'REPLICATED' || service.mounts.length === 0) return [];
     const tasks = state.tasks(clusterId, service.id);
@@ -35,9 +35,9 @@ export const addCutOffWriters = (
     );
     return shared ? [{ text: `${service.name} (${formatMount(shared)})`, containers }] : [];
   });
-  if (writers.length === 0) return diagnosis;
+  if (writers.length === 0) return explanation;
   return {
-    cause: `${diagnosis.cause}. Old and new tasks may write to the same storage: ${formatNames(
+    cause: `${explanation.cause}. Old and new tasks may write to the same storage: ${formatNames(
       writers.map(({ text }) => text),
       3,
     )}`,
@@ -48,6 +48,6 @@ export const addCutOffWriters = (
         .map(quoteForShell)
         .join(' ')}`,
     ),
-    alternative: diagnosis.next,
+    alternative: explanation.next,
   };
 };

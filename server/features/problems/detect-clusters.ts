@@ -3,14 +3,15 @@
 import { isRetiredAndOffline } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import { type NextStep, viewStep } from '../../platform/next-step.ts';
+import { viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { type Cluster, getClusterQuorum, getClusterState } from '../../swarm/clusters/cluster.ts';
 import { getClusterAdvice } from '../../swarm/clusters/health/advice.ts';
+import { isListedMissing } from '../../swarm/clusters/health/diagnose-node.ts';
 import { findOfflineMajority, listManagers } from '../../swarm/clusters/health/manager-states.ts';
 import { getReminders, type ReminderCode } from '../../swarm/clusters/health/reminders.ts';
 import type { WatchedDeclaration } from '../fleet/declarations.ts';
-import type { Finding, ProblemKind, Severity } from './problem.ts';
+import { type Finding, getTopicProblemId, type ProblemKind, type Severity } from './problem.ts';
 
 /** Old tokens and few managers can be deliberate, but an expired certificate stops the cluster. */
 const reminderSeverities: Readonly<Record<ReminderCode, Severity>> = {
@@ -42,12 +43,12 @@ const detectStateProblems = (
   const broken = brokenStates[state];
   const getAdvice = (): Pick<Finding, 'cause' | 'next' | 'alternative'> => {
     const advice = getClusterAdvice(cluster, hosts);
-    const toStep = (text = 'See what each manager needs'): NextStep => viewStep(text, skep.showAdvice(name));
-    if (!advice?.structured) return { cause: advice?.cause ?? '', next: toStep(advice?.remedy) };
-    const { cause, steps } = advice.structured;
-    // No manager can be removed without a majority.
-    const isPossible = steps.length === 1 && getClusterQuorum(cluster).tolerates >= 0;
-    return { cause, next: toStep(), ...(isPossible && { alternative: steps[0] }) };
+    const next = viewStep('See what each manager needs', skep.showAdvice(name));
+    // The only way to give a manager up is offered at once, unless the cluster has no quorum to remove it.
+    const [last, other] = advice?.alternatives.length ? advice.alternatives : (advice?.steps ?? []);
+    const isRemoval = !other && last?.calls?.[0]?.mutation === 'decommissionNodes';
+    const isPossible = isRemoval && getClusterQuorum(cluster).tolerates >= 0;
+    return { cause: advice?.cause ?? '', next, ...(isPossible && { alternative: last }) };
   };
   // When a majority of managers is lost, the state can take a minute to become QUORUM_LOST. The leader
   // reports it sooner if it survived; otherwise the agents do.
@@ -74,7 +75,7 @@ const detectStateProblems = (
   // One or two managers never tolerate a failure, which is reported as a note instead.
   if (!isLost && (managers < 3 || tolerates > 0)) return [];
   // The managers take longer to mark a node as Down than a restart of its engine does.
-  const isConfirmed = isLost || managerStates.some(({ node }) => node.status.state === 'DOWN');
+  const isConfirmed = isLost || managerStates.some(({ node }) => isListedMissing(node));
   return [
     {
       ...base,
@@ -142,7 +143,7 @@ export const detectClusterProblems = (
     subject: { kind: 'CLUSTER' as const, id: cluster.id, name: cluster.name },
   };
   const reminders = getReminders(cluster, hosts, now).map(
-    ({ code, key, title, message, next, since, due }): Finding => ({
+    ({ code, key, nodeId, title, message, next, since, due }): Finding => ({
       ...base,
       // The topic includes the key, because two tokens can be old or two managers locked at once.
       topic: `${code}-${key}`,
@@ -153,6 +154,8 @@ export const detectClusterProblems = (
       cause: message,
       next,
       graceMs: 5_000,
+      // Once the managers have lost a locked one, its node's problem has the lock as its cause.
+      ...(nodeId && { coveredBy: getTopicProblemId('node', nodeId) }),
     }),
   );
   return [

@@ -1,7 +1,8 @@
 // Detects a node that keeps dropping out. The warning has the id of the node's other problems, so all its short
 // outages are one problem and one notification.
+import type { Hosts } from '../../hosts/registry.ts';
 import type { Operation } from '../../operations/operation.ts';
-import { mutationStep, nextStep } from '../../platform/next-step.ts';
+import { mutationStep, type NextStep, nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';
@@ -13,34 +14,70 @@ const minOutages = 3;
 const resetMinutes = 30;
 const suggestedHeartbeatSeconds = 20;
 
-type Outages = { count: number; firstAt: Date; lastAt: Date };
+type Outages = { count: number; rebootCount: number; firstAt: Date; lastAt: Date };
 type NodeHistory = {
   /** Whether the node was Ready since it was last Down. */
   hasRecovered: boolean;
   absentSince: Date | null;
+  /** The boot id of its host before the outage that was counted last, until the host reports another. */
+  bootIdBefore: string | null;
+  /** The boot id of its host when the node was last Ready. */
+  readyBootId: string | null;
   outages: Outages | null;
 };
 
 const recordState = (
   before: NodeHistory | undefined,
   { status: { state } }: ObservedNode,
+  bootId: string | null,
   isPlanned: boolean,
   now: Date,
 ): NodeHistory => {
   const { hasRecovered = false, absentSince = null, outages = null } = before ?? {};
   const recent = outages && now.getTime() - outages.lastAt.getTime() < resetMinutes * 60_000 ? outages : null;
+  const isNewOutage = state === 'DOWN' && hasRecovered && !isPlanned;
+  const counted = isNewOutage
+    ? { rebootCount: 0, firstAt: now, ...recent, count: (recent?.count ?? 0) + 1, lastAt: now }
+    : recent;
+  const bootIdBefore = (isNewOutage ? before?.readyBootId : before?.bootIdBefore) ?? null;
+  const hasRebooted = bootIdBefore !== null && bootId !== null && bootId !== bootIdBefore;
   return {
     hasRecovered: state === 'READY' || (hasRecovered && state !== 'DOWN'),
     absentSince: state === 'READY' ? null : (absentSince ?? now),
-    outages:
-      state === 'DOWN' && hasRecovered && !isPlanned
-        ? { count: (recent?.count ?? 0) + 1, firstAt: recent?.firstAt ?? now, lastAt: now }
-        : recent,
+    bootIdBefore: hasRebooted ? null : bootIdBefore,
+    readyBootId: state === 'READY' ? bootId : (before?.readyBootId ?? null),
+    outages: counted && hasRebooted ? { ...counted, rebootCount: counted.rebootCount + 1 } : counted,
   };
 };
 
+/** A longer heartbeat period helps against short stalls, but not against restarts. */
+const suggestFix = (cluster: Cluster, hostname: string, { rebootCount }: Outages): NextStep => {
+  if (rebootCount > 0)
+    return nextStep(
+      `Check its power and its automatic updates. On ${hostname}, read the end of the log before the last restart`,
+      'journalctl --boot -1 --lines 50',
+    );
+  return parseSwarmSettings(cluster.swarm?.spec ?? {}).heartbeatPeriodSeconds < suggestedHeartbeatSeconds
+    ? mutationStep(
+        'Check its load and network. To tolerate short stalls, but notice real failures later',
+        skep.updateCluster(
+          cluster.name,
+          { 'dispatcher-heartbeat': `${suggestedHeartbeatSeconds}s` },
+          { cluster: cluster.id, heartbeatPeriodSeconds: suggestedHeartbeatSeconds },
+        ),
+      )
+    : nextStep(
+        `Check its load and network, and read the engine’s log on ${hostname}`,
+        'journalctl --unit docker',
+      );
+};
+
 const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Outages): Finding => {
-  const heartbeatSeconds = parseSwarmSettings(cluster.swarm?.spec ?? {}).heartbeatPeriodSeconds;
+  const { count, rebootCount } = outages;
+  const reason =
+    rebootCount > 0
+      ? `its machine restarted ${rebootCount === 1 ? 'once' : `${rebootCount} times`}. It`
+      : 'it missed its heartbeats and';
   return {
     topic: 'node',
     kind: 'NODE_FLAPPING',
@@ -49,22 +86,10 @@ const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Ou
     subject: { kind: 'NODE', id, name: hostname },
     what: `${hostname} keeps dropping out`,
     since: outages.firstAt,
-    outageCount: outages.count,
-    cause: `it missed its heartbeats and was Down ${outages.count} times, and Docker replaces its tasks each time. This warning ends ${resetMinutes} minutes after the last time`,
-    next:
-      heartbeatSeconds < suggestedHeartbeatSeconds
-        ? mutationStep(
-            'Check its load and network. To tolerate short stalls, but notice real failures later',
-            skep.updateCluster(
-              cluster.name,
-              { 'dispatcher-heartbeat': `${suggestedHeartbeatSeconds}s` },
-              { cluster: cluster.id, heartbeatPeriodSeconds: suggestedHeartbeatSeconds },
-            ),
-          )
-        : nextStep(
-            `Check its load and network, and read the engine’s log on ${hostname}`,
-            'journalctl --unit docker',
-          ),
+    outageCount: count,
+    ...(rebootCount > 0 && { rebootCount }),
+    cause: `${reason} was Down ${count} times, and Docker replaces its tasks each time. This warning ends ${resetMinutes} minutes after the last time`,
+    next: suggestFix(cluster, hostname, outages),
     graceMs: 0,
   };
 };
@@ -86,14 +111,17 @@ export const createFlappingDetector = (
   connectionGraceMs: number,
   published: Iterable<Problem>,
   startedAt: Date,
+  hosts: Pick<Hosts, 'findByMember'>,
 ) => {
   let histories = new Map<string, NodeHistory>();
-  for (const { subject, outageCount: count, since: firstAt } of published)
+  for (const { subject, outageCount: count, rebootCount = 0, since: firstAt } of published)
     if (count !== undefined)
       histories.set(subject.id, {
         hasRecovered: false,
         absentSince: null,
-        outages: { count, firstAt, lastAt: startedAt },
+        bootIdBefore: null,
+        readyBootId: null,
+        outages: { count, rebootCount, firstAt, lastAt: startedAt },
       });
 
   /** Returns the findings with these warnings in place of the short outages that they stand for. */
@@ -117,7 +145,8 @@ export const createFlappingDetector = (
           hasPlannedOutage ||
           inMaintenance.has(node.id) ||
           (node.availability === 'DRAIN' && !node.managerStatus);
-        const history = recordState(previous.get(node.id), node, isPlanned, now);
+        const bootId = hosts.findByMember(node.id)?.report?.bootId || null;
+        const history = recordState(previous.get(node.id), node, bootId, isPlanned, now);
         histories.set(node.id, history);
         const { outages, absentSince } = history;
         if (!outages || outages.count < minOutages) continue;

@@ -44,9 +44,9 @@ export const problemKinds = {
   REPLICAS_ON_ONE_NODE: 'All replicas of a service run on one node, although others have room.',
   LOW_SPARE_CAPACITY: 'The reservations of tasks would not fit after the loss of one node.',
   NODE_DRAINED: 'A node is up, but has been drained for a while.',
-  NODE_DOWN: 'A node is Down.',
+  NODE_DOWN: 'A node is Down, or is a manager that the others have lost.',
   NODE_FLAPPING: 'A node goes Down and comes back again and again.',
-  NODE_DISCONNECTED: 'The managers do not know the state of a node.',
+  NODE_DISCONNECTED: 'The managers do not know the state of a node, or cannot reach another manager.',
   NODE_STALE: 'A host joined again as another node, and its old node is still listed.',
   NODE_COPIED: 'Several machines run the same node, because one was copied. Its tasks run on each.',
   EPHEMERAL_REMOVAL_PAUSED:
@@ -69,7 +69,8 @@ export const problemKinds = {
     'A preflight found that the packets of overlay networks are too large for the path between nodes.',
   SUBNET_FULL: 'An overlay network has no free IP addresses, or almost none.',
   ENGINE_DOWN: 'The Docker Engine of a host does not answer.',
-  SWARM_ERROR: 'The engine of a host reports an error of its swarm, such as an expired certificate.',
+  SWARM_ERROR:
+    'The engine of a host reports an error of its swarm, such as a wrong clock or an expired certificate.',
   AGENT_SILENT: 'The agent of a host is not connected.',
   NO_FAILOVER: 'The agent of a host lacks the address of a server that can take over.',
   AGENT_OUTDATED: 'Agents are older than the server.',
@@ -141,6 +142,8 @@ export type Problem = {
   symptomCount?: number;
   /** How often a flapping node was Down. A restarted server continues from it. */
   outageCount?: number;
+  /** How many of those outages ended with a reboot. */
+  rebootCount?: number;
   /** A running maintenance explains it. */
   isPlanned?: boolean;
   /** ISO 8601. */
@@ -172,8 +175,12 @@ export type Finding = Omit<Problem, 'id' | 'since' | 'isCovered' | 'symptomCount
   graceMs: number;
 };
 
+/** A host, node or cluster has only one problem per topic at a time, so the id does not depend on the kind. */
+export const getTopicProblemId = (topic: string, subjectId: string): string =>
+  `${topic.toLowerCase().replaceAll('_', '-')}:${subjectId}`;
+
 export const getProblemId = ({ topic, kind, subject }: Pick<Finding, 'topic' | 'kind' | 'subject'>): string =>
-  `${(topic ?? kind).toLowerCase().replaceAll('_', '-')}:${subject.id}`;
+  getTopicProblemId(topic ?? kind, subject.id);
 
 /**
  * A cluster that cannot be read, or whose overlay networks are broken, affects all its stacks. A full subnet

@@ -6,6 +6,7 @@ import { withRejoin } from '../../hosts/rejoin-command.ts';
 import { mutationStep, viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import { findEngineFault } from '../../swarm/clusters/health/host-faults.ts';
 import { listManagers } from '../../swarm/clusters/health/manager-states.ts';
 import type { Finding } from './problem.ts';
 
@@ -15,8 +16,10 @@ type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & { keyRotatedAt: Date | nul
 const refineSwarmError = ({ clusters, hosts }: Deps, finding: Finding): Finding => {
   const { id, name } = finding.subject;
   const cluster = clusters.find(finding.clusterId ?? '');
-  const node = cluster?.nodes.get(hosts.find(id)?.membership?.nodeId ?? '');
-  if (!cluster || !node) return finding;
+  const host = hosts.find(id);
+  const node = cluster?.nodes.get(host?.membership?.nodeId ?? '');
+  // A wrong clock is repaired on the host, which stays the same node.
+  if (!cluster || !host || !node || findEngineFault(host) === 'WRONG_CLOCK') return finding;
   const next =
     cluster.readError || node.managerStatus
       ? viewStep('See what its cluster needs', skep.showAdvice(cluster.name))

@@ -11,7 +11,8 @@ import { Failure, type FailureInfo, toFailureInfo } from '../../platform/failure
 import { formatNames } from '../../platform/format-names.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
-import { areAllLost, listManagers } from '../../swarm/clusters/health/manager-states.ts';
+import { getClusterRemedy } from '../../swarm/clusters/health/advice.ts';
+import { isBeyondRecovery, listManagers } from '../../swarm/clusters/health/manager-states.ts';
 import { formatRecord } from '../../swarm/services/inventory/record.ts';
 import { listAnonymousRecords } from '../recovery/losses.ts';
 import type { RebuildContext } from './context.ts';
@@ -22,14 +23,13 @@ import { listSourcesToPause } from './take-over.ts';
 
 const maxConcurrentDryRuns = 8;
 
-/** @throws Failure HAS_QUORUM */
+/** @throws Failure HAS_QUORUM, MANAGER_REMAINS */
 export const checkLost = ({ hosts }: RebuildDeps, cluster: Cluster): void => {
-  if (cluster.dissolvedAt || (cluster.readError !== null && areAllLost(listManagers(cluster, hosts)))) return;
-  throw new Failure(
-    'HAS_QUORUM',
-    `${cluster.name} still has a manager, so it needs no rebuild`,
-    sh`see what it needs: skep cluster advice ${cluster.name}`,
-  );
+  if (cluster.dissolvedAt || isBeyondRecovery(cluster, listManagers(cluster, hosts))) return;
+  const message = `${cluster.name} still has a manager, so it needs no rebuild`;
+  throw cluster.readError
+    ? new Failure('MANAGER_REMAINS', message, getClusterRemedy(cluster, hosts))
+    : new Failure('HAS_QUORUM', message, sh`see what it needs: skep cluster advice ${cluster.name}`);
 };
 
 /** @throws Failure CLUSTER_NOT_EMPTY, also if the services may already run in a third cluster. */

@@ -131,7 +131,8 @@ export const listRebuildSteps = (
   const { name, adoptedAt } = cluster;
   const { newName, exists } = findNewCluster(cluster, clusters);
   const silent = managers.filter(({ state }) => state === 'AGENT_AWAY' || state === 'ENGINE_DOWN');
-  const remaining = managers.find((manager) => !silent.includes(manager));
+  const remaining =
+    managers.find(({ state }) => state === 'UP') ?? managers.find((manager) => !silent.includes(manager));
   const first = remaining ?? silent[0];
   if (!first) return [];
   const stopsTasks = 'This stops all tasks; volumes stay';

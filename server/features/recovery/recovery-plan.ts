@@ -10,9 +10,9 @@ import { type NextStep, nextStep, type SkepCommand } from '../../platform/next-s
 import { chain } from '../../platform/steps/command.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
-import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
+import { findAddressChange } from '../../swarm/clusters/health/host-faults.ts';
 import {
-  areAllLost,
+  isBeyondRecovery,
   listManagers,
   type ObservedManager,
 } from '../../swarm/clusters/health/manager-states.ts';
@@ -80,7 +80,8 @@ const listRestoreSteps = (
   managers: readonly ObservedManager[],
   hosts: readonly Host[],
 ): NextStep[] => {
-  const addresses = managers.map(
+  const lost = managers.filter(({ state }) => state !== 'UP' && state !== 'LOCKED');
+  const addresses = lost.map(
     ({ name, node }) => `${stripPort(node.managerStatus?.address ?? '')} for ${name}`,
   );
   const away = managers.flatMap(({ host, state }) =>
@@ -88,7 +89,7 @@ const listRestoreSteps = (
   );
   return [
     nextStep(
-      `Make sure that no old manager starts again. Give a machine with the same Docker version the address of the manager that the copy is from: ${addresses.join(', ')}. The swarm does not work with another address`,
+      `Make sure that no lost manager starts again. Give a machine with the same Docker version the address of the manager that the copy is from: ${addresses.join(', ')}. The swarm does not work with another address`,
     ),
     nextStep('As root on that machine, put the copy in place', restoreCommand),
     ...stepIf(
@@ -103,7 +104,7 @@ const listRestoreSteps = (
       skep.unlockWithKey(['HOST']),
     ),
     ...stepIf(
-      managers.length > 1,
+      managers.length > 1 && !isAutolocked(cluster.swarm?.spec),
       'It has no majority on its own. Follow the advice to continue with one manager',
       skep.showAdvice(cluster.name),
     ),
@@ -122,7 +123,7 @@ const isCutOff = ({ nodes }: Cluster, [only, ...others]: readonly ObservedManage
 const withMovedHost = (hosts: Hosts, manager: ObservedManager): ObservedManager => {
   const host = manager.host ? null : hosts.find(manager.node.hostId ?? '');
   return host?.membership && host.membership.nodeId !== manager.node.id
-    ? { ...manager, host, name: host.name, state: 'GONE' }
+    ? { ...manager, host, name: host.name, fault: 'LEFT_SWARM', state: 'GONE' }
     : manager;
 };
 
@@ -136,7 +137,7 @@ export const planRecovery = async (
   withConfigs: boolean,
 ): Promise<RecoveryPlan | null> => {
   const managers = listManagers(cluster, deps.hosts).map((manager) => withMovedHost(deps.hosts, manager));
-  const isLost = cluster.readError !== null && areAllLost(managers);
+  const isLost = isBeyondRecovery(cluster, managers);
   if (cluster.dissolvedAt || !(isLost || isCutOff(cluster, managers))) return null;
   const lost = await readLostState(deps, cluster.id);
   const lostNodeIds = managers.filter(({ state }) => state === 'AGENT_AWAY').map(({ node }) => node.id);

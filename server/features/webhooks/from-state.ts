@@ -75,7 +75,8 @@ const buildPayload = async (
       node: node ? { id: node.id, hostname: node.hostname, role: node.role } : null,
       host: names.hostOfNode(subjectId),
       from: (await readPreviousState(sql, 'NODE', subjectId)) ?? (isStart ? 'READY' : 'DOWN'),
-      to: node?.status.state ?? null,
+      // The alarm for a lost leader starts before the state says so.
+      to: node && isStart ? 'DOWN' : (node?.status.state ?? null),
       page: `/nodes/${subjectId}`,
     };
   }

@@ -107,8 +107,6 @@ export type AgentSessionDeps = {
   witnesses: Witnesses;
   identityRule: IdentityRule;
   recordReport: RecordReport;
-  /** Called before the disconnect of an agent that has stopped responding is stored. */
-  onTimeout: (hostId: string) => void;
   denials: Denials;
   restoreDetector: RestoreDetector;
   notice: (hostId: string, notice: Notice) => Promise<void>;
@@ -140,7 +138,6 @@ export const createAgentSessionFactory = ({
   witnesses,
   identityRule,
   recordReport,
-  onTimeout,
   denials,
   restoreDetector,
   notice,
@@ -164,12 +161,11 @@ export const createAgentSessionFactory = ({
 
   const handleDisconnect = async (connection: AgentConnection, hasTimedOut = false): Promise<void> => {
     if (!agentConnections.remove(connection)) return;
-    if (hasTimedOut) onTimeout(connection.hostId);
     const host = hosts.find(connection.hostId);
     logDisconnected({ host: connection.hostId, name: host?.name ?? connection.hostId });
     if (host && !host.revokedAt)
       await hosts
-        .change(host.id, { status: 'DISCONNECTED', lastSeenAt: clock.now() })
+        .change(host.id, { status: 'DISCONNECTED', lastSeenAt: clock.now(), hasTimedOut })
         .catch((error: unknown) => log.warn({ err: error, host: host.id }, 'a disconnect was not stored'));
   };
 

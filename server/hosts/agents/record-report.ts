@@ -1,6 +1,6 @@
 // Stores an agent's report, together with the changes of hostname and address that it shows.
 import { isDeepStrictEqual } from 'node:util';
-import type { HostReport } from '../../../protocol/report.ts';
+import { type HostReport, hasRecoveredFromError } from '../../../protocol/report.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { systemActor } from '../../audit/actor.ts';
 import type { Audit, AuditEntry } from '../../audit/record.ts';
@@ -50,11 +50,20 @@ const createStoreReport =
     });
   };
 
+/** Current agents do this themselves. */
+const withoutPastError = (report: HostReport): HostReport => {
+  const { swarm } = report;
+  return swarm?.localState === 'ERROR' &&
+    hasRecoveredFromError(swarm.nodeId, swarm.controlAvailable, swarm.error)
+    ? { ...report, swarm: { ...swarm, localState: 'ACTIVE' } }
+    : report;
+};
+
 /** @param onStored is also called for an unchanged report, which the host's listeners do not get. */
 export const createRecordReport = ({
   onStored,
   ...deps
 }: Deps & { onStored: (hostId: string) => void }): RecordReport => {
   const storeReport = createStoreReport(deps);
-  return (hostId, report) => storeReport(hostId, report).then(() => onStored(hostId));
+  return (hostId, report) => storeReport(hostId, withoutPastError(report)).then(() => onStored(hostId));
 };

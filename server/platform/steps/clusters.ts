@@ -22,6 +22,12 @@ export const clusterCommands = {
     named.change('forgetCluster', ['skep cluster forget', name], { input: { cluster: id } }),
   dissolveCluster: (name: string, flags: { override?: string; reason?: string } = {}) =>
     named.change('dissolveCluster', ['skep cluster dissolve', name, { confirm: name, ...flags }]),
+  recoverCluster: (name: string, host: string) =>
+    named.change(
+      'recoverCluster',
+      ['skep cluster recover', name, { host, confirm: name, reason: 'managers are lost' }],
+      { view: stepView('CLUSTER_RECOVERY') },
+    ),
   rebuildCluster: (from: string, into: string, flags: readonly Record<string, FlagValue>[]) =>
     named.change('rebuildCluster', ['skep cluster rebuild', from, { into, confirm: from }, ...flags]),
   updateCluster: (

@@ -1,5 +1,6 @@
 // The cached model of a cluster, and the values that are derived from it for events.
 
+import type { NodeHealth } from './health/node-health.ts';
 import { computeQuorum, getCurrentQuorum, isRaftMember, type Quorum } from './health/quorum.ts';
 import type { NodeObservation, SwarmObservation } from './observe/observation.ts';
 import { isAutolocked } from './settings.ts';
@@ -64,6 +65,8 @@ export type ObservedNode = NodeObservation & {
   downSince: string | null;
   /** The node's current or last known host. A host that joins again becomes a different node. */
   hostId: string | null;
+  /** The diagnosis that was published last. */
+  health: NodeHealth;
 };
 
 /**

@@ -14,6 +14,7 @@ import { remedies } from '../../platform/remedies.ts';
 import { describeRemovedNode, type IsDecommission } from './changes/removed-nodes.ts';
 import { forgetTokenRotations } from './changes/token-actors.ts';
 import { type Cluster, type ObservedNode, toClusterScalars } from './cluster.ts';
+import { getInitialHealth } from './health/node-health.ts';
 
 export type Clusters = Awaited<ReturnType<typeof createClusters>>;
 
@@ -116,13 +117,11 @@ export const createClusters = async ({
 }: Omit<AuditDeps, 'log'> & { hosts: Pick<Hosts, 'recordRemovedNodes'>; isDecommission: IsDecommission }) => {
   const clusters = new Map<string, Cluster>();
   const readStoredNodes = async (clusterId: string): Promise<ObservedNode[]> =>
-    (await db.read.node.findMany({ where: { clusterId } })).map(({ observationJson, unexplained }) => ({
-      // Defaults for rows that were stored before these two fields existed.
-      downSince: null,
-      hostId: null,
-      ...JSON.parse(observationJson),
-      unexplained,
-    }));
+    (await db.read.node.findMany({ where: { clusterId } })).map(({ observationJson, unexplained }) => {
+      const stored = JSON.parse(observationJson);
+      // The defaults are for rows that were stored before these fields existed.
+      return { downSince: null, hostId: null, health: getInitialHealth(stored), ...stored, unexplained };
+    });
   for (const row of await db.read.cluster.findMany()) {
     const nodes = row.dissolvedAt ? [] : await readStoredNodes(row.id);
     const storedUnlockKey = await db.read.storedUnlockKey.findUnique({

@@ -1,13 +1,14 @@
 // Validates a forced leave, which is for hosts that no cluster depends on and for hosts of a cluster that
 // cannot reach consensus.
 
-import { sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { toHostReference } from '../../hosts/host-reference.ts';
-import { Failure, remedy } from '../../platform/failure.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import { Failure, type Remedy, remedy, remedyFromSteps } from '../../platform/failure.ts';
 import { mutationStep, nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
-import { isFormerManager } from '../clusters/cluster.ts';
+import { type Cluster, isFormerManager } from '../clusters/cluster.ts';
+import { getClusterRemedy } from '../clusters/health/advice.ts';
 import { listManagers } from '../clusters/health/manager-states.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
 import type { MembershipDeps } from './deps.ts';
@@ -53,7 +54,7 @@ const checkHost = ({ clusters, hosts }: Deps, host: Host): void => {
     throw new Failure(
       'FORCE_NEEDLESS',
       `${cluster.name} cannot be read, and may still need host ${host.name}`,
-      sh`see what it needs: skep cluster advice ${cluster.name}`,
+      getClusterRemedy(cluster, hosts),
     );
   throw new Failure(
     'FORCE_NEEDLESS',
@@ -67,6 +68,12 @@ const checkHost = ({ clusters, hosts }: Deps, host: Host): void => {
     ),
   );
 };
+
+const getLastManagerRemedy = (cluster: Cluster, hosts: Hosts): Remedy =>
+  remedyFromSteps([
+    ...getClusterRemedy(cluster, hosts).nextSteps,
+    nextStep('Or give the cluster up', skep.dissolveCluster(cluster.name)),
+  ]);
 
 /**
  * @param members the connected hosts; `nodeId` is null for a host in no swarm.
@@ -96,10 +103,6 @@ export const checkForcedLeave = (
     throw new Failure(
       'LAST_MANAGER',
       `no manager with the state of ${cluster.name} would remain`,
-      remedy(
-        'keep one to recover the cluster, or run dissolveCluster',
-        nextStep('Keep one manager to recover the cluster', skep.showAdvice(cluster.name)),
-        nextStep('Or give the cluster up', skep.dissolveCluster(cluster.name)),
-      ),
+      getLastManagerRemedy(cluster, deps.hosts),
     );
 };

@@ -2,7 +2,6 @@
 // --force-new-cluster`). https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
 
 import * as z from 'zod';
-import { sh } from '../../../shared/shell-quote.ts';
 import { findHost, getReachableHost } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -19,6 +18,7 @@ import { readCauses, toCause } from '../clusters/changes/history-entry.ts';
 import { describeJoin, recordNodeChanges } from '../clusters/changes/node-changes.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
+import { getClusterRemedy } from '../clusters/health/advice.ts';
 import { isRecoverable, listManagers } from '../clusters/health/manager-states.ts';
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { isAutolocked } from '../clusters/settings.ts';
@@ -59,7 +59,7 @@ const requireSurvivingManager = (
     throw new Failure(
       'SWARM_LOCKED',
       `host ${host.name} needs its unlock key`,
-      sh`run: skep swarm unlock --host ${host.name}`,
+      getClusterRemedy(cluster, deps.hosts),
     );
   const node = cluster.nodes.get(nodeId);
   if (swarm?.nodeId !== nodeId || !swarm?.controlAvailable || !node?.managerStatus)
@@ -77,12 +77,10 @@ const requireSurvivingManager = (
  */
 const checkAutolock = (cluster: Cluster, host: Host, hosts: MembershipDeps['hosts']): void => {
   if (!isAutolocked(cluster.swarm?.spec)) return;
-  const others = listManagers(cluster, hosts).filter(({ state }) => state !== 'UP');
-  const names = others.map(({ name }) => name).join(', ');
   throw new Failure(
     'AUTOLOCK_ON',
     `autolock is on in ${cluster.name}; Docker cannot recover a locked swarm, and host ${host.name} would leave it`,
-    `start the engines of the other managers (${names}), then run: skep swarm unlock. Restore a lost manager from a backup of its /var/lib/docker/swarm. Once a majority is up, you can turn autolock off: skep swarm update --autolock no`,
+    getClusterRemedy(cluster, hosts),
   );
 };
 

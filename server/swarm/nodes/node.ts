@@ -1,9 +1,14 @@
 // A node together with its cluster id, as queries and events return it.
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
+import type { NodeHealth } from '../clusters/health/node-health.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 
-/** A node as last observed, or as it was at the time of an event. */
-export type NodeView = NodeObservation & { clusterId: string; downSince?: string | null };
+/** A node as last observed, or as it was at the time of an event. The events of earlier releases lack `health`. */
+export type NodeView = NodeObservation & {
+  clusterId: string;
+  downSince?: string | null;
+  health?: NodeHealth;
+};
 
 /** Drops Docker's nanoseconds, to match the precision of GraphQL's timestamps. */
 const truncateToMilliseconds = (time: string): string => new Date(time).toISOString();

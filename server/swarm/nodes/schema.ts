@@ -9,6 +9,7 @@ import './schema/backlinks.ts';
 import './schema/events.ts';
 import './schema/changes.ts';
 import './schema/find-machines.ts';
+import './schema/health.ts';
 import './schema/history.ts';
 import './schema/inputs.ts';
 import './schema/mutations.ts';

@@ -1,4 +1,4 @@
-// Runs the trackers of outages and gaps in a loop of their own, so that the watcher never waits for them.
+// Runs the trackers of health, outages and gaps in a loop of their own, so that the watcher never waits for them.
 import { type Reconnects, restartGraceMs } from '../../hosts/agents/reconnects.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Operation } from '../../operations/operation.ts';
@@ -12,6 +12,7 @@ import { createEventRecovery } from './recover-from-events.ts';
 import { createPeriodStore } from './store.ts';
 import { createAbsenceTracker } from './track-absences.ts';
 import { createGapTracker } from './track-gaps.ts';
+import { createHealthTracker } from './track-health.ts';
 import { createOutageTracker } from './track-outages.ts';
 
 export type Outages = Awaited<ReturnType<typeof openOutages>>;
@@ -32,7 +33,7 @@ export const openOutages = async ({
   openOperations: () => readonly Operation[];
 }) => {
   const { db, clusters, hosts, clock, log } = deps;
-  const logError = (err: unknown): void => log.warn({ err }, 'outages and gaps could not be stored');
+  const logError = (err: unknown): void => log.warn({ err }, 'health, outages or gaps could not be stored');
   const loop = createLoop({ intervalMs, minIntervalMs, onError: logError, clock });
   const store = createPeriodStore({ db, onSave: loop.wake });
   const absences = createAbsenceTracker({ hosts, clock });
@@ -62,6 +63,7 @@ export const openOutages = async ({
     isProbablyShutdown,
   });
 
+  const health = createHealthTracker({ ...deps, absences, isAwaited });
   const eventRecovery = createEventRecovery({ ...deps, store, gaps, absences });
 
   const storeAlive = async (at: Date): Promise<void> => {
@@ -76,6 +78,7 @@ export const openOutages = async ({
     await leaves.update();
     await outages.updateAll();
     await store.flush();
+    await health.updateAll();
     const nowMs = clock.monotonicMs();
     if (nowMs >= aliveDueMs) {
       aliveDueMs = nowMs + aliveIntervalMs;
@@ -96,7 +99,8 @@ export const openOutages = async ({
     expectAbsences: (check: (host: Host) => boolean): void => {
       isAbsenceExpected = check;
     },
-    noteTimeout: absences.noteTimeout,
+    /** Whether the host's agent has reported on its current connection. Otherwise its report may be outdated. */
+    isReporting: absences.isReporting,
     /** Call it after each report of an agent is stored. */
     noteReport: (hostId: string): void => {
       absences.noteReport(hostId);

@@ -1,8 +1,9 @@
 // Decides when an outage starts and ends, from what the managers list and what the node's agent says.
-import { isEngineUnreachable } from '../../hosts/engine-error.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
-import { parseSwarmSettings } from '../clusters/settings.ts';
+import { isListedMissing, isListedUnreachable } from '../clusters/health/diagnose-node.ts';
+import { engineGraceMs, getDetectionMs, reachabilityGraceMs } from '../clusters/health/health-delays.ts';
+import type { Diagnosis } from '../clusters/health/node-health.ts';
 import { getEarliest, getElapsedMs, getLatest, type Moment, type Outage } from './period.ts';
 import type { Absence } from './track-absences.ts';
 import type { GapSeries } from './track-gaps.ts';
@@ -20,6 +21,7 @@ export type Listing = {
 export type Evidence = {
   cluster: Cluster;
   node: ObservedNode;
+  diagnosis: Diagnosis;
   listing: Listing;
   host: Host | null;
   absence: Absence | null;
@@ -27,27 +29,13 @@ export type Evidence = {
   /** Whether its agent says that the engine is a working member. */
   isHostUp: boolean;
   lastGaps: GapSeries | null;
-  /** Whether a gap without a quorum is ongoing. */
-  isQuorumMissing: boolean;
   /** The node was already Down when the server started. */
   wasDownAtStart: boolean;
   now: Date;
 };
 
-/** An agent reports its engine as unreachable for one poll whenever its event stream breaks. */
-const engineGraceMs = 3_000;
-/** A new leader lists the other managers as unreachable until they have responded to it. */
-const reachabilityGraceMs = 5_000;
-
-const isUnreachable = ({ managerStatus }: ObservedNode): boolean =>
-  managerStatus?.reachability === 'UNREACHABLE';
-
 export const isListedUp = (node: ObservedNode): boolean =>
-  node.status.state === 'READY' && !isUnreachable(node);
-
-/** The managers mark a node Down after three missed heartbeats, or six under a new leader. */
-export const getDetectionMs = ({ swarm }: Cluster): number =>
-  6_000 * (parseSwarmSettings(swarm?.spec ?? {}).heartbeatPeriodSeconds || 5) + 5_000;
+  node.status.state === 'READY' && !isListedUnreachable(node);
 
 export const updateListing = (
   before: Listing,
@@ -57,9 +45,8 @@ export const updateListing = (
 ): Listing => {
   if (readError) return { ...before, upSince: null };
   if (isListedUp(node)) return { ...before, upSince: before.upSince ?? now, missingSince: null };
-  const { state } = node.status;
-  const isMissing = state === 'DOWN' || (state !== 'READY' && isUnreachable(node));
-  return { upSince: null, missingSince: isMissing ? (before.missingSince ?? now) : null, lastNotUpAt: now };
+  const missingSince = isListedMissing(node) ? (before.missingSince ?? now) : null;
+  return { upSince: null, missingSince, lastNotUpAt: now };
 };
 
 /** Whether the managers have listed the node as Ready for so long that they would have noticed its absence. */
@@ -68,24 +55,14 @@ export const isAbsenceDisproved = ({ cluster, listing: { upSince }, absence }: E
   cluster.observedAt !== null &&
   getElapsedMs(getLatest(upSince, absence?.start.at), cluster.observedAt) > getDetectionMs(cluster);
 
-const isAbsenceConfirmed = (evidence: Evidence): boolean => {
-  const { cluster, node, host, absence, hasRestarted, isQuorumMissing, now } = evidence;
+/** The absence of an agent proves an outage once the node is down by its diagnosis, or has restarted since. */
+const isAbsenceConfirmed = ({ cluster, diagnosis, host, absence, hasRestarted, now }: Evidence): boolean => {
   if (!absence || !host) return false;
   if (hasRestarted) return true;
-  if (absence.end) return false;
-  const { readError } = cluster;
-  // A manager whose agent vanished together with the quorum is down. While an election may still be running, there
-  // must also be a sign that more than its agent has stopped.
-  if (host.status !== 'CONNECTED')
-    return (
-      node.managerStatus !== null &&
-      (readError?.quorumLost === true || (isQuorumMissing && (absence.hasTimedOut || isUnreachable(node))))
-    );
-  if (getElapsedMs(absence.start.at, now) < engineGraceMs) return false;
-  const localState = host.report?.swarm?.localState;
-  if (localState === 'LOCKED' || localState === 'ERROR') return true;
-  // An engine that is merely slow may be waiting for an election.
-  return isEngineUnreachable(host) && (readError !== null || !isListedUp(node));
+  if (absence.end || diagnosis.state !== 'DOWN') return false;
+  // A new leader lists managers as unreachable for a moment, so `findListedStart` waits before it believes that.
+  if (host.status !== 'CONNECTED') return cluster.readError !== null;
+  return diagnosis.cause !== 'LEFT_SWARM' && getElapsedMs(absence.start.at, now) >= engineGraceMs;
 };
 
 /** Docker dates the change to Down itself, which helps if Skep did not observe it. */

@@ -1,5 +1,6 @@
 // The models of an outage of a node and of a gap in what Skep could see of a cluster.
 import type { ObservationGap as GapRow, Outage as OutageRow } from '../../../prisma/generated/client.ts';
+import type { HealthCause } from '../clusters/health/node-health.ts';
 
 export const outageCauses = {
   ENGINE_DOWN: 'Its agent was connected, but its engine was stopped or did not respond.',
@@ -7,10 +8,27 @@ export const outageCauses = {
     'Its agent was not connected either. The machine may have been off or without a network, or Docker may have stopped together with an agent in a container.',
   NO_HEARTBEAT: 'Its engine ran, but the managers did not hear from it.',
   SWARM_LOCKED: 'Its engine waited for the unlock key.',
-  SWARM_ERROR: 'Its engine ran, but could not start its node, as with an expired certificate.',
+  SWARM_ERROR:
+    'Its engine ran, but could not start its node, as with a wrong clock or an expired certificate.',
   UNKNOWN: 'The managers did not hear from it, and no agent reported why.',
 } as const;
 export type OutageCause = keyof typeof outageCauses;
+
+/** Outages have fewer causes than the health of a node. */
+const outageCausesByHealth: Readonly<Partial<Record<HealthCause, OutageCause>>> = {
+  ENGINE_DOWN: 'ENGINE_DOWN',
+  HOST_UNREACHABLE: 'HOST_UNREACHABLE',
+  NO_HEARTBEAT: 'NO_HEARTBEAT',
+  ADDRESS_CHANGED: 'NO_HEARTBEAT',
+  RESTARTED: 'NO_HEARTBEAT',
+  FORMER_MANAGER: 'NO_HEARTBEAT',
+  SWARM_LOCKED: 'SWARM_LOCKED',
+  SWARM_ERROR: 'SWARM_ERROR',
+  WRONG_CLOCK: 'SWARM_ERROR',
+  CERTIFICATE_EXPIRED: 'SWARM_ERROR',
+};
+
+export const toOutageCause = (cause: HealthCause): OutageCause => outageCausesByHealth[cause] ?? 'UNKNOWN';
 
 export const outageEndReasons = {
   RECOVERED: 'The node came back.',

@@ -1,5 +1,6 @@
 // Writes the sentences for outages and gaps.
 import { plural } from '../../../shared/wording.ts';
+import { healthCauses } from '../clusters/health/node-health.ts';
 import {
   type GapCause,
   getDurationMs,
@@ -14,18 +15,12 @@ import {
 type Tenses = readonly [present: string, past: string];
 
 const outageReasons: Readonly<Record<OutageCause, Tenses>> = {
-  ENGINE_DOWN: ['its engine does not respond', 'its engine did not respond'],
-  HOST_UNREACHABLE: [
-    'neither its agent nor its engine responds',
-    'neither its agent nor its engine responded',
-  ],
-  NO_HEARTBEAT: [
-    'its engine runs, but the managers do not hear from it',
-    'its engine ran, but the managers did not hear from it',
-  ],
-  SWARM_LOCKED: ['its engine waits for the unlock key', 'its engine waited for the unlock key'],
-  SWARM_ERROR: ['its engine cannot start its node', 'its engine could not start its node'],
-  UNKNOWN: ['the managers do not hear from it', 'the managers did not hear from it'],
+  ENGINE_DOWN: [healthCauses.ENGINE_DOWN, 'its engine did not respond'],
+  HOST_UNREACHABLE: [healthCauses.HOST_UNREACHABLE, 'neither its agent nor its engine responded'],
+  NO_HEARTBEAT: [healthCauses.NO_HEARTBEAT, 'its engine ran, but the managers did not hear from it'],
+  SWARM_LOCKED: [healthCauses.SWARM_LOCKED, 'its engine waited for the unlock key'],
+  SWARM_ERROR: [healthCauses.SWARM_ERROR, 'its engine could not start its node'],
+  UNKNOWN: [healthCauses.MISSING, 'the managers did not hear from it'],
 };
 
 const endClauses: Readonly<Record<OutageEndReason, string>> = {

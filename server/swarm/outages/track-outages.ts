@@ -4,18 +4,27 @@ import type { Operation } from '../../operations/operation.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { type Cluster, isUnfinishedJoin, type ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
+import { diagnoseNode } from '../clusters/health/diagnose-node.ts';
+import { getDetectionMs } from '../clusters/health/health-delays.ts';
 import { findOutageManagerId, mapNodesInMaintenance } from '../nodes/in-maintenance.ts';
 import {
   type Evidence,
   findOutageEnd,
   findOutageStart,
-  getDetectionMs,
   isAbsenceDisproved,
   isListedUp,
   type Listing,
   updateListing,
 } from './outage-rules.ts';
-import { getElapsedMs, getLatest, type Moment, type Outage, type OutageEndReason } from './period.ts';
+import {
+  getElapsedMs,
+  getLatest,
+  type Moment,
+  type Outage,
+  type OutageCause,
+  type OutageEndReason,
+  toOutageCause,
+} from './period.ts';
 import type { PeriodStore } from './store.ts';
 import type { AbsenceTracker } from './track-absences.ts';
 import type { GapTracker } from './track-gaps.ts';
@@ -28,6 +37,8 @@ type Suspect = {
   pendingStart?: Moment | undefined;
   /** When a maintenance last explained the node's state. */
   plannedUntil?: Date;
+  /** The cause with which the ongoing outage began, if it has another one now. */
+  firstCause?: { cause: OutageCause; until: Date };
   /** Whether a host that has since been forgotten left this node. */
   hasFormerHostLeft?: boolean;
 };
@@ -116,13 +127,13 @@ export const createOutageTracker = async ({
     return {
       cluster,
       node,
+      diagnosis: diagnoseNode(cluster, node, hosts),
       listing: suspect.listing,
       host,
       absence,
       hasRestarted: host !== null && absence !== null && absences.hasRestarted(host, absence),
       isHostUp: host !== null && absences.isReporting(host) && host.report?.swarm?.localState === 'ACTIVE',
       lastGaps: gaps.findLastEnded(cluster.id),
-      isQuorumMissing: gaps.findOngoingCause(cluster.id) === 'NO_QUORUM',
       wasDownAtStart: suspect.wasDownAtStart,
       now,
     };
@@ -135,6 +146,12 @@ export const createOutageTracker = async ({
     absences.delete(host.id);
     return { ...evidence, absence: null, hasRestarted: false };
   };
+
+  /** Returns null unless the node is down now, and its agent is either gone or has reported on this connection. */
+  const findCause = ({ diagnosis, host }: Evidence): OutageCause | null =>
+    diagnosis.state !== 'DOWN' || (host?.status === 'CONNECTED' && !absences.isReporting(host))
+      ? null
+      : toOutageCause(diagnosis.cause);
 
   const open = (evidence: Evidence, suspect: Suspect): void => {
     const { cluster, node, listing, host, absence, hasRestarted } = evidence;
@@ -151,7 +168,7 @@ export const createOutageTracker = async ({
       nodeId: node.id,
       hostId: host?.id ?? node.hostId,
       machineName: node.hostname || (host?.name ?? node.id),
-      cause: isAbsent ? absence.cause : absences.diagnose(host),
+      cause: isAbsent ? absence.cause : (findCause(evidence) ?? 'UNKNOWN'),
       startedAt,
       // The end of a maintenance is known exactly.
       isStartExact: start.isExact || startedAt > start.at,
@@ -161,21 +178,34 @@ export const createOutageTracker = async ({
     });
   };
 
-  /** The first cause stays, except that an agent can seem connected for half a minute after its machine is gone. */
-  const refineCause = ({ cluster, host, now }: Evidence, outage: Outage): void => {
+  /**
+   * The first cause stays, with two exceptions. An agent can seem connected for half a minute after its machine is
+   * gone. And an engine that is back may still be locked, or unable to start its node.
+   */
+  const refineCause = (evidence: Evidence, suspect: Suspect, outage: Outage): void => {
+    const { cluster, now } = evidence;
+    const cause = findCause(evidence);
+    if (cause === null || cause === outage.cause || cause === 'UNKNOWN') return;
+    const isGuess = outage.cause === 'NO_HEARTBEAT' || outage.cause === 'UNKNOWN';
     const isEarly = getElapsedMs(outage.startedAt, now) < getDetectionMs(cluster);
-    if (!isEarly || (outage.cause !== 'NO_HEARTBEAT' && outage.cause !== 'UNKNOWN')) return;
-    const cause = absences.diagnose(host);
-    if (cause !== outage.cause && cause !== 'UNKNOWN') save({ ...outage, cause });
+    const isStuck = cause === 'SWARM_LOCKED' || cause === 'SWARM_ERROR';
+    if (isStuck && !isEarly) suspect.firstCause ??= { cause: outage.cause, until: now };
+    if (isStuck || (isGuess && isEarly)) save({ ...outage, cause });
   };
+
+  /** A long power failure stays one, although the manager then had to be unlocked. */
+  const withLongestCause = (outage: Outage, { firstCause }: Suspect, end: Moment): Outage =>
+    firstCause && getElapsedMs(outage.startedAt, firstCause.until) > getElapsedMs(firstCause.until, end.at)
+      ? { ...outage, cause: firstCause.cause }
+      : outage;
 
   const updateNode = (evidence: Evidence, suspect: Suspect, isPlanned: boolean): void => {
     const { node, listing, host, absence } = evidence;
     if (!ongoing.has(node.id) && !isPlanned) open(evidence, suspect);
     const outage = ongoing.get(node.id);
     const end = outage && findOutageEnd(evidence, outage);
-    if (outage && end) close(outage, 'RECOVERED', end);
-    else if (outage) refineCause(evidence, outage);
+    if (outage && end) close(withLongestCause(outage, suspect, end), 'RECOVERED', end);
+    else if (outage) refineCause(evidence, suspect, outage);
     if (ongoing.has(node.id) || !listing.upSince || (absence && !end && !isAbsenceDisproved(evidence)))
       return;
     if (host) absences.delete(host.id);

@@ -69,14 +69,13 @@ describe('docs/api.md, on SIMULATED engines', () => {
     const events = subscribe(socket, jobs[1], { after: nodes.eventCursor });
     expect((await events.next(() => true, 'the drain', 60_000)).currentNode).toMatchObject({
       availability: 'DRAIN',
-      status: { state: 'READY' },
+      health: { state: 'HEALTHY' },
     });
     await host.kill9();
-    expect(
-      (await events.next((event) => event !== events.received[0], 'the next event', 60_000)).currentNode,
-    ).toMatchObject({
+    const isDown = ({ currentNode }: Record<string, any>): boolean => currentNode.health.state === 'DOWN';
+    expect((await events.next(isDown, 'the node is down', 60_000)).currentNode).toMatchObject({
       hostname: host.hostname,
-      status: { state: 'DOWN' },
+      health: { summary: `${host.hostname} is down: its engine does not respond.` },
     });
     expect((await system.graphql(jobs[2], { node: host.hostname })).node).toMatchObject({
       lastAvailabilityChange: { new: 'DRAIN', reason: 'new disk' },

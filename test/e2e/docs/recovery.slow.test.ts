@@ -48,7 +48,7 @@ describe('recovery as documented, on SIMULATED engines', () => {
       return away.length === lost.length;
     }, 'their agents are away');
     await until(
-      async () => /web-\d, web-\d \(no connected agent\)/.test((await reader.paste(advice)).output),
+      async () => /(?:web-\d \(neither its agent.*){2}/.test((await reader.paste(advice)).output),
       'the advice names both',
     );
     await checkConsoleExamples('docs/recovery.md', reader, { varying: [/web-[23]/] });

@@ -120,7 +120,10 @@ describe.skipIf(engines.kind !== 'real')(
       );
       expect(advice).toMatch(/one-time services: shop_migrate$/m);
       const commands = [
-        ...advice.replace(/^If you have a copy.*?^Otherwise/ms, '').matchAll(/^ {7}(\S.*)$/gm),
+        ...advice
+          .replace(/^To repair it.*?^First save/ms, '')
+          .replace(/^If you have a copy.*?^Otherwise/ms, '')
+          .matchAll(/^ {7}(\S.*)$/gm),
       ].map(([, line = '']) => line);
       const [save = '', rescue = '', addHost = '', init = '', withData = '', rebuild = '', ...rest] =
         commands;

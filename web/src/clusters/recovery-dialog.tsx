@@ -37,7 +37,7 @@ const Steps = ({ title, steps }: { title: string; steps: RecoveryPlan['exportSte
 
 const Plan = ({ plan }: { plan: RecoveryPlan }): ReactNode => (
   <details>
-    <summary>If no manager comes back</summary>
+    <summary>If too few managers come back</summary>
     <div className="recovery-plan">
       <Steps title="First save what is known" steps={plan.exportSteps} />
       <Steps title="If you have a copy of /var/lib/docker/swarm, restore it" steps={plan.restoreSteps} />
@@ -114,8 +114,10 @@ export default function RecoveryDialog({
       {cluster && (
         <>
           <p className="long">
-            {labelMessage('Cause', cluster.quorum.advice ?? 'The managers have a quorum')}.
+            {labelMessage('Cause', cluster.quorum.adviceCause ?? 'The managers have a quorum')}.
           </p>
+          <Steps title="To repair it" steps={cluster.quorum.adviceSteps} />
+          <Steps title="Otherwise" steps={cluster.quorum.adviceAlternatives} />
           <div className="acts">
             {cluster.nodes.edges.map(({ node }) => (
               <ManagerButton key={node.id} cluster={cluster} manager={node} />

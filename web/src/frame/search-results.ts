@@ -1,4 +1,5 @@
 // Produces search results: pages and clusters locally, and the objects in clusters from the server.
+
 import { getNodeAddress } from '../../../shared/node-address.ts';
 import {
   type LabelFilter,
@@ -9,6 +10,7 @@ import {
   SearchServicesDocument,
 } from '../../generated/documents.ts';
 import { RequestError, type RequestFn } from '../live/transport.ts';
+import { getHealthState } from '../nodes/state.ts';
 import { wholeCluster } from '../session/grants.ts';
 import type { StateName } from '../ui/state.tsx';
 import { findActions, getServiceHref, type SearchResult, type SearchScope } from './find-actions.ts';
@@ -75,13 +77,13 @@ export const searchServer = async (
   const isLabelQuery = value !== undefined;
   const nodes = async (variables: { text: string } | { labels: LabelFilter[] }): Promise<SearchResult[]> => {
     const { nodes } = await request(SearchNodesDocument, variables);
-    return nodes.edges.map(({ node: { id, hostname, status, managerStatus, stale, cluster } }) => ({
+    return nodes.edges.map(({ node: { id, hostname, status, managerStatus, health, stale, cluster } }) => ({
       kind: 'node',
       name: hostname,
       note: [getNodeAddress({ status, managerStatus }), clusters.length > 1 && cluster.name]
         .filter(Boolean)
         .join(', '),
-      state: status.state !== 'READY' ? 'bad' : stale ? 'off' : 'ok',
+      state: getHealthState(health)?.[0] ?? (stale ? 'off' : 'ok'),
       href: `/nodes/${id}`,
     }));
   };

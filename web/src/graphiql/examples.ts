@@ -12,9 +12,9 @@ query ListNodes {
 `,
   `# Sends an event when a node goes down or comes back, or is drained, paused or activated.
 subscription WatchNodes {
-  nodeChanged(fields: [STATUS, AVAILABILITY]) {
+  nodeChanged(fields: [HEALTH, AVAILABILITY]) {
     at
-    node { id hostname availability status { state } }
+    node { id hostname availability health { state summary } }
   }
 }
 `,

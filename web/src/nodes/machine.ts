@@ -8,7 +8,7 @@ import {
   hasVanished,
 } from '../hosts/state.ts';
 import type { StateName } from '../ui/state.tsx';
-import { getNodeState, isSilentManager, type NodeResourceUsage, type NodeSummary } from './state.ts';
+import { getNodeState, hasCurrentUsage, type NodeResourceUsage, type NodeSummary } from './state.ts';
 
 export type Machine = {
   /** The node's id, or the host's if it is in no swarm. */
@@ -17,7 +17,7 @@ export type Machine = {
   address: string | null;
   node: NodeSummary | null;
   host: HostSummary | null;
-  /** Null while the node is not ready, because its last report is outdated. */
+  /** Null while the node is down, because its last report is outdated. */
   usage: NodeResourceUsage | null;
   state: readonly [StateName, string];
 };
@@ -33,7 +33,7 @@ const getMachineState = (
 ): Machine['state'] => {
   const nodeState = getNodeState(node);
   if (!host) return nodeState;
-  if (hasVanished(host) && node.status.state === 'DOWN' && node.role === 'WORKER')
+  if (hasVanished(host) && node.health.state === 'DOWN' && node.role === 'WORKER')
     return ['off', nodeState[1]];
   if (nodeState[0] === 'bad') return nodeState;
   const hostState = getHostState(host);
@@ -50,7 +50,7 @@ export const toNodeMachine = (
     address: getNodeAddress(node),
     node,
     host,
-    usage: node.status.state === 'READY' && !isSilentManager(node) ? (node.usage ?? null) : null,
+    usage: hasCurrentUsage(node) ? (node.usage ?? null) : null,
     state: getMachineState(node, host),
   };
 };

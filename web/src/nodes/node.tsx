@@ -95,7 +95,10 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
   const isBeingPatched = maintenance !== null && maintenance.node.phase !== null;
   const menu = useMachineMenu([machine], isBeingPatched ? 'Continue or stop its maintenance first' : null);
   const [stateName] = machine.state;
-  const isDown = node?.status.state === 'DOWN';
+  const isDown = node?.health.state === 'DOWN';
+  // A restart does not help against a lock, a wrong clock or a blocked port.
+  const needsRestart =
+    isDown && ['HOST_UNREACHABLE', 'MISSING', 'ENGINE_DOWN'].includes(node.health.cause ?? '');
   const since =
     node?.downSince ?? (host?.status === 'DISCONNECTED' && stateName === 'bad' && host.lastSeenAt);
   const whatIf =
@@ -136,7 +139,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       )}
       <div className="split">
         <div>
-          {isDown && stateName !== 'off' && !isBeingPatched && !node.isSuperseded && (
+          {needsRestart && stateName !== 'off' && !isBeingPatched && !node.isSuperseded && (
             <NodeRecoveryGuide address={getNodeAddress(node)} hasAgent={host?.status === 'CONNECTED'} />
           )}
           {node ? (

@@ -1,6 +1,5 @@
 // Derives a node's display state and formats its role and labels.
 import type { NodeSummaryFragment, UsagePartsFragment } from '../../generated/documents.ts';
-import { formatEnum } from '../ui/format.ts';
 import type { StateName } from '../ui/state.tsx';
 import { getUsageState } from '../ui/state.tsx';
 
@@ -10,30 +9,41 @@ export type NodeResourceUsage = UsagePartsFragment;
 const toPercent = (used: number | null, total: number | null): number =>
   used && total ? (used / total) * 100 : 0;
 
-type ManagerFacts = Pick<NodeSummary, 'stale' | 'isResponding'> & {
-  managerStatus: Pick<NonNullable<NodeSummary['managerStatus']>, 'reachability'> | null;
+type Health = Pick<NodeSummary['health'], 'state' | 'cause'>;
+
+const downLabels: Readonly<Partial<Record<NonNullable<Health['cause']>, string>>> = {
+  SWARM_LOCKED: 'Locked',
+  WRONG_CLOCK: 'Wrong clock',
+  LEFT_SWARM: 'Left the swarm',
 };
 
-/** A cluster that cannot be read still lists its lost managers as Ready. Only their agents tell otherwise. */
-export const isSilentManager = ({ managerStatus, stale, isResponding }: ManagerFacts): boolean =>
-  stale && managerStatus !== null && isResponding === false;
+/** Returns null for a healthy node. */
+export const getHealthState = ({ state, cause }: Health): readonly [StateName, string] | null => {
+  if (cause === null) return null;
+  if (state === 'DOWN') return ['bad', downLabels[cause] ?? 'Down'];
+  const isSilent = cause === 'AGENT_SILENT' || cause === 'ENGINE_DOWN';
+  if (state === 'UNKNOWN') return isSilent ? ['bad', 'Not responding'] : ['off', 'Unknown'];
+  if (isSilent) return ['warn', cause === 'AGENT_SILENT' ? 'Agent not connected' : 'Engine unreachable'];
+  return ['bad', cause === 'NO_QUORUM' ? 'No quorum' : 'Manager unreachable'];
+};
+
+/** The last usage of a machine that has just failed is still returned for a minute. */
+export const hasCurrentUsage = ({ health: { state, cause } }: { health: Health }): boolean =>
+  state !== 'DOWN' && cause !== 'AGENT_SILENT';
 
 export const inactiveLabels = { DRAIN: 'Drained', PAUSE: 'Paused' } as const;
 
 export const getNodeState = (
-  node: ManagerFacts &
-    Pick<NodeSummary, 'availability'> & {
-      status: Pick<NodeSummary['status'], 'state'>;
-      usage?: NodeResourceUsage | null;
-      isSuperseded?: boolean;
-    },
+  node: Pick<NodeSummary, 'availability'> & {
+    health: Health;
+    usage?: NodeResourceUsage | null;
+    isSuperseded?: boolean;
+  },
 ): readonly [StateName, string] => {
-  const { status, availability, managerStatus, usage } = node;
+  const { availability, usage } = node;
   if (node.isSuperseded) return ['warn', 'Old node'];
-  if (isSilentManager(node)) return ['bad', 'Not responding'];
-  if (status.state !== 'READY')
-    return ['bad', formatEnum(status.state).replace(/^./, (first) => first.toUpperCase())];
-  if (managerStatus && managerStatus.reachability !== 'REACHABLE') return ['bad', 'Manager unreachable'];
+  const healthState = getHealthState(node.health);
+  if (healthState) return healthState;
   const usagePercents = [
     ['Disk', toPercent(usage?.diskUsedBytes ?? null, usage?.diskTotalBytes ?? null)],
     ['Memory', toPercent(usage?.memoryUsedBytes ?? null, usage?.memoryTotalBytes ?? null)],

@@ -1,20 +1,11 @@
 // Finds the resource of which a node uses the largest share.
 import type { OverviewNodesQuery } from '../../generated/documents.ts';
-import { isSilentManager } from '../nodes/state.ts';
+import { hasCurrentUsage } from '../nodes/state.ts';
 
-type Node = Pick<
-  OverviewNodesQuery['nodes']['edges'][number]['node'],
-  'hostname' | 'status' | 'managerStatus' | 'usage' | 'stale' | 'isResponding'
->;
+type Node = Pick<OverviewNodesQuery['nodes']['edges'][number]['node'], 'hostname' | 'health' | 'usage'>;
 export type Load = { hostname: string; resource: string; percent: number };
 
-/** The last report of a machine that has just failed is still returned for a minute. */
-export const getCurrentUsage = (node: Node): Node['usage'] =>
-  node.status.state === 'READY' &&
-  node.managerStatus?.reachability !== 'UNREACHABLE' &&
-  !isSilentManager(node)
-    ? node.usage
-    : null;
+export const getCurrentUsage = (node: Node): Node['usage'] => (hasCurrentUsage(node) ? node.usage : null);
 
 const listLoads = (node: Node): Load[] => {
   const usage = getCurrentUsage(node);

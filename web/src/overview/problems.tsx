@@ -93,15 +93,9 @@ const SilenceButton = ({ problem }: { problem: ProblemSummary }) => {
   );
 };
 
-const ProblemTitle = ({
-  problem,
-}: {
-  problem: Pick<ProblemSummary, 'what' | 'subject' | 'clusterId'> & Partial<Pick<ProblemSummary, 'kind'>>;
-}) => {
+const ProblemTitle = ({ problem }: { problem: Pick<ProblemSummary, 'what' | 'subject' | 'clusterId'> }) => {
   const { what, subject } = problem;
   const href = getSubjectHref(problem);
-  // That title begins with a hostname. All others begin with their subject's name or a word of the server.
-  if (problem.kind === 'MANAGER_LOCKED') return what;
   if (!what.startsWith(`${subject.name} `)) return capitalize(what);
   if (!href) return what;
   return (

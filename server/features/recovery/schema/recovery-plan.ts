@@ -20,7 +20,7 @@ const LossRef = builder.objectRef<Loss>('RecoveryLoss').implement({
 });
 const RecoveryPlanRef = builder.objectRef<RecoveryPlan>('RecoveryPlan').implement({
   description:
-    'The two ways out if no manager comes back. The steps are for people; their wording can change.',
+    'The two ways out if too few managers come back. The steps are for people; their wording can change.',
   fields: (t) => ({
     observedAt: t.expose('observedAt', {
       type: 'DateTime',
@@ -51,7 +51,8 @@ builder.objectField(ClusterRef, 'recoveryPlan', (t) =>
   t.field({
     type: RecoveryPlanRef,
     nullable: true,
-    description: 'Null unless no manager is up, or the only one has lost its address.',
+    description:
+      'Null unless no manager is up, a cluster with autolock has lost its quorum, or the only manager has lost its address.',
     extensions: { cost: 500 },
     resolve: (cluster, _, context) =>
       planRecovery(

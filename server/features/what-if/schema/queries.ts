@@ -6,9 +6,10 @@ import { ServiceImpactRef } from '../../../operations/schema/impact.ts';
 import { listUnchecked } from '../../../operations/task-effect.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
-import { getQuorumAdvice, type Quorum } from '../../../swarm/clusters/health/quorum.ts';
+import { adviseOnCount } from '../../../swarm/clusters/health/advice.ts';
+import type { Quorum } from '../../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
-import { QuorumRef } from '../../../swarm/clusters/schema/quorum.ts';
+import { QuorumRef, type QuorumView } from '../../../swarm/clusters/schema/quorum.ts';
 import { LabelInput } from '../../../swarm/nodes/schema/inputs.ts';
 import { seemsMovable } from '../../../swarm/services/inventory/movable.ts';
 import { type DataRecord, formatRecord } from '../../../swarm/services/inventory/record.ts';
@@ -20,7 +21,11 @@ const maxListLength = 1_000;
 const findVisibleCluster = ({ clusters, scopeOf, requester }: Context, id: string | number) =>
   listClustersInScope(clusters, scopeOf(requester)).find((cluster) => cluster.id === String(id));
 
-const withAdvice = (quorum: Quorum) => ({ quorum, advice: getQuorumAdvice(quorum) });
+const withAdvice = (quorum: Quorum): QuorumView => ({
+  clusterId: null,
+  quorum,
+  advice: adviseOnCount(quorum),
+});
 
 const LostNodeRef = builder.objectRef<NodeObservation>('LostNode').implement({
   description: 'A node that is assumed to fail.',

@@ -7,6 +7,7 @@ import { getAtPath } from '../../../../shared/json.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
+import type { Warning } from '../../../operations/operation.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -73,6 +74,17 @@ const inputSchema = z.object({
 const changesSwarm = (desired: DesiredSettings, externalCas: unknown): boolean =>
   Boolean(externalCas) || Object.values(desired).some((value) => value !== null);
 
+const noRecoveryWarning = (cluster: string): Warning => {
+  const title =
+    'with autolock, a cluster that loses its quorum for good cannot be recovered from one manager';
+  return {
+    code: 'AUTOLOCK_PREVENTS_RECOVERY',
+    message: `${title}; it must be restored or rebuilt`,
+    target: cluster,
+    title,
+  };
+};
+
 export const updateClusterMutation = defineMutation('updateCluster', 'cluster:update', inputSchema);
 
 export const updateClusterAction = (deps: UnlockKeyDeps, warnAboutUnpinned: WarnAboutUnpinned) =>
@@ -111,7 +123,7 @@ export const updateClusterAction = (deps: UnlockKeyDeps, warnAboutUnpinned: Warn
         predictUnchanged(operation, [{ id }]);
       if (desired.autolock !== true || isAutolocked(swarm.spec)) return { warnings };
       plan.storesKey = !canRevealUnlockKey(deps, operation, id);
-      return { warnings: [...warnings, newUnlockKeyWarning(id, plan.storesKey)] };
+      return { warnings: [...warnings, newUnlockKeyWarning(id, plan.storesKey), noRecoveryWarning(id)] };
     },
     execute: (run, { cluster: id, wanted: desired, externalCas, protectData, storesKey }) =>
       run.forEachTarget(async (target) => {

@@ -3,6 +3,7 @@
 import { diffValues } from '../../../platform/changes.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import type { Cluster, ObservedNode } from '../cluster.ts';
+import { getInitialHealth } from '../health/node-health.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
 
 export type NodeDifference =
@@ -18,6 +19,7 @@ const toComparable = ({
   tlsInfo: ____,
   downSince: _____,
   hostId: ______,
+  health: _______,
   ...node
 }: ObservedNode) => node;
 
@@ -59,6 +61,7 @@ const mergeObservation = (
     unexplained: before?.unexplained ?? false,
     downSince: getDownSince(before, observed),
     hostId: before?.hostId ?? null,
+    health: before?.health ?? getInitialHealth(observed),
   };
 };
 

@@ -1,218 +1,165 @@
-// Advises an operator on a cluster's managers: which are up, how many must come back, and the next step for
-// each.
+// Finds the way out for a cluster whose managers need attention: what is wrong, and the steps that end it. The
+// cluster's advice, its problem and the refusals of changes all print these steps.
 
-import { quoteForShell, sh } from '../../../../shared/shell-quote.ts';
-import { listCandidateAddresses, stripPort } from '../../../hosts/addresses.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { toRejoinCommand } from '../../../hosts/rejoin-command.ts';
-import { type NextStep, viewStep } from '../../../platform/next-step.ts';
+import { type Remedy, remedyFromSteps } from '../../../platform/failure.ts';
+import { formatNextStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
 import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../cluster.ts';
-import type { NodeObservation } from '../observe/observation.ts';
 import { isAutolocked } from '../settings.ts';
-import { formatLockedOutHint, formatUnlockHint } from './locked-managers.ts';
+import { diagnoseNode } from './diagnose-node.ts';
+import { findAddressChange } from './host-faults.ts';
+import { listUnlockSteps } from './locked-managers.ts';
 import {
   areAllLost,
+  canRegainQuorum,
   findOfflineMajority,
-  hasSwarmError,
   isRecoverable,
   listFormerManagers,
   listManagers,
   type ObservedManager,
 } from './manager-states.ts';
+import type { HealthCause } from './node-health.ts';
+import { getNodeRemedy, type NodeRemedy } from './node-remedies.ts';
 import { computeQuorum, getQuorumAdvice, type Quorum } from './quorum.ts';
 import { mapDisplacedManagers } from './shared-addresses.ts';
 
 export type Advice = {
   /** What is wrong, in one sentence. */
   cause: string;
-  /** The sentences that follow the cause and explain what to do. */
-  remedy?: string;
-  /** The same advice with its commands as steps, for clients that print a command on a line of its own. */
-  structured?: { cause: string; steps: readonly NextStep[] };
+  /** These repair the cluster, and lose nothing. */
+  steps: readonly NextStep[];
+  /** These give managers up. Each says when it applies. */
+  alternatives: readonly NextStep[];
 };
 
-export const formatAdvice = ({ cause, remedy }: Advice): string =>
-  remedy === undefined ? cause : `${cause}. ${remedy}`;
+const formatSteps = ({ steps, alternatives }: Advice): string[] =>
+  [...steps, ...alternatives].map(formatNextStep);
 
-/** Joins advice about several managers with semicolons. The first remedy ends the first sentence, and so the cause. */
-const joinAdvice = (heading: string, items: readonly Advice[]): Advice => {
-  const { cause, remedy } = items.reduce((joined, item) =>
-    joined.remedy === undefined
-      ? { ...item, cause: `${joined.cause}; ${item.cause}` }
-      : { cause: joined.cause, remedy: `${joined.remedy}; ${formatAdvice(item)}` },
-  );
-  const causes = items.map((item) => (item.structured ?? item).cause);
-  const steps = items.flatMap(({ structured }) => structured?.steps ?? []);
-  return {
-    cause: `${heading}: ${cause}`,
-    remedy,
-    structured: { cause: `${heading}: ${causes.join('; ')}`, steps },
-  };
-};
-
-const allLostRemedy =
-  'Start a manager or its agent. If none comes back, restore a copy of the swarm’s state, or move the stored stacks to a new swarm';
+export const formatAdvice = (advice: Advice): string => [advice.cause, ...formatSteps(advice)].join('. ');
 
 const formatNames = (list: readonly { name: string }[]): string => list.map(({ name }) => name).join(', ');
-const filterByState = (all: readonly ObservedManager[], state: ObservedManager['state']): ObservedManager[] =>
-  all.filter((manager) => manager.state === state);
+const listUp = (managers: readonly ObservedManager[]): ObservedManager[] =>
+  managers.filter(({ state }) => state === 'UP');
 
-/** Lists the recovery step for each group of managers. */
-const listRecoverySteps = (cluster: Cluster, managers: readonly ObservedManager[]): string[] => {
-  const step = (state: ObservedManager['state'], format: (nameList: string) => string): string[] => {
-    const matching = filterByState(managers, state).filter((manager) => !hasSwarmError(manager));
-    return matching.length > 0 ? [format(formatNames(matching))] : [];
-  };
-  const lockedNames = filterByState(managers, 'LOCKED').map(({ name }) => name);
+const formatUpCount = (managers: readonly ObservedManager[]): string => {
+  const up = listUp(managers);
+  return up.length === 0
+    ? 'no manager responds'
+    : `${up.length} of ${managers.length} managers ${up.length === 1 ? 'is' : 'are'} up (${formatNames(up)})`;
+};
+
+type MissingManager = ObservedManager & NodeRemedy;
+
+const explainManager = (cluster: Cluster, hosts: Hosts, manager: ObservedManager): MissingManager => {
+  const { node, fault, state } = manager;
+  const diagnosed = diagnoseNode(cluster, node, hosts).cause;
+  // The cluster's own state says nothing about this manager.
+  const isAboutCluster =
+    diagnosed === null || diagnosed === 'NO_QUORUM' || diagnosed === 'CLUSTER_UNREACHABLE';
+  const ownCause: HealthCause =
+    fault === 'NO_AGENT' ? 'MISSING' : state === 'NOT_MANAGER' ? 'NOT_MANAGER' : 'ADDRESS_CHANGED';
+  return { ...manager, ...getNodeRemedy(cluster, node, hosts, isAboutCluster ? ownCause : diagnosed) };
+};
+
+const formatReasons = (missing: readonly MissingManager[]): string =>
+  missing.map(({ name, reason }) => `${name} (${reason})`).join(', ');
+
+/** One command unlocks all locked managers. */
+const listRepairSteps = (cluster: Cluster, missing: readonly MissingManager[]): NextStep[] => {
+  const locked = missing.filter(({ state }) => state === 'LOCKED');
   return [
-    ...step('ENGINE_DOWN', (nameList) => `start the engine of ${nameList}`),
-    ...step('LOCKED', (nameList) => `unlock ${nameList}; ${formatLockedOutHint(cluster, lockedNames)}`),
-    ...step('AGENT_AWAY', (nameList) => `check ${nameList} (no connected agent)`),
-    ...managers.filter(hasSwarmError).map(({ name }) => `the swarm of ${name} reports an error`),
-    ...step('GONE', (nameList) => `${nameList} left the swarm and cannot come back`),
-    ...step('NOT_MANAGER', (nameList) => `${nameList} does not work as a manager`),
+    ...missing.filter(({ state }) => state !== 'LOCKED').map(({ next }) => next),
+    ...(locked.length > 0 ? listUnlockSteps(cluster, locked) : []),
   ];
 };
 
-/**
- * If the host no longer has the address at which the other managers expect it, returns that address and its
- * current ones.
- */
-export const findAddressChange = ({
-  node,
-  host,
-}: Pick<ObservedManager, 'node' | 'host'>): { old: string; now: string } | null => {
-  const old = stripPort(node.managerStatus?.address ?? '');
-  const report = host?.status === 'CONNECTED' ? host.report : null;
-  if (old === '' || !report || report.addresses.some(({ address }) => address === old)) return null;
-  const now = listCandidateAddresses(report).map(({ address }) => address);
-  return now.length === 0 ? null : { old, now: now.join(', ') };
-};
-
-/**
- * Explains why one manager is missing from a working cluster, and which command to run.
- * @param addressOwner the manager that has taken its address, if any.
- */
-const adviseOnMissingManager = (manager: ObservedManager, addressOwner?: NodeObservation): Advice => {
-  const { name, node, host, state } = manager;
-  const remove = skep.decommission(node.id);
-  const rejoin = toRejoinCommand(name, node, 'MANAGER');
-  const withRemoval = (cause: string, condition: string): Advice => ({
-    cause,
-    remedy: `${condition}, run: ${remove.command}`,
-    structured: { cause, steps: [viewStep(`${condition}, remove it`, remove)] },
-  });
-  /** Without an introduction, the commands continue the sentence of the cause. */
-  const withRejoin = (cause: string, introduction?: string): Advice => {
-    const commands = `run: ${remove.command}, then: ${rejoin.command}`;
-    const step = viewStep(
-      introduction ? `${introduction} join it again as a new node` : 'Join it again as a new node',
-      chain(remove, rejoin),
-    );
-    return {
-      ...(introduction
-        ? { cause, remedy: `${introduction} ${commands}` }
-        : { cause: `${cause}; ${commands}` }),
-      structured: { cause, steps: [step] },
-    };
-  };
-  const moved = findAddressChange(manager);
-  if (addressOwner && !moved)
-    return withRemoval(
-      `another manager (node ${addressOwner.id}) has the address of the old ${name}, which Docker therefore lists as reachable although it cannot vote`,
-      'To restore the fault tolerance',
-    );
-  switch (state) {
-    case 'LOCKED':
-      return { cause: `${name} needs the unlock key; ${formatUnlockHint([name], true)}` };
-    case 'ENGINE_DOWN':
-      return {
-        cause: `the engine of ${name} does not answer: start it, or restart it if it hangs (systemctl restart docker)`,
-      };
-    case 'GONE':
-      return withRejoin(
-        host?.report?.swarm?.localState === 'ERROR'
-          ? `the engine of ${name} reports an error: ${host.report.swarm.error?.split('. ')[0]}`
-          : `${name} has left the swarm`,
-      );
-    case 'AGENT_AWAY':
-      return host
-        ? withRemoval(
-            `${name} has no connected agent: start the machine or its agent`,
-            'If it does not come back or was reinstalled',
-          )
-        : withRemoval(`${name} has no agent: start its engine`, 'If it does not come back');
-    case 'NOT_MANAGER':
-      return withRejoin(
-        `the engine of ${name} does not work as a manager: restart it`,
-        'If that does not help,',
-      );
-    default:
-      return moved
-        ? withRejoin(
-            `the other managers expect ${name} at ${moved.old}, but its address is now ${moved.now}`,
-            'Docker does not update this;',
-          )
-        : {
-            cause: `${name} runs, but the other managers cannot reach it at ${node.managerStatus?.address}: check the network and port 2377`,
-          };
-  }
-};
-
-/** Covers managers that are locked or that the leader cannot reach. */
-const adviseOnMissingManagers = (managers: readonly ObservedManager[]): Advice | null => {
-  const missing = managers.filter(
-    ({ node, state }) => node.managerStatus?.reachability !== 'REACHABLE' || state === 'LOCKED',
-  );
+/** Covers the managers that a working cluster misses. */
+const adviseOnMissingManagers = (
+  cluster: Cluster,
+  hosts: Hosts,
+  managers: readonly ObservedManager[],
+): Advice | null => {
   const displaced = mapDisplacedManagers(managers.map(({ node }) => node));
-  return missing.length === 0
-    ? null
-    : joinAdvice(
-        `${missing.length} of ${managers.length} managers ${missing.length === 1 ? 'is' : 'are'} missing`,
-        missing.map((manager) => adviseOnMissingManager(manager, displaced.get(manager.node.id))),
-      );
+  const missing = managers
+    .filter(({ node, state }) => node.managerStatus?.reachability === 'UNREACHABLE' || state === 'LOCKED')
+    .map((manager): MissingManager => {
+      const { name, node, fault } = manager;
+      const owner = displaced.get(node.id);
+      if (owner && !findAddressChange(manager))
+        return {
+          ...manager,
+          reason: `another manager, node ${owner.id}, has its address, so Docker lists it as reachable although it cannot vote`,
+          next: viewStep(
+            `To restore the fault tolerance, remove the old ${name}`,
+            skep.decommission(node.id),
+          ),
+        };
+      const explained = explainManager(cluster, hosts, manager);
+      if (fault !== 'LEFT_SWARM') return explained;
+      const rejoin = chain(skep.decommission(node.id), toRejoinCommand(name, node, 'MANAGER'));
+      return { ...explained, next: viewStep(`Join ${name} again as a new node`, rejoin) };
+    });
+  if (missing.length === 0) return null;
+  return {
+    cause: `${missing.length} of ${managers.length} managers ${missing.length === 1 ? 'is' : 'are'} missing: ${formatReasons(missing)}`,
+    steps: listRepairSteps(cluster, missing),
+    alternatives: missing.flatMap(({ alternative }) => alternative ?? []),
+  };
 };
 
-const formatUpCount = (managers: readonly ObservedManager[]): string => {
-  const up = filterByState(managers, 'UP');
-  return up.length === 0
-    ? 'no manager responds'
-    : `${up.length} of ${managers.length} managers are up (${formatNames(up)})`;
+/** Returns what is left to do if too few managers come back. */
+const getLastResort = (cluster: Cluster, managers: readonly ObservedManager[]): NextStep => {
+  const restoreOrRebuild = 'restore a copy of the swarm’s state, or rebuild the cluster in a new swarm';
+  if (areAllLost(managers)) return nextStep(`If no manager comes back, ${restoreOrRebuild}`);
+  const [survivor] = listUp(managers);
+  if (!survivor || isAutolocked(cluster.swarm?.spec))
+    return nextStep(
+      `Autolock is on, so Docker cannot continue with one manager. If the others cannot come back, ${restoreOrRebuild}`,
+    );
+  return viewStep(
+    `If the others cannot come back, continue with ${survivor.name} as the only manager. The services stay`,
+    skep.recoverCluster(cluster.name, survivor.name),
+  );
 };
 
-const adviseOnLostQuorum = (cluster: Cluster, managers: readonly ObservedManager[]): Advice => {
+/** Covers a cluster that cannot be changed. No manager can be removed or join again without a quorum. */
+const adviseOnOutage = (
+  cluster: Cluster,
+  hosts: Hosts,
+  managers: readonly ObservedManager[],
+  heading: string,
+): Advice => {
+  const missing = managers
+    .filter((manager) => manager.state !== 'UP' || findAddressChange(manager))
+    .map((manager) => explainManager(cluster, hosts, manager));
+  const repairable = missing.filter((manager) => manager.state !== 'GONE' || isRecoverable(manager));
+  const needsLastResort = areAllLost(managers) || !canRegainQuorum(managers);
+  return {
+    cause: missing.length === 0 ? heading : `${heading}. Missing: ${formatReasons(missing)}`,
+    steps: listRepairSteps(cluster, repairable),
+    alternatives: needsLastResort ? [getLastResort(cluster, managers)] : [],
+  };
+};
+
+const adviseOnLostQuorum = (cluster: Cluster, hosts: Hosts, managers: readonly ObservedManager[]): Advice => {
   const { needed } = computeQuorum(managers.length, 0);
-  const up = filterByState(managers, 'UP');
-  const recoverable = managers.filter(isRecoverable).length;
-  const missing = needed - up.length;
-  const steps = listRecoverySteps(cluster, managers).join('; ');
-  const moved = managers.flatMap((manager) => {
-    const addresses = findAddressChange(manager);
-    return addresses
-      ? `${manager.name} is expected at ${addresses.old}, but its address is now ${addresses.now}; give it its old address back`
-      : [];
-  });
-  if (missing <= 0 && moved.length > 0) return { cause: `quorum is lost: ${moved.join('; ')}` };
-  if (missing <= 0)
-    return {
-      cause: `quorum is lost although ${formatUpCount(managers)} and only ${needed} are needed: they cannot reach each other`,
-      remedy: 'Check the network between them (ports 2377 and 7946)',
-    };
-  const lost = `quorum is lost: ${formatUpCount(managers)}, and ${needed} are needed`;
-  if (recoverable >= needed)
-    return {
-      cause: lost,
-      remedy: `Bring back ${missing}: ${steps}. Then the cluster continues by itself, and nothing is lost`,
-    };
-  const next = isAutolocked(cluster.swarm?.spec)
-    ? 'Autolock is on, so Docker cannot start over with one manager: restore the missing managers from a backup of their /var/lib/docker/swarm'
-    : up.length > 0
-      ? `If the others cannot come back, run skep cluster recover on ${up.length > 1 ? 'one of ' : ''}${formatNames(up)}: the cluster starts over with one manager and keeps its services`
-      : allLostRemedy;
-  return { cause: `${lost}: ${steps}`, remedy: next };
+  const up = listUp(managers);
+  if (up.length < needed || up.some(findAddressChange))
+    return adviseOnOutage(
+      cluster,
+      hosts,
+      managers,
+      `quorum is lost: ${formatUpCount(managers)}, and ${needed} ${needed === 1 ? 'is' : 'are'} needed`,
+    );
+  return {
+    cause: `quorum is lost although ${formatUpCount(managers)} and only ${needed} are needed: they cannot reach each other`,
+    steps: [nextStep('Repair the network between them (ports 2377 and 7946)')],
+    alternatives: [],
+  };
 };
 
 /**
@@ -223,40 +170,52 @@ const hasNoMajority = (managers: readonly ObservedManager[]): boolean =>
   managers.filter(({ state }) => state === 'UP' || state === 'AGENT_AWAY').length <
   computeQuorum(managers.length, 0).needed;
 
-const describeUnreachable = (cluster: Cluster, managers: readonly ObservedManager[]): string => {
-  if (managers.length === 0) return 'Skep knows no manager of this cluster; start an agent on one';
-  const steps = listRecoverySteps(cluster, managers).join('; ');
-  const cause =
-    filterByState(managers, 'UP').length === 0
-      ? formatUpCount(managers)
-      : `the cluster cannot be read, although ${formatUpCount(managers)}`;
-  return `${cause}; ${steps || 'their engines do not answer in time'}`;
+const adviseOnUnreachable = (
+  cluster: Cluster,
+  hosts: Hosts,
+  managers: readonly ObservedManager[],
+): Advice => {
+  if (managers.length === 0)
+    return {
+      cause: 'Skep knows no manager of this cluster',
+      steps: [viewStep('Install an agent on a manager', skep.addHosts())],
+      alternatives: [],
+    };
+  if (listUp(managers).length === 0) return adviseOnOutage(cluster, hosts, managers, formatUpCount(managers));
+  const heading = `the cluster cannot be read, although ${formatUpCount(managers)}`;
+  const advice = adviseOnOutage(cluster, hosts, managers, heading);
+  const waitStep = nextStep('Check the load of the managers, because their engines do not respond in time');
+  // A recovery is refused until a manager has reported that it has no leader.
+  return { ...advice, steps: advice.steps.length > 0 ? advice.steps : [waitStep], alternatives: [] };
 };
 
-/** Returns the next step for a node that was a manager before a recovery. */
-const adviseOnFormerManager = ({ name, host, state, node }: ObservedManager, hosts: Hosts): Advice => {
-  if (host === null)
-    return {
-      cause: `${name} has no agent: keep its engine stopped, then run: skep node rm ${quoteForShell(node.id)}`,
-    };
-  if (state === 'GONE')
-    return {
-      cause: `${name} has left the swarm; run: skep node rm ${quoteForShell(node.id)}, then: ${toRejoinCommand(name, node, 'MANAGER').command}`,
-    };
-  const leave = sh`skep swarm leave --force --host ${toHostReference(host, hosts.list())}`;
-  if (state === 'AGENT_AWAY' || state === 'ENGINE_DOWN')
-    return {
-      cause: `${name} is offline: start such engines one at a time, because two together can form a second swarm`,
-      remedy: `When it is back, run: ${leave}. If it does not come back, run: skep node rm ${quoteForShell(node.id)}`,
-    };
-  return { cause: `${name} is back; run: ${leave}` };
+/** Covers the nodes that were managers before a recovery. */
+const adviseOnFormerManagers = (former: readonly ObservedManager[], hosts: Hosts): Advice => {
+  const steps: NextStep[] = [];
+  const alternatives: NextStep[] = [];
+  for (const { name, host, state, node } of former) {
+    const remove = skep.removeNodes([node.id]);
+    if (!host) steps.push(viewStep(`Keep the engine of ${name} stopped, and remove its node`, remove));
+    else if (state === 'GONE')
+      steps.push(
+        viewStep(`Join ${name} again as a new node`, chain(remove, toRejoinCommand(name, node, 'MANAGER'))),
+      );
+    else {
+      const leave = skep.forceLeave(toHostReference(host, hosts.list()), host.id);
+      const isOffline = state === 'AGENT_AWAY' || state === 'ENGINE_DOWN';
+      const text = isOffline
+        ? `Start ${name}, but not together with another old manager, because two can form a second swarm. When it is back, let it leave`
+        : `Let ${name} leave the old swarm`;
+      steps.push(nextStep(text, leave));
+      if (isOffline) alternatives.push(viewStep(`If ${name} does not come back, remove its node`, remove));
+    }
+  }
+  return {
+    cause: `old managers from before the recovery no longer work: ${formatNames(former)}`,
+    steps,
+    alternatives,
+  };
 };
-
-const adviseOnFormerManagers = (former: readonly ObservedManager[], hosts: Hosts): Advice =>
-  joinAdvice(
-    'old managers from before the recovery, which no longer work',
-    former.map((manager) => adviseOnFormerManager(manager, hosts)),
-  );
 
 /**
  * The hosts must leave before the two sides can reach each other. A recovered manager has removed the others
@@ -269,16 +228,27 @@ const adviseOnSplit = ({ sides }: Split, cluster: Cluster, hosts: Hosts): Advice
     return `${hostNames} (leader: ${cluster.nodes.get(leader)?.hostname ?? leader})`;
   };
   return {
-    cause: `two running swarms have this id: ${sides.map(formatSide).join(' and ')}`,
-    remedy:
-      'Skep sends no changes. Decide which one is wrong. Keep the two apart until all its hosts have left: skep swarm leave --force --host HOST. If they meet before, a recovered manager removes the others from the raft group',
+    cause: `two running swarms have this id, so Skep sends no changes: ${sides.map(formatSide).join(' and ')}`,
+    steps: [
+      nextStep(
+        'Decide which one is wrong. Keep the two apart until all its hosts have left, because a recovered manager would remove the others from the raft group. Let each of them leave',
+        skep.forceLeave('HOST', 'HOST'),
+      ),
+    ],
+    alternatives: [],
   };
+};
+
+/** Judges only the number of managers. Returns null if that is fine. */
+export const adviseOnCount = (quorum: Quorum): Advice | null => {
+  const cause = getQuorumAdvice(quorum);
+  return cause === null ? null : { cause, steps: [], alternatives: [] };
 };
 
 /** Returns null if nothing needs attention. */
 export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null => {
   const managers = listManagers(cluster, hosts);
-  const lostQuorum = (): Advice => adviseOnLostQuorum(cluster, managers);
+  const lostQuorum = (): Advice => adviseOnLostQuorum(cluster, hosts, managers);
   switch (getClusterState(cluster)) {
     case 'DISSOLVED':
       return null;
@@ -289,24 +259,37 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
         ? lostQuorum()
         : {
             cause: `the managers have no leader: ${formatUpCount(managers)}`,
-            remedy: 'Wait for the election: it takes up to 30 seconds',
+            steps: [nextStep('Wait for the election: it takes up to 30 seconds')],
+            alternatives: [],
           };
     case 'QUORUM_LOST':
       return lostQuorum();
     case 'UNREACHABLE':
-      return {
-        cause: describeUnreachable(cluster, managers),
-        ...(areAllLost(managers) && { remedy: allLostRemedy }),
-      };
+      return adviseOnUnreachable(cluster, hosts, managers);
     default: {
       const former = listFormerManagers(cluster, hosts);
       if (former.length > 0) return adviseOnFormerManagers(former, hosts);
       // A leader continues for up to half a minute without a majority, but can change nothing.
-      if (hasNoMajority(managers)) return lostQuorum();
-      const cause = getQuorumAdvice(getClusterQuorum(cluster));
-      return adviseOnMissingManagers(managers) ?? (cause === null ? null : { cause });
+      const quorum = getClusterQuorum(cluster);
+      if (hasNoMajority(managers) || (quorum.tolerates < 0 && findOfflineMajority(managers).length > 0))
+        return lostQuorum();
+      return adviseOnMissingManagers(cluster, hosts, managers) ?? adviseOnCount(quorum);
     }
   }
+};
+
+/** Returns the steps of the advice for a refusal. Only the advice itself lists the steps of a restore or a rebuild. */
+export const getClusterRemedy = (cluster: Cluster, hosts: Hosts): Remedy => {
+  const { steps = [], alternatives = [] } = getClusterAdvice(cluster, hosts) ?? {};
+  const showAdvice = skep.showAdvice(cluster.name);
+  const all = [
+    ...steps,
+    ...alternatives.map((step) =>
+      step.command === null ? viewStep(`${step.text}. The advice lists the steps`, showAdvice) : step,
+    ),
+  ];
+  if (all.length === 0) all.push(viewStep('See what the cluster needs', showAdvice));
+  return remedyFromSteps(all);
 };
 
 /**
@@ -316,6 +299,6 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
 export const getObservedQuorum = (cluster: Cluster, hosts: Hosts): Quorum => {
   const quorum = getClusterQuorum(cluster);
   if (cluster.readError?.code !== 'NO_LEADER') return quorum;
-  const up = filterByState(listManagers(cluster, hosts), 'UP').length;
+  const up = listUp(listManagers(cluster, hosts)).length;
   return computeQuorum(quorum.managers, Math.min(up, quorum.needed - 1));
 };

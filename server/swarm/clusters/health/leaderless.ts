@@ -1,7 +1,9 @@
 // Detects early that a cluster has no leader. Its engines hang for up to 26 seconds before they report it.
 
 import { Failure } from '../../../platform/failure.ts';
+import { nextReadError } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
+import { getClusterRemedy } from './advice.ts';
 import { findOfflineMajority, listManagers } from './manager-states.ts';
 
 /**
@@ -15,6 +17,8 @@ export type LeaderlessGuard = <T>(clusterId: string, pendingRead: Promise<T>) =>
 /** Engines respond in milliseconds, but the first write with two managers often takes several seconds. */
 const slowReadMs = 8_000;
 const recheckMs = 1_000;
+/** The cluster gets this error only after the failure was thrown. */
+const noLeader = { code: 'NO_LEADER', message: '' };
 
 export const createLeaderlessGuard =
   ({ clusters, hosts, clock }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock'>): LeaderlessGuard =>
@@ -33,7 +37,10 @@ export const createLeaderlessGuard =
         return new Failure(
           'NO_LEADER',
           `the managers of ${cluster.name} have no leader: ${offline.map(({ name }) => name).join(', ')} cannot be reached`,
-          'start their machines, engines and agents; if they are lost for good, see: skep cluster recover --help',
+          getClusterRemedy(
+            { ...cluster, readError: nextReadError(cluster.readError, noLeader, clock.now()) },
+            hosts,
+          ),
         );
       };
       const check = (): void => {

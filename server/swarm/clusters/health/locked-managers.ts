@@ -2,34 +2,48 @@
 // managers may still list them as reachable.
 
 import type { HostDeps } from '../../../hosts/deps.ts';
+import type { Host } from '../../../hosts/host.ts';
 import { type Remedy, remedy } from '../../../platform/failure.ts';
-import { type NextStep, nameCluster, nextStep, viewStep } from '../../../platform/next-step.ts';
+import { mutationStep, type NextStep, nameCluster, nextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import type { Cluster } from '../cluster.ts';
+import { type Cluster, isLockedOut } from '../cluster.ts';
 import type { Clusters } from '../registry.ts';
 import { listManagers } from './manager-states.ts';
 
-/** @param hasLeader if true, the server reads the key from a manager; otherwise the operator must supply it. */
-export const formatUnlockHint = (hosts: readonly string[], hasLeader: boolean): string =>
-  `run: ${(hasLeader ? skep.unlockHosts(hosts) : skep.unlockWithKey(hosts)).command}`;
+type LockedHost = { name: string; host?: Pick<Host, 'id'> | null };
 
 export const showStoredKeyStep = ({ name }: Cluster): NextStep =>
   viewStep('Show the unlock key that Skep stored', nameCluster(skep.showUnlockKey(), name));
 
-/** Returns the hint for locked managers if no other manager can provide the key. */
-export const formatLockedOutHint = (cluster: Cluster, hosts: readonly string[]): string =>
-  cluster.storedUnlockKey
-    ? `an owner can show the key that Skep stored: ${showStoredKeyStep(cluster).command}; then ${formatUnlockHint(hosts, false)}`
-    : formatUnlockHint(hosts, false);
+/** Without a leader, no manager can provide the key, so the operator must supply it. */
+export const listUnlockSteps = (
+  cluster: Cluster,
+  locked: readonly LockedHost[],
+): [NextStep, ...NextStep[]] => {
+  const names = locked.map(({ name }) => name);
+  const text = `Unlock ${names.join(', ')}`;
+  if (!cluster.readError && !isLockedOut(cluster)) {
+    const ids = locked.flatMap(({ host }) => host?.id ?? []);
+    return [mutationStep(text, skep.unlockHosts(names, ids.length === names.length ? ids : undefined))];
+  }
+  const withKey = skep.unlockWithKey(names);
+  // Until the stored key was shown, no one can enter it.
+  if (cluster.storedUnlockKey?.revealedAt === null)
+    return [showStoredKeyStep(cluster), nextStep('Then unlock with that key', withKey)];
+  const unlock = nextStep(`${text} with the key that you saved`, withKey);
+  if (!cluster.storedUnlockKey) return [unlock];
+  return [unlock, { ...showStoredKeyStep(cluster), text: 'If you lack it, show the key that Skep stored' }];
+};
 
-/** Like `formatLockedOutHint`, for a failure. */
+/** Returns the remedy of a failure if no other manager can provide the key. */
 export const getLockedOutRemedy = (cluster: Cluster, hosts: readonly string[]): string | Remedy => {
-  const hint = formatLockedOutHint(cluster, hosts);
-  if (!cluster.storedUnlockKey) return hint;
+  const unlock = skep.unlockWithKey(hosts);
+  if (!cluster.storedUnlockKey) return `run: ${unlock.command}`;
+  const showKey = showStoredKeyStep(cluster);
   return remedy(
-    hint,
-    showStoredKeyStep(cluster),
-    nextStep('Then unlock with that key', skep.unlockWithKey(hosts)),
+    `an owner can show the key that Skep stored: ${showKey.command}; then run: ${unlock.command}`,
+    showKey,
+    nextStep('Then unlock with that key', unlock),
   );
 };
 

@@ -8,7 +8,7 @@ import { nodeSubject } from '../../../platform/finding.ts';
 import { formatNextStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../cluster.ts';
-import { findAddressChange } from './advice.ts';
+import { findAddressChange } from './host-faults.ts';
 
 export type MovedManager = {
   node: ObservedNode;

@@ -5,9 +5,9 @@ import type { Hosts } from '../../../hosts/registry.ts';
 import { formatNextStep, mutationStep, type NextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';
-import { type Cluster, isLockedOut, type TokenRole, tokenRoles } from '../cluster.ts';
+import { type Cluster, type TokenRole, tokenRoles } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
-import { showStoredKeyStep } from './locked-managers.ts';
+import { listUnlockSteps } from './locked-managers.ts';
 import { listManagers } from './manager-states.ts';
 import { computeQuorum, isReachable } from './quorum.ts';
 
@@ -30,6 +30,8 @@ export type Reminder = {
    * change.
    */
   key: string;
+  /** The node that it is about, if any. */
+  nodeId?: string;
   /** The message without its consequences. */
   title: string;
   message: string;
@@ -169,19 +171,19 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
   const undated = { since: null, due: null };
   // With a dead manager, the cluster tolerates less, and one more manager is not the remedy.
   const hasDeadManager = managers.some(({ node }) => node.status.state === 'DOWN' && !isReachable(node));
-  // Until the stored key was shown, no one can enter it.
-  const needsStoredKey = cluster.storedUnlockKey?.revealedAt === null && isLockedOut(cluster);
   return [
     ...managers
       .filter(({ state }) => state === 'LOCKED')
-      .map(({ name, host }) => ({
+      .map((manager) => ({
         ...undated,
         code: 'MANAGER_LOCKED' as const,
-        key: name,
-        ...toTitleAndMessage(`${name} needs its unlock key and does not work as a manager until then`),
-        next: needsStoredKey
-          ? showStoredKeyStep(cluster)
-          : mutationStep('Unlock it', skep.unlockHosts([name], host ? [host.id] : undefined)),
+        key: manager.name,
+        nodeId: manager.node.id,
+        ...toTitleAndMessage(
+          `the manager ${manager.name} needs its unlock key`,
+          ', and does not work until then',
+        ),
+        next: listUnlockSteps(cluster, [manager])[0],
       })),
     ...(managers.length === 1
       ? [

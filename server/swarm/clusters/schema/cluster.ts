@@ -4,7 +4,7 @@ import type { Context } from '../../../graphql/context.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
 import { type Cluster, getClusterState, getStaleSince, tokenRoles } from '../cluster.ts';
 import { requireCluster } from '../find.ts';
-import { formatAdvice, getClusterAdvice, getObservedQuorum } from '../health/advice.ts';
+import { getClusterAdvice, getObservedQuorum } from '../health/advice.ts';
 import { getReminders } from '../health/reminders.ts';
 import { parseSwarmSettings } from '../settings.ts';
 import { ClusterStateEnum } from './enums.ts';
@@ -79,10 +79,11 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
     counts: t.field({ type: CountsRef, resolve: (cluster) => cluster }),
     quorum: t.field({
       type: QuorumRef,
-      resolve: (cluster, _, { hosts }) => {
-        const advice = getClusterAdvice(cluster, hosts);
-        return { quorum: getObservedQuorum(cluster, hosts), advice: advice && formatAdvice(advice) };
-      },
+      resolve: (cluster, _, { hosts }) => ({
+        clusterId: cluster.id,
+        quorum: getObservedQuorum(cluster, hosts),
+        advice: getClusterAdvice(cluster, hosts),
+      }),
     }),
     joinTokens: t.field({
       type: [JoinTokenRef],

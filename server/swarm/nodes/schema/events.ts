@@ -95,7 +95,8 @@ builder.objectField(NodeRef, 'events', (t) =>
 const NodeFieldEnum = builder.enumType('NodeField', {
   description: 'What an event changes about a node. More values may be added.',
   values: toEnumValues({
-    STATUS: '`status`: the node went down or came back, or its address changed.',
+    HEALTH: '`health`: the node failed or recovered, or Skep can no longer tell.',
+    STATUS: '`status`: the managers lost the node or hear from it again, or its address changed.',
     AVAILABILITY: '`availability`.',
     ROLE: '`role` or `observedRole`.',
     LABELS: '`labels`.',
@@ -107,6 +108,7 @@ const NodeFieldEnum = builder.enumType('NodeField', {
 type NodeField = typeof NodeFieldEnum.$inferType;
 
 const fieldsByProperty: Readonly<Record<string, NodeField>> = {
+  health: 'HEALTH',
   status: 'STATUS',
   availability: 'AVAILABILITY',
   role: 'ROLE',

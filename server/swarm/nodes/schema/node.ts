@@ -6,10 +6,12 @@ import { eventCursorField, totalCountField } from '../../../graphql/pagination.t
 import { projectionFields } from '../../../graphql/projection.ts';
 import { getHostNodeId } from '../../../hosts/host.ts';
 import { findVisibleHost, HostRef } from '../../../hosts/schema/host.ts';
+import { getInitialHealth } from '../../clusters/health/node-health.ts';
 import { clusterField } from '../../clusters/schema/cluster.ts';
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';
 import type { NodeView } from '../node.ts';
 import { AvailabilityEnum, NodeStateEnum, ReachabilityEnum } from './enums.ts';
+import { NodeHealthRef } from './health.ts';
 import { TaskRef } from './task.ts';
 
 export const LabelRef = builder.objectRef<{ key: string; value: string }>('Label').implement({
@@ -81,6 +83,7 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
       'managerStatus',
       'availability',
       'status',
+      'health',
       'downSince',
       'labels',
       'engineLabels',
@@ -124,7 +127,16 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
       description: 'Null if the node is not in the raft group.',
     }),
     availability: t.expose('availability', { type: AvailabilityEnum }),
-    status: t.expose('status', { type: NodeStatusRef }),
+    status: t.expose('status', {
+      type: NodeStatusRef,
+      description: 'What Docker said last. It does not change while no manager responds, so prefer `health`.',
+    }),
+    health: t.field({
+      type: NodeHealthRef,
+      description:
+        'Whether the node works, and why not. `nodeChanged(fields: [HEALTH])` sends each change. An election, or a short restart of the server or an agent, does not change it.',
+      resolve: (node) => ({ ...(node.health ?? getInitialHealth(node)), name: node.hostname || node.id }),
+    }),
     downSince: t.field({
       type: 'DateTime',
       nullable: true,

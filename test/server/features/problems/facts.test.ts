@@ -5,7 +5,8 @@ import { createAgentlessCopyDetector } from '../../../../server/features/problem
 import { detectClusterProblems } from '../../../../server/features/problems/detect-clusters.ts';
 import { detectContainerProblems } from '../../../../server/features/problems/detect-containers.ts';
 import { createDiskDetector } from '../../../../server/features/problems/detect-disks.ts';
-import { detectHostProblems, detectNodeProblems } from '../../../../server/features/problems/detect-hosts.ts';
+import { detectHostProblems } from '../../../../server/features/problems/detect-hosts.ts';
+import { detectNodeProblems } from '../../../../server/features/problems/detect-nodes.ts';
 import { detectServiceProblems } from '../../../../server/features/problems/detect-services.ts';
 import type { Finding } from '../../../../server/features/problems/problem.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
@@ -184,15 +185,16 @@ const node = (id: string, state: string, hostId: string | null = null) =>
     id,
     hostname: id,
     status: { state },
+    managerStatus: null,
     downSince: state === 'DOWN' ? ago(60) : null,
     hostId,
     availability: 'ACTIVE',
     labels: {},
   }) as ObservedNode;
 const cluster = (...nodes: ObservedNode[]) =>
-  ({ id: 'c', nodes: new Map(nodes.map((one) => [one.id, one])) }) as unknown as Cluster;
-const onlyHost = (host: Host) => ({ find: () => host, findByMember: () => host });
-const noHosts = { find: () => null, findByMember: () => null };
+  ({ id: 'c', formerManagers: [], nodes: new Map(nodes.map((one) => [one.id, one])) }) as unknown as Cluster;
+const onlyHost = (host: Host) => ({ find: () => host, findByMember: () => host, list: () => [host] });
+const noHosts = { find: () => null, findByMember: () => null, list: () => [] };
 
 // https://github.com/moby/moby/issues/33862
 it('containers: one that docker restart started again next to its successor', () => {
@@ -217,7 +219,11 @@ it('containers: one that docker restart started again next to its successor', ()
 
 it('nodes that are down though their engine runs: the network, or the engine left the swarm', () => {
   const next = (localState: string) => {
-    const host = { name: 'w', status: 'CONNECTED', report: { swarm: { localState } } } as unknown as Host;
+    const host = {
+      name: 'w',
+      status: 'CONNECTED',
+      report: { swarm: { localState, nodeId: null }, addresses: [] },
+    } as unknown as Host;
     const [fact] = detectNodeProblems(cluster(), node('a', 'DOWN'), onlyHost(host), 30_000);
     return [fact?.cause, fact?.next.command];
   };
@@ -227,8 +233,16 @@ it('nodes that are down though their engine runs: the network, or the engine lef
   ]);
   expect(next('INACTIVE')).toEqual(['its engine left the swarm', 'skep decommission a']);
   const addresses = [{ address: '10.0.0.33', interface: 'eth0' }];
-  const host = { name: 'w', status: 'CONNECTED', report: { addresses, swarm: { localState: 'ACTIVE' } } };
-  const manager = { ...node('a', 'DOWN'), managerStatus: { address: '10.0.0.3:2377' } } as ObservedNode;
+  const host = {
+    name: 'w',
+    status: 'CONNECTED',
+    report: { addresses, swarm: { localState: 'ACTIVE', nodeId: 'a' } },
+  };
+  const manager = {
+    ...node('a', 'DOWN'),
+    role: 'MANAGER',
+    managerStatus: { address: '10.0.0.3:2377' },
+  } as ObservedNode;
   const [moved] = detectNodeProblems(cluster(), manager, onlyHost(host as unknown as Host), 30_000);
   expect(moved?.cause).toBe('the other managers expect it at 10.0.0.3, but its address is now 10.0.0.33');
   expect(moved?.next.command).toBe('skep decommission a && skep swarm join --host w --role manager');
@@ -302,7 +316,7 @@ it('clusters: most managers are lost long before they report that they have no l
       unlockKey: {},
       tokens: {},
     } as unknown as Cluster;
-    const hosts = { findByMember: () => null, findByNode: () => null, list: () => [] } as unknown as Hosts;
+    const hosts = { ...noHosts, findByNode: () => null } as unknown as Hosts;
     return detectClusterProblems(lost, hosts, null, now, 30_000).map(({ what, graceMs }) => [what, graceMs]);
   };
   const silent = { code: 'CLUSTER_UNREACHABLE', message: '', since: now, leaderlessSince: null };

@@ -20,7 +20,9 @@ const play = (
   states: string,
   { node, managerIds = [], operations = [], published = [], findings = [] }: Scenario = {},
 ) => {
-  const detect = createFlappingDetector(30_000, published as Problem[], new Date(0));
+  const detect = createFlappingDetector(30_000, published as Problem[], new Date(0), {
+    findByMember: () => null,
+  });
   return states
     .split(' ')
     .map((state, minute) => {

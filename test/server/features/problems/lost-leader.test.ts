@@ -24,6 +24,6 @@ it('names the missing managers before the state is QUORUM_LOST', async () => {
     kind: 'QUORUM_AT_RISK',
     severity: 'ERROR',
     what: '2 of 3 managers of test are missing',
-    cause: expect.stringContaining('quorum is lost: 1 of 3 managers are up'),
+    cause: expect.stringContaining('quorum is lost: 1 of 3 managers is up'),
   });
 });

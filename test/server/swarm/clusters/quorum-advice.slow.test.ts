@@ -69,14 +69,14 @@ it('an address that the host no longer has: the old one, the new one, and how to
   await agent.stop();
   Object.assign(env[host.hostname] ?? {}, { SKEP_AGENT_ADDRESSES: host.address });
   await agent.start();
-  await adviceWith(`${host.hostname} runs`, 'port 2377');
+  await adviceWith(`${host.hostname} (its engine runs, but`, `skep preflight ${host.hostname}`);
   await host.heal();
   await isWell();
 });
 
 it('a hung engine is to be restarted', async () => {
   await member(2).host.pause();
-  await adviceWith(`the engine of ${member(2).host.hostname} does not answer`, 'restart');
+  await adviceWith(`${member(2).host.hostname} (its engine does not respond)`, 'restart');
   await member(2).host.resume();
   await isWell();
 });
@@ -86,7 +86,7 @@ it('one that left by force is to be removed, and can join again', async () => {
   const id = await nodeId(member(2));
   await createEngineApi(host).post('/swarm/leave?force=1');
   await adviceWith(
-    `${host.hostname} has left the swarm`,
+    `${host.hostname} (its engine left the swarm)`,
     `skep decommission ${id}`,
     `skep swarm join --host ${host.hostname} --role manager`,
   );
@@ -95,11 +95,14 @@ it('one that left by force is to be removed, and can join again', async () => {
 it('without an agent, advises checking the machine first', async () => {
   const { host, agent } = member(2);
   await agent.stop();
-  await adviceWith(`${host.hostname} has no connected agent`, 'skep decommission');
+  await adviceWith(`Start ${host.hostname},`, 'skep decommission');
 });
 
 it('after a permanent loss of the majority, immediately advises how to recover, and not to remove managers', async () => {
   for (const index of [1, 2]) await createEngineApi(member(index).host).post('/swarm/leave?force=true');
-  const advice = await adviceWith('left the swarm', `skep cluster recover on ${member(0).host.hostname}`);
+  const advice = await adviceWith(
+    'left the swarm',
+    `skep cluster recover test --host ${member(0).host.hostname}`,
+  );
   expect(advice).not.toContain('decommission');
 });

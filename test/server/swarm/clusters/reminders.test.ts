@@ -39,6 +39,7 @@ const node = (id: string, more: Partial<ObservedNode> = {}): [string, ObservedNo
     unexplained: false,
     downSince: null,
     hostId: null,
+    health: { state: 'HEALTHY', cause: null, since: null },
     ...more,
   },
 ];
@@ -140,7 +141,7 @@ it('managers that tolerate no failure, and one that is locked', () => {
   expect(getReminders(cluster, hosts, start)).toMatchObject([
     {
       code: 'MANAGER_LOCKED',
-      hint: 'Unlock it: skep swarm unlock --host c',
+      hint: 'Unlock c: skep swarm unlock --host c',
       next: { mutation: { name: 'unlockHosts', input: { hosts: ['h'] } } },
     },
   ]);

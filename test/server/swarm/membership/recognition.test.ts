@@ -55,10 +55,9 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
     const lost = await isIn('QUORUM_LOST', 120_000);
     expect(lost.watcher.stale).toBe(true);
     expect(lost.quorum).toMatchObject({ managers: 3, reachable: 1, needed: 2, tolerates: -1 });
-    expect(lost.quorum.advice).toContain(
-      `1 of 3 managers are up (${name(0)}), and 2 are needed. Bring back 1`,
-    );
-    expect(lost.quorum.advice).toContain(`start the engine of ${name(1)}, ${name(2)}`);
+    expect(lost.quorum.advice).toContain(`1 of 3 managers is up (${name(0)}), and 2 are needed`);
+    for (const member of [1, 2]) expect(lost.quorum.advice).toContain(`Restart Docker on ${name(member)}`);
+    expect(lost.quorum.advice).not.toContain('skep cluster recover');
     // The response to the query may arrive just before the event.
     const order = await until(() => {
       const states = subscriber.received.slice(before).map(({ state }) => state);
@@ -73,8 +72,8 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
     await until(async () => {
       const { quorum } = await readCluster(system.graphql, cluster);
       return (
-        quorum.advice.includes(`check ${name(1)}, ${name(2)}`) &&
-        quorum.advice.includes(`skep cluster recover on ${name(0)}`)
+        [1, 2].every((member) => quorum.advice.includes(`Start ${name(member)},`)) &&
+        quorum.advice.includes(`skep cluster recover test --host ${name(0)}`)
       );
     }, 'the advice is to recover');
     await Promise.all([1, 2].map((member) => at(system.members, member).agent.start()));
@@ -95,6 +94,6 @@ describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
       const { quorum } = await readCluster(system.graphql, cluster);
       return quorum.advice.includes('no manager responds') ? (quorum.advice as string) : null;
     }, 'no manager is up');
-    expect(advice).toMatch(/^no manager responds; check .+ \(no connected agent\)\. Start a manager/);
+    expect(advice).toMatch(/^no manager responds\. Missing: .+\. Start .+ If no manager comes back, restore/);
   });
 });

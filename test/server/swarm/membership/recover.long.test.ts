@@ -130,7 +130,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       host: at(locked, 0).hostId,
       confirm: 'locked',
     });
-    expect(failure.hint).toContain(`(${at(locked, 1).host.hostname})`);
+    expect(failure.hint).toContain(`Start ${at(locked, 1).host.hostname},`);
     expect((await createEngineApi(at(locked, 0).host).get('/info')).Swarm.LocalNodeState).toBe('active');
     expect(quorum.advice).toContain('Autolock is on');
     expect(quorum.advice).not.toContain('skep cluster recover');
@@ -198,7 +198,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       await at(system.members, member).host.start();
       await until(async () => {
         const { quorum } = await readCluster(system.graphql, cluster);
-        return quorum.advice.includes(`${name(member)} is back; run: skep swarm leave --force`);
+        return quorum.advice.includes(`Let ${name(member)} leave the old swarm: skep swarm leave --force`);
       }, 'the advice names the next step of the one that is back');
       expect(
         await perform('leaveSwarm', { hosts: [host(member)], force: true, waitSeconds: 120 }),
@@ -208,7 +208,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       });
       expect((await api(member).get('/info')).Swarm.LocalNodeState).toBe('inactive');
       expect((await readCluster(system.graphql, cluster)).quorum.advice).toContain(
-        `${name(member)} has left the swarm; run: skep node rm ${old.id}`,
+        `Join ${name(member)} again as a new node: skep node rm ${old.id}`,
       );
       expect(await perform('removeNodes', { cluster, nodes: [old.id], waitSeconds: 120 })).toMatchObject({
         state: 'SUCCEEDED',

@@ -1,7 +1,7 @@
 // Recognizes the node that a host leaves behind when it joins its cluster again.
 import { getHostNodeId } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
+import type { Cluster, ObservedNode } from './cluster.ts';
 
 /** Finds the Ready node under which the host of a Down node has joined again. */
 export const findSuccessor = (

@@ -1,0 +1,149 @@
+// Says what to do about each cause of a node's health. The node's problem and the cluster's advice print these steps.
+import { sh } from '../../../../shared/shell-quote.ts';
+import type { Host } from '../../../hosts/host.ts';
+import { toHostReference } from '../../../hosts/host-reference.ts';
+import type { Hosts } from '../../../hosts/registry.ts';
+import { toRejoinCommand } from '../../../hosts/rejoin-command.ts';
+import { findLostNodeAddress } from '../../../hosts/renames.ts';
+import { mutationStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
+import { chain } from '../../../platform/steps/command.ts';
+import { skep } from '../../../platform/steps/skep.ts';
+import { type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts';
+import { findAddressChange } from './host-faults.ts';
+import { listUnlockSteps } from './locked-managers.ts';
+import { type HealthCause, healthCauses } from './node-health.ts';
+
+/** `reason` is a clause about the node. `alternative` gives the node up. */
+export type NodeRemedy = { reason: string; next: NextStep; alternative?: NextStep };
+
+type MemberLookup = Pick<Hosts, 'findByMember' | 'list'>;
+type Member = { cluster: Cluster; node: ObservedNode; host: Host | null; name: string; hosts: MemberLookup };
+
+export const restartEngineStep = (name: string): NextStep =>
+  nextStep(`Restart Docker on ${name}`, 'systemctl restart docker');
+
+export const startAgentStep = (name: string): NextStep =>
+  nextStep(`Start the agent on ${name}`, 'docker start skep-agent || systemctl start skep-agent');
+
+/** The engine checks its certificate only when it starts. */
+export const setClockStep = (name: string): NextStep =>
+  nextStep(`Set the clock of ${name}, then restart Docker there`, 'timedatectl set-ntp true');
+
+/** Returns the first sentence of the error with which the engine failed to start its node. */
+export const getSwarmErrorText = (host: Host | null): string =>
+  host?.report?.swarm?.error?.split('. ')[0] || 'its engine does not say why';
+
+const startMachineStep = ({ node: { hostname, status }, name }: Member): NextStep =>
+  nextStep(
+    `Start ${name}, or repair its network. If it already responds, restart Docker on it. It rejoins by itself`,
+    // Docker reports this address for some managers.
+    sh`ping -c 3 ${status.address && status.address !== '0.0.0.0' ? status.address : hostname}`,
+  );
+
+const removeStep = ({ node, name }: Member): NextStep =>
+  viewStep(`If ${name} does not come back, remove it for good`, skep.decommission(node.id));
+
+const rejoinStep = ({ node, name }: Member, introduction = 'Join'): NextStep =>
+  viewStep(
+    `${introduction} ${name} again as a new node`,
+    chain(skep.decommission(node.id), toRejoinCommand(name, node, node.role)),
+  );
+
+const remedyAddressChange = (member: Member): NodeRemedy => {
+  const { cluster, host, name } = member;
+  const moved = findAddressChange(member);
+  if (moved)
+    return {
+      reason: `the other managers expect it at ${moved.old}, but its address is now ${moved.now}`,
+      // A manager cannot be replaced without a quorum.
+      next: cluster.readError ? nextStep(`Give ${name} the address ${moved.old} back`) : rejoinStep(member),
+    };
+  const lost = host && findLostNodeAddress(host);
+  return {
+    reason: `its address changed from ${lost?.old} to ${lost?.now}. Its engine runs, but the managers do not hear from it`,
+    next: testPortsStep(member),
+  };
+};
+
+const testPortsStep = ({ name }: Member): NextStep =>
+  viewStep(`Test the ports between ${name} and the other hosts`, skep.preflight([name]));
+
+const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason'> & { reason?: string } => {
+  const { cluster, node, host, name, hosts } = member;
+  switch (cause) {
+    case 'HOST_UNREACHABLE':
+      return { next: startMachineStep(member), alternative: removeStep(member) };
+    case 'MISSING':
+      return {
+        reason: cluster.readError ? 'it has no agent' : 'it has no agent, and its engine sends no heartbeats',
+        next: startMachineStep(member),
+        alternative: removeStep(member),
+      };
+    case 'AGENT_SILENT': {
+      const next = startAgentStep(name);
+      const text = `Start ${name}, or repair its network. If it already responds, start its agent`;
+      return { next: { ...next, text }, alternative: removeStep(member) };
+    }
+    case 'ENGINE_DOWN':
+      return { next: restartEngineStep(name) };
+    case 'SWARM_LOCKED':
+      return { next: listUnlockSteps(cluster, [member])[0] };
+    case 'WRONG_CLOCK':
+      return { next: setClockStep(name) };
+    case 'CERTIFICATE_EXPIRED':
+      return { next: rejoinStep(member) };
+    case 'SWARM_ERROR':
+      return { reason: `its engine reports an error: ${getSwarmErrorText(host)}`, next: rejoinStep(member) };
+    case 'NOT_MANAGER':
+      return {
+        next: restartEngineStep(name),
+        alternative: rejoinStep(member, 'If that does not help, join'),
+      };
+    case 'ADDRESS_CHANGED':
+      return remedyAddressChange(member);
+    case 'MANAGER_UNREACHABLE':
+      return {
+        reason: `the other managers cannot reach it at ${node.managerStatus?.address}`,
+        next: host ? testPortsStep(member) : nextStep(`Check the network of ${name}, and its port 2377`),
+      };
+    case 'NO_HEARTBEAT':
+      return { next: testPortsStep(member) };
+    case 'FORMER_MANAGER':
+      return {
+        next: mutationStep(
+          `Let ${name} leave the old swarm`,
+          skep.forceLeave(host ? toHostReference(host, hosts.list()) : name, host?.id ?? name),
+        ),
+      };
+    case 'LEFT_SWARM':
+    case 'REJOINED':
+    case 'JOIN_UNFINISHED': {
+      // A node that is in no raft group needs no demotion.
+      const remove = isFormerManager(cluster, node)
+        ? skep.removeNodes([node.id])
+        : skep.decommission(node.id);
+      return {
+        next: viewStep(`Remove the old node of ${name}. The host can join again as a new one`, remove),
+      };
+    }
+    case 'RESTARTED':
+    case 'AWAITING_HEARTBEAT':
+      return {
+        next: viewStep(`Wait half a minute for ${name}. See it and its tasks`, skep.listNodeTasks(node.id)),
+      };
+    case 'NO_QUORUM':
+    case 'CLUSTER_UNREACHABLE':
+      return { next: viewStep('See what each manager needs', skep.showAdvice(cluster.name)) };
+  }
+};
+
+export const getNodeRemedy = (
+  cluster: Cluster,
+  node: ObservedNode,
+  hosts: MemberLookup,
+  cause: HealthCause,
+): NodeRemedy => {
+  const host = hosts.findByMember(node.id);
+  const name = host?.name ?? node.hostname;
+  return { reason: healthCauses[cause], ...listSteps(cause, { cluster, node, host, name, hosts }) };
+};
