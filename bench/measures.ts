@@ -15,6 +15,7 @@ import { hostLimit } from './measures/host-limit.ts';
 import { idleMemory } from './measures/idle-memory.ts';
 import { largeFleet } from './measures/large-fleet.ts';
 import { mutationMeasure } from './measures/mutation.ts';
+import { nodeHealth } from './measures/node-health.ts';
 import { nodes } from './measures/nodes.ts';
 import { patching } from './measures/patching.ts';
 import { pipelineWait } from './measures/pipeline-wait.ts';
@@ -35,7 +36,7 @@ export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
   Patching: [patching],
   'Moving data': [volumeCopy, volumeDistantCopy, volumeStreamMemory],
   Monitoring: [serviceLogs, deathToProblem, usageHistory],
-  'Many hosts': [largeFleet, storm, bootStorm, hostLimit, ephemeralHosts, history, usageFleet, whatIf],
+  'Many hosts': [largeFleet, storm, nodeHealth, bootStorm, hostLimit, ephemeralHosts, history, usageFleet, whatIf],
   'Many services and large stacks': [services, stackLimits, concurrentDeployments],
   Console: [consoleFilter],
 };
