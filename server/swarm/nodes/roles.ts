@@ -6,6 +6,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
 import { checkGuards } from '../../operations/validation.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
 import { writesTargetNodes } from '../../operations/writes.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
@@ -123,6 +124,30 @@ const promoteNode = async (
       target: nodeId,
     });
   await awaitWrites(deps, run, clusterId, nodeId);
+  // A demotion that was still under way can have taken the node out of the raft group again.
+  await waitUntilObserved(
+    run,
+    async () =>
+      (await deps.read.fresh(clusterId)).nodes.some((node) => node.id === nodeId && isWorkingManager(node)),
+    () =>
+      new Failure(
+        'NOT_OBSERVED',
+        'the node became a manager, but is no longer a reachable one',
+        'check the node: skep problems',
+      ),
+    { timeoutMs: promotionTimeoutMs },
+  );
+};
+
+const finishDemotion = async (
+  deps: Omit<RoleDeps, 'find'>,
+  run: Run,
+  clusterId: string,
+  nodeId: string,
+  before: NodeObservation | null,
+): Promise<void> => {
+  await waitForWorkerCertificate(deps, run, clusterId, nodeId, before);
+  deps.settle.confirmDemotion(nodeId);
 };
 
 /**
@@ -136,6 +161,10 @@ export const ensureManager = async (
   clusterId: string,
   nodeId: string,
 ): Promise<boolean> => {
+  // A worker's certificate that arrives after the promotion would stop the node's manager.
+  const cached = deps.clusters.find(clusterId)?.nodes.get(nodeId);
+  if (cached && isWorker(cached) && (await deps.settle.hasUnconfirmedDemotion(nodeId)))
+    await finishDemotion(deps, run, clusterId, nodeId, null);
   const state = await deps.change.readForRoles(clusterId);
   const [node] = requireNodes(state, [nodeId]);
   if (node && isWorkingManager(node)) {
@@ -325,7 +354,7 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
         if (node && isWorker(node)) {
           reportAlreadyInRole(run, target, 'WORKER');
           run.observed(state.began);
-          if (run.resumed) await waitForWorkerCertificate(deps, run, clusterId, target.id, null);
+          if (run.resumed) await finishDemotion(deps, run, clusterId, target.id, null);
           return;
         }
         if (!(await demoteNode(deps, run, clusterId, target.id)))
@@ -335,7 +364,7 @@ export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
               'the managers no longer list it, but its own engine still works as a manager; check the engine’s log',
             target: target.id,
           });
-        if (node && isReachable(node)) await waitForWorkerCertificate(deps, run, clusterId, target.id, node);
+        if (node && isReachable(node)) await finishDemotion(deps, run, clusterId, target.id, node);
       });
     },
   });

@@ -14,6 +14,8 @@ export type RoleSettler = ReturnType<typeof createRoleSettler>;
 const controlTimeoutMs = 30_000;
 /** Three times swarmkit's interval for reconciling roles (manager/role_manager.go). */
 const demotionSettleMs = 15_000;
+/** A demotion waits two minutes for stalled writes, and they can stall for longer. */
+const stalledDemotionMs = 300_000;
 /**
  * Longer than an engine needs to get past a mere change of leader, when it retries after 0.2, 0.4, … 6.4
  * seconds.
@@ -28,9 +30,12 @@ export const createRoleSettler = ({
   hosts,
   agentConnections,
 }: Pick<HostDeps, 'db' | 'clock' | 'hosts' | 'agentConnections'>) => {
-  /** Returns when the node was observed to become a worker, or null if that was not recent. */
-  const findDemotionTime = async (nodeId: string): Promise<number | null> => {
-    const since = clock.now().getTime() - demotionSettleMs;
+  /** When each recently demoted node was known to have a worker's certificate. */
+  const confirmationTimes = new Map<string, number>();
+
+  /** Returns when the node was observed to become a worker, or null if that was longer ago than `maxAgeMs`. */
+  const findDemotionTime = async (nodeId: string, maxAgeMs: number): Promise<number | null> => {
+    const since = clock.now().getTime() - maxAgeMs;
     let before: number | undefined;
     for (;;) {
       const rows = await db.read.event.findMany({
@@ -76,12 +81,24 @@ export const createRoleSettler = ({
         return settled === true;
       });
     },
+    /** Records that an operation has waited for the node's worker certificate. */
+    confirmDemotion: (nodeId: string): void => {
+      const now = clock.now().getTime();
+      for (const [id, at] of confirmationTimes)
+        if (now - at > stalledDemotionMs) confirmationTimes.delete(id);
+      confirmationTimes.set(nodeId, now);
+    },
+    /** Whether no operation has seen a recent demotion end, because it failed or was made with docker. */
+    hasUnconfirmedDemotion: async (nodeId: string): Promise<boolean> => {
+      const at = await findDemotionTime(nodeId, stalledDemotionMs);
+      return at !== null && at > (confirmationTimes.get(nodeId) ?? 0);
+    },
     /**
      * Waits until the last demotion, whoever requested it, is old enough for the engine to have a worker's
      * certificate.
      */
     waitForDemotion: async (run: Run, nodeId: string): Promise<void> => {
-      const at = await findDemotionTime(nodeId);
+      const at = await findDemotionTime(nodeId, demotionSettleMs);
       if (at === null) return;
       await run.step('await the last demotion settled', nodeId, async (setDetail) => {
         const sinceMs = (): number => clock.now().getTime() - at;

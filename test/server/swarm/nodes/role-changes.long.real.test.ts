@@ -98,4 +98,39 @@ describe.skipIf(engines.kind !== 'real')(`role changes (${enginesLabel})`, () =>
     await Promise.all([perform('demoteNodes', input), stallManager()]);
     expect(await readCertificateSubject(third)).toContain('OU=swarm-worker');
   }, 120_000);
+
+  /** Freezes the only manager from the moment in which the second host has left the raft group. */
+  const stallDemotion = async (durationMs: number): Promise<void> => {
+    await until(
+      async () => (await listNodes(first.host)).filter(({ ManagerStatus }) => ManagerStatus).length === 1,
+      'it has left the raft group',
+      60_000,
+    );
+    await first.host.pause();
+    await delay(durationMs);
+    await first.host.resume();
+  };
+
+  it('a promotion after a stalled demotion with docker waits for its end', async () => {
+    const input = { nodes: [second.host.hostname] };
+    await perform('promoteNodes', input);
+    const { Swarm } = await callDocker<{ Swarm: { NodeID: string } }>(second.host, 'GET', '/info');
+    await changeNode(first.host, Swarm.NodeID, () => ({ Role: 'worker' }));
+    await stallDemotion(4_500);
+    const { steps, warnings } = await perform('promoteNodes', input);
+    expect(steps[0].name).toBe('await worker certificate');
+    expect(warnings).not.toContainEqual(expect.objectContaining({ code: 'SLOW_PROMOTION' }));
+    expect(await readCertificateSubject(second)).toContain('OU=swarm-manager');
+    await changeNode(second.host, Swarm.NodeID, () => ({ Labels: {} }));
+  }, 200_000);
+
+  it('a demotion succeeds only if the node stays out of the raft group after a long stall', async () => {
+    const { id } = await startOperation(system.graphql, 'demoteNodes', { nodes: [second.host.hostname] });
+    // The engine starts its manager again after 32 seconds. Whether that or its new certificate wins is chance.
+    await stallDemotion(34_000);
+    const { state, failure } = await waitForOperation(system.graphql, id, 240_000);
+    const nodes = await listNodes(first.host).catch(() => []);
+    const isDemoted = nodes.filter(({ ManagerStatus }) => ManagerStatus).length === 1;
+    expect(state, JSON.stringify(failure)).toBe(isDemoted ? 'SUCCEEDED' : 'FAILED');
+  }, 400_000);
 });

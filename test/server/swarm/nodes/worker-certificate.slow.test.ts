@@ -1,6 +1,7 @@
 // Tests demotions after which the remaining managers are slow to commit the node's new role.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
+import { changeNode, listNodes } from '../../../support/docker.ts';
 import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -46,4 +47,28 @@ describe('a demotion whose new role is not committed, on SIMULATED engines', () 
     expect(done.targets).toMatchObject([{ failure: { code: 'NOT_OBSERVED' } }]);
     expect(done.failure.hint).toContain('do not restart the machine yet');
   }, 90_000);
+
+  it('a promotion after it waits until writes are committed, and then for the certificate', async () => {
+    const getHost = (index: number) => at(system.members, index).host;
+    const [first, second, third] = [getHost(0), getHost(1), getHost(2)];
+    const findSecond = async () =>
+      (await listNodes(first)).find(({ Description }) => Description.Hostname === second.hostname);
+    const { id, releasedAt } = await system.whileHolding('raftCatchUp', async () => {
+      await changeNode(first, (await findSecond())?.ID ?? '', () => ({ Role: 'manager' }));
+      await until(async () => (await findSecond())?.ManagerStatus, 'it copies the raft log');
+      const { id } = await startOperation(system.graphql, 'promoteNodes', { nodes: [third.hostname] });
+      await until(async () => {
+        const { steps } = await readOperation(system.graphql, id);
+        expect(steps).toMatchObject([
+          { name: 'await worker certificate', detail: expect.stringContaining('has not answered yet') },
+        ]);
+        return true;
+      }, 'it waits for a write');
+      return { id, releasedAt: system.now().getTime() };
+    });
+    const { state, steps } = await waitForOperation(system.graphql, id);
+    expect(state).toBe('SUCCEEDED');
+    const update = steps.find(({ name }: { name: string }) => name === 'update');
+    expect(Date.parse(update.startedAt) - releasedAt).toBeGreaterThanOrEqual(12_000);
+  });
 });
