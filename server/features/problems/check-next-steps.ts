@@ -55,11 +55,36 @@ const listHarmedServices = async (
   ]);
 };
 
-const choosePromotion = async (
-  { db, state, hosts, cluster, getModel }: Context,
-  step: NextStep,
-  count: number,
-): Promise<NextStep> => {
+const listPromotionCandidates = async ({ db, hosts, cluster }: Context): Promise<NodeObservation[]> => {
+  // The managers list a node as Ready for a while after its host has left.
+  const leftIds = findLeftNodeIds(hosts);
+  const hasLeft = (id: string): boolean =>
+    leftIds.has(id) ||
+    (!hosts.findByNode(id) && hosts.listByPastNode(id).some((host) => hasJoinedAnotherNode(host, id)));
+  // Anyone who has read an install line can add such a node, and an ephemeral one may vanish at any time.
+  const isFromLine = (id: string): boolean =>
+    [...hosts.listByNode(id), ...hosts.listByPastNode(id)].some(
+      (host) => host.isEphemeral || getLineNodeId(host) === id,
+    );
+  return (await listPromotableWorkers(db, [...cluster.nodes.values()])).filter(
+    ({ id }) => !hasLeft(id) && !isFromLine(id),
+  );
+};
+
+const suggestNewManagers = (count: number, reason: string): NextStep => {
+  const [machines, them] =
+    count === 1 ? ['a machine as a manager', 'it'] : ['two machines as managers', 'them'];
+  return viewStep(
+    `Add ${machines}, because ${reason}. Enrol ${them} with an install command, then join ${them} with the role manager`,
+    skep.addHosts({ hosts: count, allow: 'full' }),
+  );
+};
+
+const choosePromotion = async (context: Context, step: NextStep, count: number): Promise<NextStep> => {
+  const { state, cluster, getModel } = context;
+  const workers = await listPromotionCandidates(context);
+  if (workers.length < count)
+    return suggestNewManagers(count, 'too few workers are suitable for a promotion');
   if (state.readAt(cluster.id).services === null)
     return {
       ...step,
@@ -72,19 +97,6 @@ const choosePromotion = async (
   )
     return step;
   const model = await getModel();
-  // The managers list a node as Ready for a while after its host has left.
-  const leftIds = findLeftNodeIds(hosts);
-  const hasLeft = (id: string): boolean =>
-    leftIds.has(id) ||
-    (!hosts.findByNode(id) && hosts.listByPastNode(id).some((host) => hasJoinedAnotherNode(host, id)));
-  // Anyone who has read an install line can add such a node, and an ephemeral one may vanish at any time.
-  const isFromLine = (id: string): boolean =>
-    [...hosts.listByNode(id), ...hosts.listByPastNode(id)].some(
-      (host) => host.isEphemeral || getLineNodeId(host) === id,
-    );
-  const workers = (await listPromotableWorkers(db, model.state.nodes)).filter(
-    ({ id }) => !hasLeft(id) && !isFromLine(id),
-  );
   const chosen: NodeObservation[] = [];
   const harmed = new Set<string>();
   for (const worker of workers.slice(0, maxPromotionCandidates)) {
@@ -102,13 +114,12 @@ const choosePromotion = async (
         cluster.id,
       );
   }
-  if (harmed.size === 0) return step;
   // A service may survive each promotion alone, but not all of them.
   const together = workers.slice(0, count).map((worker) => withRole(worker, 'MANAGER'));
   for (const name of await listHarmedServices(model, together)) harmed.add(name);
-  return viewStep(
-    `Add ${count === 1 ? 'a machine as a manager' : 'two machines as managers'}, because promoting workers would stop or move ${formatNames([...harmed].sort(), 3)}. Enrol ${count === 1 ? 'it' : 'them'} with an install line, then join ${count === 1 ? 'it' : 'them'} with the role manager`,
-    skep.addHosts({ hosts: count, allow: 'full' }),
+  return suggestNewManagers(
+    count,
+    `promoting workers would stop or move ${formatNames([...harmed].sort(), 3)}`,
   );
 };
 

@@ -2,14 +2,20 @@
 // counts that tolerate too few failures. All functions are pure and take the time as an argument.
 import { X509Certificate } from 'node:crypto';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { formatNextStep, mutationStep, type NextStep, viewStep } from '../../../platform/next-step.ts';
+import {
+  formatNextStep,
+  mutationStep,
+  type NextStep,
+  nextStep,
+  viewStep,
+} from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';
 import { type Cluster, isLockedOut, type TokenRole, tokenRoles } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
 import { showStoredKeyStep } from './locked-managers.ts';
 import { listManagers } from './manager-states.ts';
-import { computeQuorum, isReachable } from './quorum.ts';
+import { computeQuorum, describeEvenManagers, isReachable } from './quorum.ts';
 
 export const reminderCodes = {
   JOIN_TOKEN_OLD: 'A join token is at least six months old.',
@@ -30,11 +36,11 @@ export type Reminder = {
    * change.
    */
   key: string;
-  /** The message without its consequences. */
+  /** What is due, in a few words. */
   title: string;
   message: string;
   next: NextStep;
-  /** `next` formatted as one line. */
+  /** What to do, as one line. */
   hint: string;
   /** When the condition started, or null if unknown. */
   since: Date | null;
@@ -68,7 +74,7 @@ export const findOverdueTokens = (
         return now < due ? [] : [{ role, since, due }];
       });
 
-type ReminderDraft = Omit<Reminder, 'hint'>;
+type ReminderDraft = Omit<Reminder, 'hint'> & { hint?: string };
 
 /** @param rest continues the title, with its own punctuation. */
 const toTitleAndMessage = (title: string, rest = ''): Pick<Reminder, 'title' | 'message'> => ({
@@ -163,6 +169,12 @@ const getUnlockKeyReminders = ({ swarm, unlockKey: { revealedAt, seenAt } }: Clu
         },
       ];
 
+/** Only the problem checks whether the workers can be promoted without stopping a service. */
+const formatManagerHint = (missing: string): string =>
+  formatNextStep(
+    nextStep(`Add ${missing}. See whether to promote workers or to add machines`, skep.listProblems()),
+  );
+
 const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] => {
   const managers = listManagers(cluster, hosts);
   const { tolerates } = computeQuorum(managers.length, managers.length);
@@ -189,7 +201,9 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
             ...undated,
             code: 'SINGLE_MANAGER' as const,
             key: 'node',
-            ...toTitleAndMessage('there is only one manager', '; if you lose it, you lose the cluster'),
+            title: 'there is only one manager',
+            message: `if you lose the manager ${managers[0]?.name}, you lose the cluster`,
+            hint: formatManagerHint('two managers'),
             next: viewStep('Promote two more nodes', skep.promoteNodes(['NODE', 'NODE'])),
           },
         ]
@@ -200,10 +214,9 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
             ...undated,
             code: 'EVEN_MANAGERS' as const,
             key: 'node',
-            ...toTitleAndMessage(
-              `${managers.length} managers tolerate the loss of ${tolerates}`,
-              `, the same as ${managers.length - 1}`,
-            ),
+            title: `${managers.length} managers tolerate the loss of ${tolerates}`,
+            message: describeEvenManagers(managers.length),
+            hint: formatManagerHint('a manager'),
             next: viewStep('Promote one more manager', skep.promoteNodes(['NODE'])),
           },
         ]
@@ -221,4 +234,4 @@ export const getReminders = (cluster: Cluster, hosts: Hosts, now: Date): Reminde
         ...getUnlockKeyReminders(cluster),
         ...getRootReminders(cluster, now),
         ...getTokenReminders(cluster, now),
-      ].map((draft) => ({ ...draft, hint: formatNextStep(draft.next) }));
+      ].map((draft) => ({ hint: formatNextStep(draft.next), ...draft }));

@@ -7,8 +7,8 @@ import { until } from '../../../support/until.ts';
 it('says that a suggested promotion was not checked against the services', async () => {
   const system = await startSystem({
     engines,
-    hosts: 1,
-    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'reads,membership' }),
+    hosts: 3,
+    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'reads,secrets,membership' }),
   });
   onTestFinished(() => system.stop());
   await system.formSwarm();
