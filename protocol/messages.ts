@@ -225,6 +225,8 @@ export const agentRequests = {
       signature: stringSchema,
       bootId: stringSchema,
       engineId: nullByDefault(stringSchema),
+      /** It only names a clone in messages. Agents up to 0.4.0 omit it. */
+      hostname: z.optional(stringSchema),
       head: nullByDefault(signedHeadSchema),
     }),
     /**

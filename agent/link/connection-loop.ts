@@ -122,9 +122,15 @@ export async function maintainConnection({
   };
 
   const attach = async (connection: Connection, opening: HandshakeContext, url: string): Promise<never> => {
-    const { bootId, engineId } = await describe();
+    const { hostname, bootId, engineId } = await describe();
     const signature = identity.sign(formatAgentProof(opening, { bootId, engineId }));
-    const response = await connection.ask('attach', { signature, bootId, engineId, head: newestHead() });
+    const response = await connection.ask('attach', {
+      signature,
+      hostname,
+      bootId,
+      engineId,
+      head: newestHead(),
+    });
     connection.startHeartbeat(response.heartbeatSeconds * 1000);
     failures = 0;
     const membership = identity.membership();

@@ -31,5 +31,13 @@ export const formatCopyReset = (original: Host): string => {
 };
 
 /** Returns the advice for a host in quarantine, whose agent may have been copied with its machine. */
-export const formatAgentCopyReset = (host: Host): string =>
-  `If its machine was copied: on the copy, stop the agent and empty its state folder, ${formatCopyReset(host)}`;
+export const formatAgentCopyReset = (host: Host): string => {
+  const machine = host.quarantine?.machine;
+  return `If its machine was copied: on the clone${machine ? `, probably ${machine}` : ''}, stop the agent and empty its state folder, ${formatCopyReset(host)}`;
+};
+
+const maxHostnameLength = 64;
+
+/** Names a machine that has no host of its own, such as `web-3 at 10.0.0.9`. */
+export const describeMachine = (hostname: string | undefined, address: string | null | undefined): string =>
+  `${hostname?.slice(0, maxHostnameLength) || 'a machine'}${address ? ` at ${address}` : ''}`;

@@ -24,6 +24,8 @@ export const quarantineReasons = ['ENGINE_CHANGED', 'KEY_USED_TWICE'] as const;
 export type Quarantine = {
   reason: (typeof quarantineReasons)[number];
   message: string;
+  /** The hostname and address of the machine that connected last, as text. Releases up to 0.4.0 did not store it. */
+  machine?: string;
   /** The engine id that the agent presented, if any. */
   engineId: string | null;
   at: Date;

@@ -105,11 +105,15 @@ describe('the same key on two connections', () => {
       enrolFakeAgent(url, createAgentKey(), await server.createEnrolment(), { engineId: 'engine-1' }),
     ).rejects.toThrow('ENGINE_CLAIMED');
     expect((await waitForProblem(server, 'HOST_REJECTED')).nextStep.text).toContain(reset);
-    await expect((await connect(key)).attach({ bootId: 'boot-2' })).rejects.toThrow('HOST_QUARANTINED');
-    expect(await waitForProblem(server, 'HOST_QUARANTINED')).toMatchObject({
+    const clone = { bootId: 'boot-2', hostname: 'twin' };
+    await expect((await connect(key)).attach(clone)).rejects.toThrow('HOST_QUARANTINED');
+    const problem = await waitForProblem(server, 'HOST_QUARANTINED');
+    expect(problem).toMatchObject({
       severity: 'ERROR',
+      cause: expect.stringMatching(/first .+, then twin at 127\.0\.0\.1/),
       nextStep: { text: expect.stringContaining(reset) },
     });
+    expect(problem.nextStep.text).toContain('on the clone, probably twin at 127.0.0.1, stop the agent');
   });
 
   test('with another boot and an unresponsive older connection, the newer one waits, then replaces it', async () => {

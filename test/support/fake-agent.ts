@@ -30,7 +30,12 @@ export type FakeAgent = {
    */
   request(name: string, input?: object): Promise<any>;
   /** Signs the proof and attaches. `claim` overrides the values that are sent and signed. */
-  attach(claim?: { bootId?: string; engineId?: string | null; signature?: string }): Promise<any>;
+  attach(claim?: {
+    bootId?: string;
+    engineId?: string | null;
+    signature?: string;
+    hostname?: string;
+  }): Promise<any>;
   /**
    * Subscribes to commands; call it after `attach`.
    * @returns an array that fills as they arrive.
@@ -109,8 +114,9 @@ export const connectFakeAgent = async (
   return {
     ...handshake,
     request,
-    attach: ({ bootId = 'boot-1', engineId = 'engine-1', signature } = {}) =>
+    attach: ({ bootId = 'boot-1', engineId = 'engine-1', signature, hostname } = {}) =>
       request('attach', {
+        hostname,
         signature:
           signature ??
           sign(

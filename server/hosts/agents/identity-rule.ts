@@ -8,10 +8,11 @@ import { Failure, remedy } from '../../platform/failure.ts';
 import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
-import { formatAgentCopyReset } from '../copies.ts';
+import { describeMachine, formatAgentCopyReset } from '../copies.ts';
 import type { HostDeps } from '../deps.ts';
 import type { Host, Quarantine } from '../host.ts';
 import { toHostReference } from '../host-reference.ts';
+import { readMachineNames } from '../renames.ts';
 import type { AgentConnection } from './agent-connections.ts';
 
 export type IdentityRule = {
@@ -25,7 +26,9 @@ export type IdentityRule = {
    */
   admit(
     hostId: string,
-    claim: Pick<ParsedRequest<'attach'>, 'bootId' | 'engineId'>,
+    claim: Pick<ParsedRequest<'attach'>, 'bootId' | 'engineId' | 'hostname'> & {
+      sourceAddress: string | null;
+    },
     connection: AgentConnection,
   ): Promise<Host>;
   /**
@@ -98,15 +101,20 @@ export const createIdentityRule = ({
       });
     });
     agentConnections.get(host.id)?.close(4403, 'quarantined');
-    const failure = hostQuarantined(host, entry, hosts.list());
+    const failure = hostQuarantined({ ...host, quarantine: entry }, entry, hosts.list());
     commands.abandon(host.id, failure);
     log.error({ host: host.id, name: host.name, reason: details.reason }, 'a host is in quarantine');
     return failure;
   };
 
-  const quarantineEngine = (host: Host, engineId: string, bootId: string): Promise<Failure> => {
-    const message = `its key came from engine ${engineId} instead of ${host.engineId}; the key was copied, or Docker was reinstalled`;
-    return quarantine(host, { reason: 'ENGINE_CHANGED', message, engineId }, [bootId]);
+  const quarantineEngine = (
+    host: Host,
+    engineId: string,
+    bootId: string,
+    machine: string,
+  ): Promise<Failure> => {
+    const message = `its key came from engine ${engineId} instead of ${host.engineId}, on ${machine}; the key was copied, or Docker was reinstalled`;
+    return quarantine(host, { reason: 'ENGINE_CHANGED', message, machine, engineId }, [bootId]);
   };
 
   /** Binds a host's first engine. The registry rejects one that belongs to another host. */
@@ -129,12 +137,19 @@ export const createIdentityRule = ({
       : report?.swarm?.nodeId || lastNodeIds.get(id) || membership?.nodeId;
 
   /** An upgrade from Engine 20.10 changes the engine's id, but not the node's. */
-  const checkEngine = async (host: Host, { engine, swarm, bootId }: HostReport): Promise<void> => {
+  const checkEngine = async (host: Host, report: HostReport): Promise<void> => {
+    const { engine, swarm, bootId, hostname } = report;
     if (!engine || engine.id === host.engineId) return;
     const nodeId = getLastNodeId(host);
     // An engine that is locked or still starting names its node in a later report.
     if (nodeId && !swarm?.nodeId && swarm?.localState !== 'INACTIVE') return;
-    if (!nodeId || swarm?.nodeId !== nodeId) throw await quarantineEngine(host, engine.id, bootId);
+    if (!nodeId || swarm?.nodeId !== nodeId)
+      throw await quarantineEngine(
+        host,
+        engine.id,
+        bootId,
+        describeMachine(hostname, readMachineNames(report).address?.address),
+      );
     await hosts.change(host.id, { engineId: engine.id }, null, async (tx, emit) => {
       await audit.append(tx, emit, {
         phase: 'OBSERVED',
@@ -155,26 +170,31 @@ export const createIdentityRule = ({
   };
 
   return {
-    admit: (hostId, { bootId, engineId }, connection) =>
+    admit: (hostId, { bootId, engineId, hostname, sourceAddress }, connection) =>
       runExclusive(hostId, async () => {
         const host = await bindFirstEngine(requireActiveHost(hostId), engineId);
         const older = agentConnections.get(hostId);
+        const machine = describeMachine(hostname, sourceAddress);
         if (
           engineId !== null &&
           engineId !== host.engineId &&
           (!getLastNodeId(host) || (await older?.probe()))
         )
-          throw await quarantineEngine(host, engineId, bootId);
+          throw await quarantineEngine(host, engineId, bootId, machine);
         const isSameBoot = older?.bootId === bootId;
         if (older && (!isSameBoot || isReplacedOften(hostId)) && (await older.probe())) {
           replacementTimes.delete(hostId);
+          const first = readMachineNames(host.report);
+          const machines = `first ${describeMachine(first.hostname ?? host.name, first.address?.address)}, then ${machine}`;
           throw await quarantine(
             host,
             {
               reason: 'KEY_USED_TWICE',
               message: isSameBoot
-                ? 'two agents with its key keep replacing each other; its machine was probably copied while running'
-                : 'two agents use its key at the same time, from machines that started at different times',
+                ? `two agents with its key keep replacing each other (${machines}); its machine was probably copied while running`
+                : `two agents use its key at the same time, from machines that started at different times (${machines})`,
+              // Of two that keep replacing each other, either can be the last.
+              ...(!isSameBoot && { machine }),
               engineId,
             },
             [older.bootId, bootId],
