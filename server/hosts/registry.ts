@@ -24,6 +24,7 @@ import {
   storeMemberships,
   storeRemovedNode,
 } from './memberships.ts';
+import { storeReplacedHost } from './replaced-hosts.ts';
 import { type ReturnTerms, releaseEnrolmentUse, toReturnJson } from './return-ticket.ts';
 
 export type Hosts = Awaited<ReturnType<typeof createHosts>>;
@@ -367,6 +368,7 @@ export const createHosts = async ({
           await tx.formerHost.create({
             data: { id, name: host.name, forgottenAt, replacedById, returnJson },
           });
+          if (replacement) await storeReplacedHost(tx, host);
           await releaseEnrolmentUse(tx, host);
           await emitHost(emit, 'REMOVED', host, host, operationId);
           const replaced = [{ id, name: host.name, replacedAt: forgottenAt }, ...host.replaces];

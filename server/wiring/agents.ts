@@ -13,6 +13,7 @@ import { openJoinLines, toLinePrincipal } from '../hosts/join-lines.ts';
 import { createProbePorts } from '../hosts/preflight/probe-ports.ts';
 import type { Hosts } from '../hosts/registry.ts';
 import { createRemovedHosts } from '../hosts/removed-hosts.ts';
+import { findReplacedHost } from '../hosts/replaced-hosts.ts';
 import { openSuspendedEnrolments, suspendEnrolments } from '../hosts/suspended-enrolments.ts';
 import type { CoreDeps } from './audit.ts';
 
@@ -61,6 +62,7 @@ export const wireAgents = async (deps: CoreDeps & { hosts: Hosts; principals: Pr
     suspendedEnrolments,
     joinLines,
     removedHosts,
+    findReplacedHost: findReplacedHost.bind(null, db),
     rejectedAgents,
     agentConnections,
     commands,

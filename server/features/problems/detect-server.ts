@@ -5,6 +5,10 @@ import type { RejectedAgent } from '../../hosts/agents/rejected-agents.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import type { Finding } from './problem.ts';
 
+/** The agent stops only after the leave, so that the problem lasts as long as the swarm's state does. */
+const retireCommand =
+  "{ docker swarm leave --force || docker info | grep -q 'Swarm: inactive'; } && { systemctl disable --now skep-agent || docker rm --force skep-agent; }";
+
 /** The cause is the same for all affected agents, so it is reported once. */
 const detectOtherServer = (rejected: readonly RejectedAgent[]): Finding[] =>
   rejected
@@ -46,15 +50,17 @@ export const detectServerProblems = (
   ...rejected
     .filter(({ code }) => code !== 'OTHER_SERVER')
     .map(
-      ({ hostname, sourceAddress, message, remedy, at }): Finding => ({
+      ({ hostname, sourceAddress, message, remedy, at, isReplaced }): Finding => ({
         kind: 'HOST_REJECTED',
         severity: 'WARNING',
         clusterId: null,
         subject: { kind: 'HOST', id: `${sourceAddress ?? ''} ${hostname}`.trim(), name: hostname },
-        what: `the server turned the agent of ${hostname} away`,
+        what: isReplaced
+          ? `the old machine of ${hostname} is back${sourceAddress ? `, at ${sourceAddress}` : ''}`
+          : `the server turned the agent of ${hostname} away`,
         since: at,
         cause: message,
-        next: nextStep(capitalize(remedy)),
+        next: nextStep(capitalize(remedy), isReplaced ? retireCommand : null),
         graceMs: 0,
       }),
     ),

@@ -32,6 +32,7 @@ import type { Enrolments } from '../enrolments.ts';
 import { assertReportSize, type Host } from '../host.ts';
 import type { Hosts } from '../registry.ts';
 import type { RemovedHosts } from '../removed-hosts.ts';
+import { type FindReplacedHost, hostReplaced } from '../replaced-hosts.ts';
 import type { AgentAdmission } from './admission.ts';
 import {
   type AgentConnection,
@@ -100,6 +101,7 @@ export type AgentSessionDeps = {
   agentConnections: AgentConnections;
   enrolments: Enrolments;
   removedHosts: RemovedHosts;
+  findReplacedHost: FindReplacedHost;
   requestLeave: RequestLeave;
   rejectedAgents: RejectedAgents;
   commands: Commands;
@@ -133,6 +135,7 @@ export const createAgentSessionFactory = ({
   agentConnections,
   enrolments,
   removedHosts,
+  findReplacedHost,
   requestLeave,
   rejectedAgents,
   commands,
@@ -193,6 +196,18 @@ export const createAgentSessionFactory = ({
         await removedHosts.readmit(hostId, claim.bootId, sourceAddress);
     };
 
+    const rejectIfReplaced = async (hostId: string, claim: ParsedRequest<'attach'>): Promise<void> => {
+      const replaced = await findReplacedHost(hostId);
+      if (!replaced || !(await provesKey(replaced, claim))) return;
+      const failure = hostReplaced(replaced);
+      denials.note({ action: 'attachAgent', actor: anonymousActor, failure, sourceAddress });
+      rejectedAgents.recordReplaced(
+        { hostname: replaced.name, engineId: claim.engineId, sourceAddress },
+        failure,
+      );
+      throw failure;
+    };
+
     const attach = async (claim: ParsedRequest<'attach'>): Promise<RequestResult<'attach'>> => {
       const host = opening === null ? null : hosts.find(opening.host);
       if (!host || host.revokedAt || !(await provesKey(host, claim)))
@@ -214,10 +229,12 @@ export const createAgentSessionFactory = ({
       // The agent may have connected again already, and a closed socket must not replace that connection.
       if (socket.readyState !== socket.OPEN) return response;
       const newConnection = createAgentConnection(host.id, claim.bootId, toAgentSocket(socket));
-      await identityRule.admit(host.id, claim, newConnection).catch((error: unknown) => {
-        agentConnections.remove(newConnection);
-        throw error;
-      });
+      await identityRule
+        .admit(host.id, { ...claim, sourceAddress }, newConnection)
+        .catch((error: unknown) => {
+          agentConnections.remove(newConnection);
+          throw error;
+        });
       connection = newConnection;
       admission.attached(socket);
       // The socket may have closed during the identity check, and nothing else would report that.
@@ -253,7 +270,10 @@ export const createAgentSessionFactory = ({
             return { host, name };
           }),
         attach: async (input) => {
-          if (opening && !hosts.find(opening.host)) await readmit(opening.host, input);
+          if (opening && !hosts.find(opening.host)) {
+            await rejectIfReplaced(opening.host, input);
+            await readmit(opening.host, input);
+          }
           const hostname = hosts.find(opening?.host ?? '')?.name ?? '';
           return trackRejection('attachAgent', { hostname, engineId: input.engineId }, () => attach(input));
         },

@@ -41,7 +41,7 @@ builder.queryFields((t) => ({
     type: [RejectedAgentRef],
     ...withPermission(
       'host:read',
-      'Agents that were rejected in the last 24 hours, newest first, at most 100. A restart of the server clears the list. Empty for a key limited to clusters.',
+      'Agents that were rejected in the last 24 hours, newest first, at most 100. The old machine of a replaced host is listed only while its agent runs. A restart of the server clears the list. Empty for a key limited to clusters.',
     ),
     resolve: (_, __, { rejectedAgents, scopeOf, requester }) =>
       scopeOf(requester) === null ? rejectedAgents.list() : [],

@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../../../lab/client.ts';
 import { at } from '../../../support/at.ts';
+import { callDocker } from '../../../support/docker.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 import { until } from '../../../support/until.ts';
@@ -198,6 +199,25 @@ describe('replaceHost, on simulated engines', () => {
     ]);
     await problems.waitForNone();
     expect((await skep('problems')).code).toBe(0);
+  });
+
+  it('lists a replaced manager that is started again, until its agent has stopped', async () => {
+    const { system, problems, perform, findMember, listNodes, waitUntilDown } = fixture;
+    const old = findMember('m2');
+    await old.agent.stop();
+    await old.host.powerOff();
+    const fresh = await system.enrol(await system.machines.addHost());
+    await waitUntilDown(at(await listNodes('m2'), 0).ID);
+    const input = { hostId: old.hostId, replacementId: fresh.hostId, role: 'MANAGER', waitSeconds: 120 };
+    expect(await perform('replaceHost', input)).toMatchObject({ state: 'SUCCEEDED' });
+    await old.host.start();
+    await old.agent.start();
+    const { what, nextStep } = await problems.waitFor('HOST_REJECTED');
+    expect(what).toBe('the old machine of m2 is back');
+    expect(nextStep.command).toMatch(/docker swarm leave --force.*disable --now skep-agent/);
+    await callDocker(old.host, 'POST', '/swarm/leave?force=true');
+    await old.agent.stop();
+    await problems.waitForNone();
   });
 
   it('starts no waiting database on a manager that is demoted in order to leave', async () => {
