@@ -107,7 +107,8 @@ export const failureCodes = {
   SERVICE_NOT_STORED: 'The rollback cannot restore a service that the deployment removed.',
   MANAGER_ADDRESS_CHANGED: 'The only manager no longer has the address that other nodes use.',
   PORT_BLOCKED: 'A swarm port is closed between the host and a manager.',
-  CLOCK_DIFFERENCE: 'The host’s clock is over an hour off, which makes its certificate invalid.',
+  CLOCK_DIFFERENCE:
+    'The host’s clock is over an hour behind or 90 days ahead, which makes its certificate invalid.',
   ADDRESS_FAMILY: 'The host and the managers mix IPv4 and IPv6, which breaks overlay networks.',
   MEMBERS_LEFT_BEHIND: 'Some members have no connected agent and would not leave.',
   MAJORITY_RECOVERABLE: 'Enough managers can come back. Start or unlock their engines instead.',

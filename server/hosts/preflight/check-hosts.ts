@@ -125,6 +125,8 @@ export const resolveHostAddresses = (
 const clockWarnMs = 1_000;
 /** swarmkit backdates certificates by an hour (ca/certificates.go, CertBackdate). */
 const clockBlockMs = 3_600_000;
+/** Docker's default for `--cert-expiry`. */
+const certificateLifetimeMs = 90 * 24 * 3_600_000;
 /**
  * An overlay network sends packets of 1,450 bytes by default, and VXLAN adds 50 (libnetwork,
  * drivers/overlay).
@@ -169,8 +171,26 @@ const formatDuration = (ms: number): string =>
     ? `${(Math.abs(ms) / 1_000).toFixed(1)} s`
     : `${(Math.abs(ms) / 3_600_000).toFixed(1)} h`;
 
+/** @param leads how far the clock is ahead of each one that is closer to the server's. */
+const describeClockEffect = (leads: readonly number[]): Pick<Finding, 'severity'> & { effect: string } => {
+  if (leads.some((leadMs) => leadMs < -clockBlockMs))
+    return {
+      severity: 'BLOCKS',
+      effect: 'beyond one hour its swarm certificate would not be valid yet, and a join fails',
+    };
+  if (leads.some((leadMs) => leadMs > certificateLifetimeMs))
+    return {
+      severity: 'BLOCKS',
+      effect: 'it would take the swarm’s certificates for expired, and a join fails',
+    };
+  const asLeader = leads.some((leadMs) => leadMs > clockBlockMs)
+    ? '. As the leader, it would issue certificates that are not valid yet on the other nodes'
+    : '';
+  return { severity: 'WARNS', effect: `times in logs and events will be wrong${asLeader}` };
+};
+
 /**
- * Reports skewed clocks. A clock blocks if it is more than an hour from one that is closer to the server's.
+ * Reports skewed clocks. A clock blocks if a new certificate of the swarm would not be valid by it.
  * @param others the clocks to compare with. If none of them is known, the server's is used.
  */
 export const checkClocks = (
@@ -180,17 +200,19 @@ export const checkClocks = (
   hosts.flatMap(({ id, name, clockAheadMs: aheadMs }) => {
     if (aheadMs === null || Math.abs(aheadMs) <= clockWarnMs) return [];
     const otherOffsets = others.flatMap((other) => (other.id === id ? [] : (other.clockAheadMs ?? [])));
-    const breaks = (otherOffsets.length > 0 ? otherOffsets : [0]).some(
-      (other) => Math.abs(other) < Math.abs(aheadMs) && Math.abs(aheadMs - other) > clockBlockMs,
+    const { severity, effect } = describeClockEffect(
+      (otherOffsets.length > 0 ? otherOffsets : [0])
+        .filter((other) => Math.abs(other) < Math.abs(aheadMs))
+        .map((other) => aheadMs - other),
     );
     return [
       {
-        severity: breaks ? 'BLOCKS' : 'WARNS',
+        severity,
         code: 'CLOCK_DIFFERENCE',
         ...aboutHost(
           name,
           (subject) =>
-            `the clock of ${subject} is ${formatDuration(aheadMs)} ${aheadMs > 0 ? 'ahead of' : 'behind'} the server’s${breaks ? '; beyond one hour its swarm certificate would not be valid, and a join fails' : '; times in logs and events will be wrong'}`,
+            `the clock of ${subject} is ${formatDuration(aheadMs)} ${aheadMs > 0 ? 'ahead of' : 'behind'} the server’s; ${effect}`,
         ),
         hostId: id,
         remedy: 'synchronise the clock with a time server (NTP)',

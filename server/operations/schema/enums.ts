@@ -40,7 +40,7 @@ export const GuardEnum = builder.enumType('Guard', {
     },
     CLOCK_DIFFERENCE: {
       description:
-        'The clock of a joining host is more than an hour off, so its certificate would not be valid.',
+        'The clock of a joining host is more than an hour behind or 90 days ahead, so its certificate would not be valid.',
     },
     ADDRESS_FAMILY: {
       description: 'A host would join with an IPv6 address while the managers use IPv4, or the reverse.',

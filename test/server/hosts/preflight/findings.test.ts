@@ -120,11 +120,16 @@ describe('hosts', () => {
       ready('a', { clockAheadMs: -1_500 }),
       ready('b', { clockAheadMs: 3_700_000 }),
     ]);
-    expect(codes([late, early] as never)).toEqual(['WARNS CLOCK_DIFFERENCE', 'BLOCKS CLOCK_DIFFERENCE']);
+    expect(codes([late, early] as never)).toEqual(['WARNS CLOCK_DIFFERENCE', 'WARNS CLOCK_DIFFERENCE']);
     expect(late?.message).toContain('1.5 s behind the server’s');
-    expect(early?.message).toContain('a join fails');
+    expect(early?.message).toContain('As the leader, it would issue certificates that are not valid yet');
+    expect(early?.message).not.toContain('a join fails');
   });
-  it('clocks: a single host more than an hour off blocks too, and none does if the server’s clock is wrong', () => {
+  it('clocks: one that is ahead blocks only beyond the life of a certificate', () => {
+    const check = (days: number) => codes(checkHosts([ready('a', { clockAheadMs: days * 86_400_000 })]));
+    expect([...check(89), ...check(91)]).toEqual(['WARNS CLOCK_DIFFERENCE', 'BLOCKS CLOCK_DIFFERENCE']);
+  });
+  it('clocks: a single host more than an hour behind blocks too, and none does if the server’s clock is wrong', () => {
     expect(codes(checkHosts([ready('a', { clockAheadMs: -7_199_960 })]))).toEqual([
       'BLOCKS CLOCK_DIFFERENCE',
     ]);
