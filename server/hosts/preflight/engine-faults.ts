@@ -42,6 +42,12 @@ export const hasEngineFault = (engineVersion: string, fault: keyof typeof engine
 /** Skep requires 20.10, the first version with API 1.41, which the agent uses. */
 export const isEngineTooOld = (engineVersion: string): boolean => isBefore(engineVersion, '20.10.0');
 
+/**
+ * An earlier manager stops offering ALPN once it has renewed its certificate, as after a promotion, until it restarts.
+ * Engine 28 then cannot join through it (https://github.com/moby/swarmkit/pull/3189).
+ */
+export const alwaysOffersAlpn = (engineVersion: string): boolean => !isBefore(engineVersion, '28.0.0');
+
 /** Earlier agents report nftables as an error of the swarm, although the engine may allow it. */
 const nftablesError = '--firewall-backend=nftables';
 

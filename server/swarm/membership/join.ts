@@ -24,6 +24,7 @@ import { awaitWrites, orderPromotions, sortTargets } from '../nodes/roles.ts';
 import { authorizeJoinRole } from '../tokens/join-permissions.ts';
 import { readJoinToken } from '../tokens/join-tokens.ts';
 import { predictNode } from './future-node.ts';
+import { explainJoinError, listJoinManagers } from './join-managers.ts';
 import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
 import {
   findAttemptedNodeId,
@@ -106,10 +107,8 @@ export const joinHostsAction = (deps: JoinDeps) => {
     const { nodes } = await read.fresh(plan.cluster);
     if (!(await commands.hasPrevious(run, toJoinStep(hostId))))
       await confirmWritesOnce(run, plan.cluster, nodes, setDetail);
-    const reachable = nodes.filter(({ managerStatus }) => managerStatus?.reachability === 'REACHABLE');
-    const remoteAddrs = reachable
-      .sort((a, b) => Number(b.managerStatus?.leader) - Number(a.managerStatus?.leader))
-      .flatMap(({ managerStatus }) => (managerStatus ? [managerStatus.address] : []));
+    const managers = listJoinManagers(nodes);
+    const remoteAddrs = managers.flatMap(({ managerStatus }) => managerStatus?.address ?? []);
     await beforeSend?.();
     const { outcome, result } = await changeHost(commands, {
       run,
@@ -129,6 +128,8 @@ export const joinHostsAction = (deps: JoinDeps) => {
         { clusterId: plan.cluster, subjectId: hostId, path: joinedPath, value: anyValue, details },
       ],
       workTimeoutMs: joinTimeoutMs,
+    }).catch((error: unknown) => {
+      throw explainJoinError(error, managers[0]);
     });
     if (outcome === 'DONE') return result.nodeId;
     return waitUntilObserved(
