@@ -189,7 +189,7 @@ export type ContainerEvent = z.infer<typeof containerEventSchema>;
 
 /**
  * The state of the join that the host's install line makes. `none`: the line changed only the agent. `failed` can
- * still become `joined`. `message` is the cause, and may be empty.
+ * still become `joined`. `message` is the cause, or the warnings of `joined`, and may be empty.
  */
 const joinStatusSchema = z.object({
   state: z.enum(['waiting', 'joined', 'failed', 'none']),

@@ -551,6 +551,7 @@ main() {
   wait_until_connected
   if [ -n "${SKEP_JOIN:-}" ]; then
     wait_until_joined
+    [ -z "$cause" ] || say "Warning: at its join, Skep found that $cause. To see whether that still holds, run: skep problems"
     say "This host has joined its cluster."
     return
   fi

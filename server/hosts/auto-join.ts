@@ -38,13 +38,13 @@ export const updateAutoJoin = async (
 export const getLineNodeId = ({ autoJoin }: Host): string | null =>
   autoJoin?.nodeId ?? autoJoin?.abandonedNodeId ?? null;
 
-const isStillMember = ({ autoJoin, memberships: [newest], retiredAt }: Host): boolean =>
+export const isStillMember = ({ autoJoin, memberships: [newest], retiredAt }: Host): boolean =>
   retiredAt === null && newest?.nodeId === autoJoin?.nodeId && newest?.leftAt === null;
 
 /** Returns null if the host's line does not join hosts. */
 export const toJoinStatus = (host: Host): JoinStatus | null => {
   if (!host.autoJoin) return null;
-  const { state, failures, cause } = host.autoJoin;
+  const { state, failures, cause, warnings = [] } = host.autoJoin;
   const message = cause?.message ?? '';
   if (state === 'WAITING')
     return failures < maxQuietFailures
@@ -56,5 +56,5 @@ export const toJoinStatus = (host: Host): JoinStatus | null => {
     return { state: 'none', message: 'this host was taken out of its cluster, so it stays out' };
   return state === 'HELD'
     ? { state: 'failed', message: `the node has joined, but stays drained: ${message}. See: skep problems` }
-    : { state: 'joined', message: '' };
+    : { state: 'joined', message: warnings.map((warning) => warning.message).join('; ') };
 };

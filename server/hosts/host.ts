@@ -82,6 +82,8 @@ export type AutoJoin = {
   failures: number;
   /** Why it has this state. `code` is that of a failure, if there was one. */
   cause?: { code: string; message: string; operationId?: string } | undefined;
+  /** What the checks before the join have found, without refusing it. */
+  warnings?: { code: string; message: string }[] | undefined;
   /** If it is HELD: the ids of the waiting services, or that of the node with the same hostname. */
   heldFor?: string[] | undefined;
   /** The latest operation that sent the join token to the host, and the one before it. */

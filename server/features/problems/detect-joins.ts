@@ -1,8 +1,11 @@
-// Detects the joins of install lines that keep failing, and the nodes that such a join has left drained.
+// Detects the joins of install lines that keep failing, have left their node drained, or have ended with a warning.
 
-import { maxQuietFailures } from '../../hosts/auto-join.ts';
+import { capitalize } from '../../../shared/wording.ts';
+import { isStillMember, maxQuietFailures } from '../../hosts/auto-join.ts';
 import { type AutoJoin, getHostClusterId, getHostNodeId, type Host } from '../../hosts/host.ts';
 import { toHostReference, toReplaceCommand } from '../../hosts/host-reference.ts';
+import { findSubnetOverlaps } from '../../hosts/preflight/address-pool.ts';
+import { checkRootless } from '../../hosts/preflight/check-hosts.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { mutationStep, nextStep, stepView, viewStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
@@ -116,10 +119,36 @@ const detectHeldJoin = (deps: HoldDeps, host: Host, autoJoin: AutoJoin): Finding
   ];
 };
 
+/** Repeats the checks that warned, so that the problem ends with its cause. Ports and clocks have their own kinds. */
+const detectJoinWarning = ({ state }: HoldDeps, host: Host): Finding[] => {
+  const codes = host.autoJoin?.warnings?.map(({ code }) => code);
+  const clusterId = getHostClusterId(host);
+  if (!codes || !clusterId || host.status !== 'CONNECTED' || !isStillMember(host)) return [];
+  const first = [
+    ...checkRootless([host]),
+    ...findSubnetOverlaps([host], state.networks(clusterId) ?? []),
+  ].find(({ code }) => codes.includes(code));
+  if (!first?.remedy) return [];
+  return [
+    {
+      kind: 'JOIN_WARNING',
+      severity: 'WARNING',
+      clusterId,
+      subject: { kind: 'HOST', id: host.id, name: host.name },
+      what: `${host.name} has joined, but overlay networks do not work there as they should`,
+      since: null,
+      cause: first.message,
+      next: nextStep(capitalize(first.remedy)),
+      graceMs: 0,
+    },
+  ];
+};
+
 /** Returns all findings with those about joins. The note about a drained node would only advise to activate it. */
 export const addJoinFindings = (deps: HoldDeps, findings: Finding[]): Finding[] => {
   const added = deps.hosts.list().flatMap((host) => {
     const { autoJoin } = host;
+    if (autoJoin?.state === 'JOINED') return detectJoinWarning(deps, host);
     if (autoJoin?.state === 'HELD') return detectHeldJoin(deps, host, autoJoin);
     const isOpen = autoJoin?.state === 'WAITING' || autoJoin?.state === 'FAILED';
     return isOpen ? detectFailedJoin(deps, host, autoJoin) : [];

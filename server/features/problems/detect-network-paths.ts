@@ -1,4 +1,4 @@
-// Reports the faults that preflights found on the data path, until a later one clears them.
+// Reports the faults that preflights and joins found on the data path, until a preflight clears them.
 import { quoteForShell } from '../../../shared/shell-quote.ts';
 import { formatDirections } from '../../hosts/format-directions.ts';
 import type { DataPathFault } from '../../hosts/preflight/data-path-faults.ts';
@@ -47,7 +47,7 @@ export const detectDataPathProblems = (
       severity: 'ERROR',
       what: `overlay networks of ${cluster.name} lose all traffic between some nodes`,
       cause: `the last check found ${port} blocked ${directions}`,
-      next: viewStep(`Open ${port} in the firewalls on the way, then check again`, command),
+      next: viewStep(`Open ${port} in the firewalls on the way, for every node, then check again`, command),
     });
   }
   const narrow = faults.flatMap((fault) => (fault.kind === 'MTU_LOW' ? [fault] : []));

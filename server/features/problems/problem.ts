@@ -57,6 +57,8 @@ export const problemKinds = {
   JOIN_FAILED: 'An install line cannot join one of its hosts.',
   JOIN_HELD:
     'A node that an install line has joined stays drained, so that no service starts there without its data.',
+  JOIN_WARNING:
+    'An install command has joined a host whose engine is rootless, or that is in the subnet of an overlay network.',
   INSTALL_LINE_EXPIRES: 'An install line that joins hosts expires soon or has just expired.',
   INSTALL_LINE_BROKEN:
     'An install line that joins hosts no longer works, for example because a pin has changed.',
@@ -64,7 +66,7 @@ export const problemKinds = {
     'After a restore of the server, install commands add no hosts until an admin confirms them.',
   MANAGER_ADDRESS_CHANGED: 'The only manager has a new address, so the other nodes do not reach it.',
   GOSSIP_BROKEN: 'Nodes do not exchange the state of overlay networks (port 7946).',
-  DATA_PATH_BLOCKED: 'A preflight found the port of overlay networks blocked between nodes.',
+  DATA_PATH_BLOCKED: 'A preflight or a join found the port of overlay networks blocked between nodes.',
   PATH_MTU_LOW:
     'A preflight found that the packets of overlay networks are too large for the path between nodes.',
   SUBNET_FULL: 'An overlay network has no free IP addresses, or almost none.',

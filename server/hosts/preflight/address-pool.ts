@@ -60,12 +60,11 @@ export type ListClusterNetworks = (
 ) => Promise<readonly { name: string; subnets: readonly { subnet: string }[] }[]>;
 
 /** Warns if a network of an existing swarm has a subnet that these hosts are in. */
-export const checkNetworkSubnets = async (
+export const findSubnetOverlaps = (
   hosts: readonly Host[],
-  clusterId: string,
-  listNetworks: ListClusterNetworks,
-): Promise<Finding[]> =>
-  (await listNetworks(clusterId)).flatMap(({ name, subnets }) =>
+  networks: Awaited<ReturnType<ListClusterNetworks>>,
+): Finding[] =>
+  networks.flatMap(({ name, subnets }) =>
     subnets.flatMap(({ subnet }): Finding[] => {
       const within = describeHostsInSubnet(hosts, subnet);
       if (within === null) return [];
@@ -80,3 +79,9 @@ export const checkNetworkSubnets = async (
       ];
     }),
   );
+
+export const checkNetworkSubnets = async (
+  hosts: readonly Host[],
+  clusterId: string,
+  listNetworks: ListClusterNetworks,
+): Promise<Finding[]> => findSubnetOverlaps(hosts, await listNetworks(clusterId));

@@ -2,6 +2,8 @@
 
 import { groupBy } from '../../../shared/group-by.ts';
 import { sh } from '../../../shared/shell-quote.ts';
+import { formatList } from '../../../shared/wording.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import { gossipPort } from './pairs.ts';
 import type { ProbedLink, ProbeEnd } from './probe-ports.ts';
 import { aboutHost, blockingFinding, type Finding, warningFinding } from './readiness.ts';
@@ -50,11 +52,60 @@ const findIsolatedHosts = (
   return reported;
 };
 
+const listPorts = (links: readonly ProbedLink[]): string[] => [
+  ...new Set(links.map(({ port, protocol }) => `${port}/${protocol}`)),
+];
+
+/**
+ * Names all that one host's firewall must allow. Its ports that could not be tested are probably blocked too.
+ * @param blocked the blocked links to that host.
+ */
+const describeFirewall = (
+  ends: readonly ProbeEnd[],
+  links: readonly ProbedLink[],
+  blocked: readonly ProbedLink[],
+): Finding[] => {
+  const [first] = blocked;
+  const target = first && ends[first.to];
+  if (!target) return [];
+  const ports = listPorts(blocked);
+  const untested = listPorts(
+    links.filter(({ to, result }) => to === first.to && result === 'UNTESTABLE'),
+  ).filter((port) => !ports.includes(port));
+  const sources = [...new Set(blocked.flatMap(({ from }) => ends[from] ?? []))];
+  const names = formatNames(
+    sources.map(({ name }) => name),
+    maxNamedSources,
+  );
+  const addresses = formatNames(
+    sources.flatMap(({ address }) => address ?? []),
+    maxNamedSources,
+  );
+  const results = [...new Set(blocked.map(({ result }) => result))].join(' or ');
+  const isOnlyData = blocked.every(({ isData }) => isData);
+  const effect = isOnlyData ? ', so overlay networks lose the traffic to it' : '';
+  const untestedRemedy =
+    untested.length > 0 ? `, and also ${formatList(untested)}, which could not be tested` : '';
+  return [
+    (isOnlyData ? warningFinding : blockingFinding)(
+      target.hostId,
+      'PORT_BLOCKED',
+      `${formatList(ports)} of host ${target.name} (${isOnlyData ? target.dataPath : target.address}) ${ports.length > 1 ? 'are' : 'is'} ${results} from ${names}${effect}`,
+      `open ${formatList(ports)} on host ${target.name} for ${addresses} and every other node of the swarm${untestedRemedy}`,
+    ),
+  ];
+};
+
 /**
  * Returns one finding per port and target, listing all hosts that cannot reach it. An isolated host gets a
  * single finding.
+ * @param isForJoin a join tests only against the managers, so each firewall gets one finding for all nodes and ports.
  */
-export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly ProbedLink[]): Finding[] => {
+export const checkBlockedPorts = (
+  ends: readonly ProbeEnd[],
+  links: readonly ProbedLink[],
+  { isForJoin = false } = {},
+): Finding[] => {
   const getNameAndAddress = (index: number, isData: boolean): { name: string; address: string } => {
     const end = ends[index];
     return { name: end?.name ?? '', address: (isData ? end?.dataPath : end?.address) ?? '' };
@@ -95,8 +146,12 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
       ];
     },
   );
+  const isMerged = (link: ProbedLink): boolean => isForJoin && !isMoved(link) && !link.sendFailure;
+  const firewallFindings = listGroups(blocked.filter(isMerged), ({ to }) => String(to)).flatMap((group) =>
+    describeFirewall(ends, links, group),
+  );
   const groups = listGroups(
-    blocked.filter((link) => !isMoved(link)),
+    blocked.filter((link) => !isMoved(link) && !isMerged(link)),
     ({ to, port, protocol, result, detail, isData }) =>
       `${to} ${port} ${protocol} ${result} ${detail} ${isData}`,
   );
@@ -127,7 +182,7 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
       },
     ];
   });
-  return [...isolatedFindings, ...movedFindings, ...portFindings];
+  return [...isolatedFindings, ...movedFindings, ...firewallFindings, ...portFindings];
 };
 
 /**

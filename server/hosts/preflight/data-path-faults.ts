@@ -1,4 +1,4 @@
-// Stores the faults that preflights found on the data paths of running swarms. Nothing observes them between
+// Stores the faults that preflights and joins found on the data paths of running swarms. Nothing observes them between
 // checks, so each stays until a later check of the same direction clears it.
 import type { Database } from '../../platform/database/database.ts';
 import { isClusterMember } from '../host.ts';

@@ -32,6 +32,8 @@ export const joinInputSchema = z
 export type JoinInput = z.infer<typeof joinInputSchema>;
 /** `kept` is the availability of the host's previous node. A new node gets it if the input sets none. */
 export type PlannedHost = JoinInput['hosts'][number] & { kept?: Availability };
+/** `from` and `to` are host ids. */
+export type BlockedPath = { from: string; to: string; port: number };
 export type JoinPlan = Omit<JoinInput, 'hosts' | 'role'> & {
   hosts: PlannedHost[];
   role: NodeRole;
@@ -39,6 +41,8 @@ export type JoinPlan = Omit<JoinInput, 'hosts' | 'role'> & {
   isAnyRole?: true;
   /** Set when a join by an install line or of an ephemeral host is validated: the nodes that cannot have come from it. */
   knownNodeIds?: string[];
+  /** Set by the validation: the data paths from managers to joining hosts that are blocked. */
+  blockedPaths?: BlockedPath[];
 };
 
 /** Returns the host's node id if it is already a member of the cluster. */

@@ -10,7 +10,7 @@ import {
   stripPort,
 } from '../../hosts/addresses.ts';
 import type { Host } from '../../hosts/host.ts';
-import { checkBlockedPorts, checkTakenPorts } from '../../hosts/preflight/blocked-ports.ts';
+import { checkBlockedPorts, checkTakenPorts, isBlocked } from '../../hosts/preflight/blocked-ports.ts';
 import { type ClockReading, checkAddressFamilies, checkClocks } from '../../hosts/preflight/check-hosts.ts';
 import { buildProbeLinks, defaultDataPathPort } from '../../hosts/preflight/pairs.ts';
 import type { ProbeEnd, ProbeLink, ProbePorts } from '../../hosts/preflight/probe-ports.ts';
@@ -22,6 +22,7 @@ import { nextStep, repeatStep } from '../../platform/next-step.ts';
 import { isReachable } from '../clusters/health/quorum.ts';
 import type { SwarmObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
+import type { BlockedPath } from './join-plan.ts';
 
 /** A host that is about to join, with its addresses. */
 export type JoiningHost = {
@@ -36,6 +37,7 @@ export type JoinPortsResult = {
   warnings: Warning[];
   /** What the probes showed about the managers' own port, or null if none could test it. */
   isManagerPortOpen: boolean | null;
+  blockedPaths: BlockedPath[];
 };
 
 /** Hosts beyond this number are not probed, and a warning reports that. */
@@ -140,7 +142,7 @@ export const validateJoinPorts = async ({
     ]);
   });
   const { links: found, observations } = await probePorts(ends, links);
-  const blocked = checkBlockedPorts(ends, found);
+  const blocked = checkBlockedPorts(ends, found, { isForJoin: true });
   const unprobedWarnings = observations.flatMap((entry, index): Warning[] =>
     entry instanceof Failure
       ? [
@@ -175,7 +177,12 @@ export const validateJoinPorts = async ({
   const managerLinks = found.filter(
     ({ to, port, result }) => managers[to]?.port === port && result !== 'UNTESTABLE',
   );
+  const blockedPaths = found.flatMap((link): BlockedPath[] => {
+    const [from, to] = [ends[link.from]?.hostId, ends[link.to]?.hostId];
+    return link.isData && isBlocked(link) && from && to ? [{ from, to, port: link.port }] : [];
+  });
   return {
+    blockedPaths,
     isManagerPortOpen:
       managerLinks.length === 0 ? null : managerLinks.some(({ result }) => result === 'OPEN'),
     guards: findings.filter(({ severity }) => severity === 'BLOCKS').map(toGuard),

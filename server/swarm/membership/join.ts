@@ -24,6 +24,7 @@ import { awaitWrites, orderPromotions, sortTargets } from '../nodes/roles.ts';
 import { authorizeJoinRole } from '../tokens/join-permissions.ts';
 import { readJoinToken } from '../tokens/join-tokens.ts';
 import { predictNode } from './future-node.ts';
+import { storeBlockedPaths } from './join-findings.ts';
 import { explainJoinError, listJoinManagers } from './join-managers.ts';
 import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
 import {
@@ -206,6 +207,7 @@ export const joinHostsAction = (deps: JoinDeps) => {
     try {
       await run.step('observe', hostId, () => waitUntilReady(run, plan, hostId, nodeId));
       await hosts.change(hostId, { membership: { nodeId, clusterId: plan.cluster } }, run.operation.id);
+      await storeBlockedPaths(deps, run, plan, hostId);
       await passNodeToLine(deps, plan, hostId, nodeId);
       if (plan.role === 'MANAGER') await awaitWrites(deps, run, plan.cluster, nodeId, hostId);
       const pinLabels = deps.listPinLabels(plan.cluster, hostId);

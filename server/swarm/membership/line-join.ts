@@ -16,6 +16,7 @@ import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { toEngineAvailability } from '../nodes/availability.ts';
 import { hasLabels } from '../nodes/labels.ts';
 import type { MembershipDeps } from './deps.ts';
+import { selectHostWarnings, storeBlockedPaths } from './join-findings.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
 
 /** Why a node that has joined must stay drained. */
@@ -104,7 +105,12 @@ const claimNode = async (
   if (!isFromAttempts(attempts, node) || !isFirstReporter(deps, host.id, node) || !isUntouched(node))
     return rejectNode(deps, host.id, nodeId);
   const membership = { nodeId, clusterId: plan.cluster };
-  await updateAutoJoin(hosts, host.id, { nodeId }, { membership }, run.operation.id);
+  // Only the attempt that sent the token has checked the host.
+  const checkedId = findHost(hosts, host.id, null).autoJoin?.operationId ?? run.operation.id;
+  const earlier = checkedId === run.operation.id ? null : await deps.operations().find(checkedId);
+  const warnings = await selectHostWarnings(deps, plan.cluster, host, (earlier ?? run.operation).warnings);
+  await updateAutoJoin(hosts, host.id, { nodeId, warnings }, { membership }, run.operation.id);
+  await storeBlockedPaths(deps, run, earlier ? (earlier.plan as JoinPlan) : plan, host.id);
   await failpoint('autoJoin.claimed');
   return nodeId;
 };

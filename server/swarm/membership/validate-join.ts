@@ -103,12 +103,13 @@ const checkManagerAddress = (
 
 const validateNewNodes = async (
   deps: MembershipDeps,
-  { cluster: id, role }: JoinPlan,
+  plan: JoinPlan,
   operation: Operation,
   state: FreshRead,
   joining: readonly JoiningHost[],
 ): Promise<{ guards: Guard[]; warnings: Warning[] }> => {
   if (joining.length === 0) return { guards: [], warnings: [] };
+  const { cluster: id, role } = plan;
   const hosts = joining.map(({ host }) => host);
   const ports = await validateJoinPorts({
     probePorts: deps.probePorts,
@@ -118,6 +119,7 @@ const validateNewNodes = async (
     hosts: deps.hosts.list(),
     isConnected: (host) => deps.agentConnections.get(host.id) !== null,
   });
+  if (ports.blockedPaths.length > 0) plan.blockedPaths = ports.blockedPaths;
   const moved = findMovedManager(requireCluster(deps.clusters, id), deps.hosts);
   const addressWarnings = checkManagerAddress(moved, ports, operation);
   const networkIssues = await checkNetworkSubnets(hosts, id, deps.networksOf);

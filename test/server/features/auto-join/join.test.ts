@@ -43,6 +43,22 @@ it('joins hosts in the name of the line, and leaves out one that a person took o
   expect(await listNodes(host)).toEqual([]);
 });
 
+it('tells the host what its join has found, and lists that until it is repaired', async () => {
+  const { system, problems, perform } = fixture;
+  const host = await system.machines.addHost();
+  const engine = at(system.machines.world?.engines() ?? [], host.index - 1);
+  engine.setDaemonSetting('rootless');
+  await fixture.waitForStatus(await fixture.boot(host, await fixture.createLine()), /^joined .*is rootless/);
+  await fixture.expectJoinedOnce(host);
+  const { nextStep } = await problems.waitFor('JOIN_WARNING');
+  expect(nextStep.text).toBe('Run Docker as root on that host');
+  engine.setDaemonSetting(undefined);
+  await until(async () => !(await problems.find('JOIN_WARNING')), 'the problem has ended');
+  expect(await perform('decommissionNodes', { nodes: [host.hostname] })).toMatchObject({
+    state: 'SUCCEEDED',
+  });
+});
+
 it('requires the permission of each step, and refuses the labels of pins', async () => {
   const { system, cluster, perform } = fixture;
   const { payload } = await perform('createApiKey', {

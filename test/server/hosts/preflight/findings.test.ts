@@ -220,6 +220,27 @@ describe('ports', () => {
       },
     ]);
   });
+  it('a join names all ports of one firewall at once, with those that it could not test', () => {
+    const data = { port: 4_789, isData: true };
+    const links = [
+      link(0, 1, { protocol: 'tcp' }),
+      link(0, 1),
+      link(0, 1, data),
+      link(1, 0, { port: 2_377, protocol: 'tcp', result: 'CLOSED' }),
+      link(1, 0, { ...data, result: 'UNTESTABLE' }),
+      link(0, 2, { result: 'OPEN' }),
+      link(0, 2, data),
+    ];
+    const forAll = 'and every other node of the swarm';
+    expect(checkBlockedPorts(ends, links, { isForJoin: true })).toMatchObject([
+      { severity: 'BLOCKS', remedy: `open 7946/tcp, 7946/udp and 4789/udp on host b for 10.0.0.1 ${forAll}` },
+      {
+        severity: 'BLOCKS',
+        remedy: `open 2377/tcp on host a for 10.0.0.2 ${forAll}, and also 4789/udp, which could not be tested`,
+      },
+      { severity: 'WARNS', remedy: `open 4789/udp on host c for 10.0.0.1 ${forAll}` },
+    ]);
+  });
   it('a member whose address changed is named with both addresses, and no firewall is blamed', () => {
     const moved = ends.map((end, index) =>
       index === 1 ? { ...end, isMember: true, movedTo: '10.0.0.99' } : end,

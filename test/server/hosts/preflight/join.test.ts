@@ -115,7 +115,8 @@ describe(`ports before a join (${enginesLabel})`, () => {
       '2377/TCP': open,
       '7946/TCP': open,
       '7946/UDP': 'UNTESTABLE',
-      '4789/UDP': 'UNTESTABLE',
+      // The tests with a firewall have made it a member, whose data path is measured.
+      '4789/UDP': whyNotClosed === null ? 'OPEN' : 'UNTESTABLE',
       'null/ESP': 'UNTESTABLE',
     });
     expect(results(joining, old)).toMatchObject({ '7946/TCP': open });
