@@ -189,7 +189,7 @@ export type ContainerEvent = z.infer<typeof containerEventSchema>;
 
 /**
  * The state of the join that the host's install line makes. `none`: the line changed only the agent. `failed` can
- * still become `joined`. `message` is the cause, and may be empty.
+ * still become `joined`. `message` is the cause, or the warnings of `joined`, and may be empty.
  */
 const joinStatusSchema = z.object({
   state: z.enum(['waiting', 'joined', 'failed', 'none']),
@@ -225,6 +225,8 @@ export const agentRequests = {
       signature: stringSchema,
       bootId: stringSchema,
       engineId: nullByDefault(stringSchema),
+      /** It only names a clone in messages. Agents up to 0.4.0 omit it. */
+      hostname: z.optional(stringSchema),
       head: nullByDefault(signedHeadSchema),
     }),
     /**

@@ -25,6 +25,8 @@ export const quarantineReasons = ['ENGINE_CHANGED', 'KEY_USED_TWICE'] as const;
 export type Quarantine = {
   reason: (typeof quarantineReasons)[number];
   message: string;
+  /** The hostname and address of the machine that connected last, as text. Releases up to 0.4.0 did not store it. */
+  machine?: string;
   /** The engine id that the agent presented, if any. */
   engineId: string | null;
   at: Date;
@@ -81,6 +83,8 @@ export type AutoJoin = {
   failures: number;
   /** Why it has this state. `code` is that of a failure, if there was one. */
   cause?: { code: string; message: string; operationId?: string } | undefined;
+  /** What the checks before the join have found, without refusing it. */
+  warnings?: { code: string; message: string }[] | undefined;
   /** If it is HELD: the ids of the waiting services, or that of the node with the same hostname. */
   heldFor?: string[] | undefined;
   /** The latest operation that sent the join token to the host, and the one before it. */

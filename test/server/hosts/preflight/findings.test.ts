@@ -120,11 +120,16 @@ describe('hosts', () => {
       ready('a', { clockAheadMs: -1_500 }),
       ready('b', { clockAheadMs: 3_700_000 }),
     ]);
-    expect(codes([late, early] as never)).toEqual(['WARNS CLOCK_DIFFERENCE', 'BLOCKS CLOCK_DIFFERENCE']);
+    expect(codes([late, early] as never)).toEqual(['WARNS CLOCK_DIFFERENCE', 'WARNS CLOCK_DIFFERENCE']);
     expect(late?.message).toContain('1.5 s behind the server’s');
-    expect(early?.message).toContain('a join fails');
+    expect(early?.message).toContain('As the leader, it would issue certificates that are not valid yet');
+    expect(early?.message).not.toContain('a join fails');
   });
-  it('clocks: a single host more than an hour off blocks too, and none does if the server’s clock is wrong', () => {
+  it('clocks: one that is ahead blocks only beyond the life of a certificate', () => {
+    const check = (days: number) => codes(checkHosts([ready('a', { clockAheadMs: days * 86_400_000 })]));
+    expect([...check(89), ...check(91)]).toEqual(['WARNS CLOCK_DIFFERENCE', 'BLOCKS CLOCK_DIFFERENCE']);
+  });
+  it('clocks: a single host more than an hour behind blocks too, and none does if the server’s clock is wrong', () => {
     expect(codes(checkHosts([ready('a', { clockAheadMs: -7_199_960 })]))).toEqual([
       'BLOCKS CLOCK_DIFFERENCE',
     ]);
@@ -213,6 +218,27 @@ describe('ports', () => {
         message: expect.stringContaining('7946/udp of host b (10.0.0.2) is FILTERED from a (10.0.0.1), c'),
         remedy: 'open 7946/udp on host b for 10.0.0.1, 10.0.0.3',
       },
+    ]);
+  });
+  it('a join names all ports of one firewall at once, with those that it could not test', () => {
+    const data = { port: 4_789, isData: true };
+    const links = [
+      link(0, 1, { protocol: 'tcp' }),
+      link(0, 1),
+      link(0, 1, data),
+      link(1, 0, { port: 2_377, protocol: 'tcp', result: 'CLOSED' }),
+      link(1, 0, { ...data, result: 'UNTESTABLE' }),
+      link(0, 2, { result: 'OPEN' }),
+      link(0, 2, data),
+    ];
+    const forAll = 'and every other node of the swarm';
+    expect(checkBlockedPorts(ends, links, { isForJoin: true })).toMatchObject([
+      { severity: 'BLOCKS', remedy: `open 7946/tcp, 7946/udp and 4789/udp on host b for 10.0.0.1 ${forAll}` },
+      {
+        severity: 'BLOCKS',
+        remedy: `open 2377/tcp on host a for 10.0.0.2 ${forAll}, and also 4789/udp, which could not be tested`,
+      },
+      { severity: 'WARNS', remedy: `open 4789/udp on host c for 10.0.0.1 ${forAll}` },
     ]);
   });
   it('a member whose address changed is named with both addresses, and no firewall is blamed', () => {
