@@ -157,6 +157,8 @@ export const createSessions = async ({
         expiresAt:
           principal.expiresAt && principal.expiresAt < defaultExpiry ? principal.expiresAt : defaultExpiry,
         sourceAddress: requester.sourceAddress,
+        method: signedInWith,
+        client: requester.actor.client ?? null,
       };
       const hashed = digest(secret);
       await events

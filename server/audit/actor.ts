@@ -14,7 +14,13 @@ type ActorKind =
   | 'ANONYMOUS'
   | 'GIT_SOURCE'
   | 'INSTALL_LINE';
-export type Actor = { kind: ActorKind; id: string; name: string };
+export type Actor = {
+  kind: ActorKind;
+  id: string;
+  name: string;
+  /** The id of the OAuth client, if the person is authenticated by a token. Child operations inherit it. */
+  client?: string;
+};
 
 /** The server acting on its own, for example at its first start. */
 export const systemActor: Actor = { kind: 'SYSTEM', id: 'skep', name: 'Skep' };

@@ -1,0 +1,3 @@
+-- AlterTable
+ALTER TABLE "Session" ADD COLUMN "client" TEXT;
+ALTER TABLE "Session" ADD COLUMN "method" TEXT;
