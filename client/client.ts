@@ -98,7 +98,7 @@ export type SkepClientOptions = {
    */
   url: string;
   /**
-   * The API key, or a function that returns it. The function is called for each request and each socket
+   * The API key or OAuth token, or a function that returns it. The function is called for each request and each socket
    * connection.
    */
   key: string | (() => string | Promise<string>);

@@ -37,15 +37,19 @@ export type Connection = {
 const ackTimeoutMs = 10_000;
 
 /** Returns the error that ends a subscription, or null if it should be retried. */
-const toFatalError = (cause: unknown): unknown => {
+const toFatalError = (cause: unknown, isToken: boolean): unknown => {
   if (Array.isArray(cause)) return new SkepError(cause);
   if (!isCloseEvent(cause)) return cause;
   if (isTransientClose(cause)) return null;
   if (cause.code === CloseCode.Forbidden)
     return new SkepError([
       {
-        message: 'the key was refused',
-        extensions: { code: 'UNAUTHENTICATED', hint: 'use another key', retryable: false },
+        message: isToken ? 'the session has ended' : 'the key was refused',
+        extensions: {
+          code: 'UNAUTHENTICATED',
+          hint: isToken ? 'sign in again' : 'use another key',
+          retryable: false,
+        },
       },
     ]);
   return new SkepUnreachable(`the server closed the connection: ${cause.code} ${cause.reason}`.trim(), {
@@ -72,6 +76,7 @@ export const createConnection = ({
   let isConnected = false;
   let openSocket: { onmessage: unknown } | null = null;
   let keyError: unknown = null;
+  let isToken = false;
   let isClosed = false;
 
   const setConnected = (connected: boolean): void => {
@@ -106,7 +111,9 @@ export const createConnection = ({
     connectionAckWaitTimeout: ackTimeoutMs,
     connectionParams: async () => {
       try {
-        return { authorization: `Bearer ${await key()}` };
+        const secret = await key();
+        isToken = secret.startsWith('skep_token_');
+        return { authorization: `Bearer ${secret}` };
       } catch (error) {
         keyError = error;
         throw error;
@@ -153,7 +160,7 @@ export const createConnection = ({
             },
             error: (cause) => {
               if (!isListening()) return;
-              const error = toFatalError(cause);
+              const error = toFatalError(cause, isToken);
               if (error === null) {
                 void waitBeforeRetry(attempt++).then(() => isListening() && start());
                 return;

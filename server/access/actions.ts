@@ -194,7 +194,7 @@ export const createSignInLinkMutation = defineMutation('createSignInLink', 'sess
 export const createSignInLinkAction = (principals: Principals, tickets: Tickets) =>
   defineAction({
     ...createSignInLinkMutation,
-    traits: { stackAccess: 'self' },
+    traits: { stackAccess: 'self', issuesCredential: 'signInLink' },
     writes: null,
     resolve: async (_, { actor }) => {
       const { kind, id, name } = actor;

@@ -19,6 +19,8 @@ export type Grant = GrantScope & {
   mayUseFormerObjects?: boolean | undefined;
   /** Set for the keys for stacks of 0.2.0 and earlier, which an upgrade must not widen. */
   hasLegacyStackLimits?: boolean | undefined;
+  /** Permissions that it lacks despite its role. Set for a frontend's token, and never stored. */
+  withheld?: readonly Permission[];
 };
 
 export type Grants = readonly Grant[];
@@ -35,7 +37,8 @@ export const listGrantPermissions = (grant: Grant): Permission[] => {
   if (grant.clusters?.length === 0) return [];
   const applicable = grant.hasLegacyStackLimits ? legacyStackPermissions : stackPermissions;
   return [...new Set([...roles[grant.role], ...grant.permissions])].filter(
-    (permission) => grant.stacks === null || applicable.includes(permission),
+    (permission) =>
+      (grant.stacks === null || applicable.includes(permission)) && !grant.withheld?.includes(permission),
   );
 };
 
@@ -110,10 +113,10 @@ export const parseGrantsColumn = <Row extends { grantsJson: string }>({
 export const serializeGrants = (grants: Grants): string =>
   JSON.stringify(
     grants
-      .map(({ role, permissions, clusters, stacks, mayUseFormerObjects, hasLegacyStackLimits }) =>
+      .map(({ role, permissions, clusters, stacks, mayUseFormerObjects, hasLegacyStackLimits, withheld }) =>
         JSON.stringify([
           role,
-          ...[permissions, clusters, stacks].map((list) => list?.toSorted()),
+          ...[permissions, clusters, stacks, withheld].map((list) => list?.toSorted()),
           !!mayUseFormerObjects,
           !!hasLegacyStackLimits,
         ]),

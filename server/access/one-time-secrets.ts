@@ -11,6 +11,8 @@ export type OneTimeSecrets<Value> = {
    * which then remains available.
    */
   take(presented: string | null, accepts?: (value: Value) => boolean): Value | null;
+  /** Like `take`, but the secret remains, for a caller that must recognize a second use. */
+  peek(presented: string): Value | null;
 };
 
 /** Beyond this limit, the oldest secret is evicted. */
@@ -35,5 +37,6 @@ export const createOneTimeSecrets = <Value extends object>(seconds = 0): OneTime
       values.delete(key);
       return value;
     },
+    peek: (presented) => values.get(digest(presented)) ?? null,
   };
 };

@@ -14,6 +14,7 @@ import {
   listGrantedStacks,
   ownerGrants,
 } from './grants.ts';
+import { findWithheldHint, narrowGrants } from './oauth/token-limits.ts';
 import { formatPermissionHint, type HintRecipient } from './permission-hint.ts';
 
 export type Principal = {
@@ -91,7 +92,7 @@ export const createPrincipals = ({
   dataDir,
 }: {
   apiKeys: PrincipalStore;
-  users: PrincipalStore;
+  users: PrincipalStore & { isRevoked(id: string): boolean };
   /** Whether a user signs in with a password rather than through OpenID Connect. */
   isAccount: (id: string) => boolean;
   isKeyNameUnique: (name: string) => boolean;
@@ -110,12 +111,18 @@ export const createPrincipals = ({
     const found = getStore(id).find(id);
     return found?.kind === kind ? found : null;
   };
+  /**
+   * A person's expiry ends their requests and streams, but not the operations that they have started, whose later
+   * steps are authorized too. Only a revocation stops those.
+   */
   const findValidPrincipal = (actor: Actor): Principal | null =>
-    getStore(actor.id).isValid(actor.id) ? findPrincipal(actor) : null;
+    (actor.kind === 'PERSON' ? !users.isRevoked(actor.id) : getStore(actor.id).isValid(actor.id))
+      ? findPrincipal(actor)
+      : null;
   const getGrants = (actor: Actor): Grants =>
-    actor.kind === 'SYSTEM' ? ownerGrants : (findPrincipal(actor)?.grants ?? []);
+    actor.kind === 'SYSTEM' ? ownerGrants : narrowGrants(findPrincipal(actor)?.grants ?? [], actor);
   const getValidGrants = (actor: Actor): Grants =>
-    actor.kind === 'SYSTEM' ? ownerGrants : (findValidPrincipal(actor)?.grants ?? []);
+    actor.kind === 'SYSTEM' ? ownerGrants : narrowGrants(findValidPrincipal(actor)?.grants ?? [], actor);
   const toHintRecipient = ({ kind, id, name, grants }: Principal): HintRecipient =>
     kind === 'API_KEY'
       ? { kind: 'key', name: isKeyNameUnique(name) ? name : id, grants }
@@ -155,11 +162,14 @@ export const createPrincipals = ({
       if (principal.kind === 'INSTALL_LINE') return 'create a new install line: skep host add --join';
       if (principal.kind === 'GIT_SOURCE')
         return `ask someone who has ${permissions.join(', ')} to follow the stack again`;
-      return formatPermissionHint(
-        toHintRecipient(principal),
-        permissions,
-        place,
-        hasOwner() ? null : ownerSetupHint,
+      return (
+        findWithheldHint(actor, permissions) ??
+        formatPermissionHint(
+          toHintRecipient(principal),
+          permissions,
+          place,
+          hasOwner() ? null : ownerSetupHint,
+        )
       );
     },
     setGitSources: (find) => {

@@ -3,6 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import * as z from 'zod';
 import type { Requester } from '../audit/actor.ts';
+import { refuseToken } from '../operations/token-refusal.ts';
 import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
@@ -59,6 +60,7 @@ export const createSessionEndpoint = ({
       'key' in data ? { authorization: data.key } : data,
       source,
     );
+    if (requester.actor.client !== undefined) throw refuseToken('sign in to the console');
     return sessions.signIn(viewer, requester, 'key' in data ? 'KEY' : 'TICKET');
   };
 

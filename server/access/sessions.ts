@@ -1,19 +1,21 @@
-// Browser sessions, which act as the key or user that signed in. They are stored hashed, so they survive a
-// restart, and open ones are cached, so a request needs no query. `holderId` is the id of the principal.
+// Sessions, which act as the key or user that signed in: a browser's cookie, or an OAuth client's token. They are
+// stored hashed, so they survive a restart, and open ones are cached, so a request needs no query. `holderId` is
+// the id of the principal.
 
 import { hash, randomBytes } from 'node:crypto';
 import type { Session as Row } from '../../prisma/generated/client.ts';
-import type { Requester } from '../audit/actor.ts';
+import { tokenPrefix } from '../../shared/oauth.ts';
+import type { Actor, Requester } from '../audit/actor.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import { auditUnavailable, type Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import { createExpiryNotifier } from './expiry-notifier.ts';
-import type { Principal, PrincipalStore } from './principals.ts';
+import { type Principal, type PrincipalStore, toActor } from './principals.ts';
 import { createRateLimiter } from './rate-limits.ts';
 
 export type Session = Omit<Row, 'hash' | 'endedAt'>;
-export type SignInMethod = 'KEY' | 'TICKET' | 'OIDC' | 'PASSWORD';
+export type SignInMethod = 'KEY' | 'TICKET' | 'OIDC' | 'PASSWORD' | 'OAUTH';
 
 /** Extra data for a sign-in that also stores the user. */
 export type SignInExtras = {
@@ -34,6 +36,11 @@ export const maxSessions = 50;
 export const signInsPerMinute = 60;
 
 const digest = (text: string): string => hash('sha256', text);
+
+export const toSessionActor = ({ client }: Session, holder: Principal): Actor => ({
+  ...toActor(holder),
+  ...(client !== null && { client }),
+});
 
 /**
  * @param wasRestored discards all stored sessions, because some may have ended after the backup was taken.
@@ -121,11 +128,22 @@ export const createSessions = async ({
     expiryNotifier.notifyEnded(id);
   };
 
+  /** Returns when a session of the principal would end if it started at `from`. */
+  const getExpiry = ({ expiresAt }: Principal, from: Date = clock.now()): Date =>
+    new Date(Math.min(from.getTime() + hours * 3_600_000, expiresAt?.getTime() ?? Infinity));
+
   return {
-    /** Returns the session of a presented secret and its principal, if both are currently valid. */
-    authenticate: (presented: string): { session: Session; holder: Principal } | null => {
+    getExpiry,
+    /**
+     * Returns the session of a presented secret and its principal, if both are currently valid. A token is never
+     * accepted as a cookie, which could confirm clients, and a cookie never as a token.
+     */
+    authenticate: (
+      presented: string,
+      carrier: 'cookie' | 'bearer' = 'cookie',
+    ): { session: Session; holder: Principal } | null => {
       const session = byHash.get(digest(presented));
-      if (!session) return null;
+      if (!session || carrier !== (session.client === null ? 'cookie' : 'bearer')) return null;
       const principal = isOpen(session) ? principals.use(session.holderId) : null;
       if (principal) return { session, holder: principal };
       evict(session.id);
@@ -133,7 +151,7 @@ export const createSessions = async ({
     },
     /**
      * The sign-in is recorded before it returns.
-     * @returns the secret for the cookie, which is shown only once.
+     * @returns the secret for the cookie, or the token if the actor has a client. It is shown only once.
      * @throws Failure AUDIT_UNAVAILABLE, RATE_LIMITED
      */
     signIn: async (
@@ -147,18 +165,17 @@ export const createSessions = async ({
       const existing = [...byId.values()].filter(({ session }) => session.holderId === principal.id);
       for (const { session } of existing.slice(0, Math.max(0, existing.length - maxSessions + 1)))
         await signOut(session, requester);
-      const secret = `skep_session_${randomBytes(32).toString('base64url')}`;
+      const client = requester.actor.client ?? null;
+      const secret = `${client === null ? 'skep_session_' : tokenPrefix}${randomBytes(32).toString('base64url')}`;
       const createdAt = clock.now();
-      const defaultExpiry = new Date(createdAt.getTime() + hours * 3_600_000);
       const session: Session = {
         id: uuidv7(),
         holderId: principal.id,
         createdAt,
-        expiresAt:
-          principal.expiresAt && principal.expiresAt < defaultExpiry ? principal.expiresAt : defaultExpiry,
+        expiresAt: getExpiry(principal, createdAt),
         sourceAddress: requester.sourceAddress,
         method: signedInWith,
-        client: requester.actor.client ?? null,
+        client,
       };
       const hashed = digest(secret);
       await events
@@ -190,6 +207,16 @@ export const createSessions = async ({
      * @throws Failure AUDIT_UNAVAILABLE, in which case the session stays open.
      */
     signOut,
+    /** Like `signOut`, in the name of the token's own person and client. */
+    revokeToken: async (session: Session, sourceAddress: string | null): Promise<void> => {
+      const holder = principals.find(session.holderId);
+      if (holder)
+        await signOut(session, {
+          actor: toSessionActor(session, holder),
+          requestId: uuidv7(),
+          sourceAddress,
+        });
+    },
     /** Ends a session without an audit record, for operations, which have their own. This is idempotent. */
     end: async (id: string): Promise<void> => {
       await events.transact(

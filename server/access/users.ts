@@ -43,6 +43,7 @@ export const createUsers = async ({ db, events, clock }: Omit<Platform, 'log'>) 
     list: (): readonly User[] => [...users.values()],
     use: (id: string): User | null => (isValid(id) ? find(id) : null),
     isValid,
+    isRevoked: (id: string): boolean => users.get(id)?.endedAt !== null,
     onEnd: expiryNotifier.onEnd,
     /**
      * Runs in the transaction of the sign-in.

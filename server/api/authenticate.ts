@@ -1,10 +1,13 @@
 // Authenticates the sender of a request, with the same rules for HTTP, SSE and WebSockets.
 import type { IncomingMessage } from 'node:http';
 import { formatTime } from '../../shared/format-time.ts';
+import { tokenPrefix } from '../../shared/oauth.ts';
+import { narrowGrants } from '../access/oauth/token-limits.ts';
 import type { Permission } from '../access/permissions.ts';
 import { type Principal, toActor } from '../access/principals.ts';
 import { createRateLimiter, type FailedAttemptLimiter } from '../access/rate-limits.ts';
 import type { SessionCookie } from '../access/session-cookie.ts';
+import { toSessionActor } from '../access/sessions.ts';
 import type { Actor } from '../audit/actor.ts';
 import { anonymousActor } from '../audit/denials.ts';
 import { onAccessEnd } from '../graphql/access-end.ts';
@@ -21,7 +24,7 @@ export type Credentials =
   /** A ticket can be used only once. */
   | { ticket: string };
 
-/** Reads the API key of a request, or its session cookie if it has no key. */
+/** Reads the API key or token of a request, or its session cookie if it has neither. */
 export type ReadCredentials = (request: IncomingMessage) => Credentials;
 
 export const createCredentialsReader =
@@ -31,6 +34,8 @@ export const createCredentialsReader =
     const session = authorization === undefined ? cookie.read(cookies) : null;
     return session === null ? { authorization } : { session, isSameOrigin: isSameOrigin(request) };
   };
+
+const sessionEnded = (): Failure => new Failure('UNAUTHENTICATED', 'the session has ended', 'sign in again');
 
 /** @throws Failure UNAUTHENTICATED, RATE_LIMITED, FORBIDDEN */
 export type Authenticate = (credentials: Credentials, sourceAddress: string | null) => Promise<Caller>;
@@ -91,6 +96,17 @@ export const createAuthenticate = (
     if ('authorization' in credentials) {
       const { authorization } = credentials;
       const key = typeof authorization === 'string' ? authorization.replace(/^Bearer\s+/i, '').trim() : '';
+      if (key.startsWith(tokenPrefix)) {
+        const token = sessions.authenticate(key, 'bearer');
+        // Like an old cookie, an expired token is no guess, so it does not count as a failed attempt.
+        if (!token) throw sessionEnded();
+        const { session, holder } = token;
+        return {
+          viewer: { ...holder, grants: narrowGrants(holder.grants, session) },
+          session: session.id,
+          requester: { actor: toSessionActor(session, holder), requestId: uuidv7(), sourceAddress },
+        };
+      }
       const viewer = key && apiKeys.authenticate(key);
       if (viewer) return toCaller(viewer);
       const failure = new Failure(
@@ -140,7 +156,7 @@ export const createAuthenticate = (
       throw failure;
     }
     // This does not count as a failed attempt, because a browser keeps sending its old cookie.
-    if (!activeSession) throw new Failure('UNAUTHENTICATED', 'the session has ended', 'sign in again');
+    if (!activeSession) throw sessionEnded();
     return toCaller(activeSession.holder, activeSession.session.id);
   };
 };

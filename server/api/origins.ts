@@ -41,7 +41,7 @@ const createSameOriginCheck =
     );
   };
 
-/** Other origins can never use cookies, so their code has to send an API key. */
+/** Other origins can never use cookies, so their code has to send a token or an API key. */
 export const createOriginPolicy = (
   allowed: readonly string[],
   consoleOrigin: ConsoleOrigin,

@@ -24,6 +24,7 @@ import { createHttpEndpoint } from './http.ts';
 import type { RequestHandler } from './listen.ts';
 import { createSlowReaders, type SlowReaderLimits } from './live/slow-readers.ts';
 import { clientSocketLimits, createSocketEndpoint } from './live/websocket.ts';
+import { createOauthRoutes } from './oauth-routes.ts';
 import { createOriginPolicy } from './origins.ts';
 import { createRequestBudget } from './request-budget.ts';
 import { schema } from './schema.ts';
@@ -50,7 +51,8 @@ export const createTransports = ({
   const slowReaders = createSlowReaders(slowReaderLimits);
   const secure = config.tls !== null || config.behindProxy;
   const cookie = createSessionCookie(secure);
-  const origins = createOriginPolicy(config.allowedOrigins, {
+  const frontendOrigins = config.redirectUrls.map((url) => new URL(url).origin);
+  const origins = createOriginPolicy([...config.allowedOrigins, ...frontendOrigins], {
     secure,
     origin: config.consoleUrl && new URL(config.consoleUrl).origin,
   });
@@ -114,6 +116,7 @@ export const createTransports = ({
             ['/session/oidc/end', oidc.end],
           ] as const)
         : []),
+      ...createOauthRoutes({ deps, config, cookie, origins, secure, log }),
       ['/graphql', createHttpEndpoint(transportDeps)],
       [gitWebhookPath, createGitWebhookEndpoint({ ...deps, log })],
       [

@@ -9,6 +9,7 @@ import { mapInSlices } from '../platform/time-slices.ts';
 import type { Actor } from './actor.ts';
 import { type ChainLink, chainStart, hashRecord } from './chain.ts';
 import { indexNames } from './names.ts';
+import { addClientToInput } from './record-client.ts';
 
 /**
  * INTENT: before an operation. OUTCOME: once it is final. SECRET_READ: a secret was read. AUDIT_EXPORT: the
@@ -84,6 +85,7 @@ export const createAudit = ({
       'SELECT "seq", "hash" FROM "AuditRecord" ORDER BY "seq" DESC LIMIT 1',
     );
     const targets = entry.targets ?? [];
+    const input = addClientToInput(entry.input, entry.actor);
     const content = {
       seq: (head?.seq ?? 0) + 1,
       at: clock.now(),
@@ -96,7 +98,7 @@ export const createAudit = ({
       clusterId: entry.clusterId ?? null,
       targetsJson: toRedactedJson(targets),
       reason: entry.reason == null ? null : toStorableText(redactText(entry.reason)),
-      inputJson: entry.input === undefined ? null : toRedactedJson(entry.input),
+      inputJson: input === undefined ? null : toRedactedJson(input),
       changesJson: toRedactedJson(entry.changes ?? []),
       failureJson: entry.failure ? toRedactedJson(entry.failure) : null,
       durationMs: entry.durationMs ?? null,

@@ -3,6 +3,7 @@
 import { resolve } from 'node:path';
 import * as z from 'zod';
 import { isLoopbackHost } from '../../shared/loopback.ts';
+import { isValidRedirectUrl } from '../access/oauth/clients.ts';
 import { type OidcConfig, parseOidcConfig } from '../access/oidc-config.ts';
 import { recipientListSchema } from '../features/backup/recipients.ts';
 import { validateAddress } from '../platform/database/postgres/addresses.ts';
@@ -157,6 +158,16 @@ const environment = z.object({
       (list) => list.every(isOrigin),
       'use origins such as https://console.example, separated by commas',
     ),
+  /** Exact redirect URLs of [frontends that sign people in](frontend-sign-in.md), separated by commas. Their origins may call the API. */
+  SKEP_REDIRECT_URLS: z
+    .string()
+    .default('')
+    .transform((list) => list.split(',').flatMap((item) => item.trim() || []))
+    .refine(
+      (list) => list.every(isValidRedirectUrl),
+      'use URLs such as https://dashboard.example/callback, separated by commas, without * or #; http:// only for localhost',
+    )
+    .transform((list) => list.map((url) => new URL(url).href)),
   /** Maximum open WebSockets. */
   SKEP_SOCKETS: limitSchema.default(1_000),
   /** Maximum open WebSockets from one address. */

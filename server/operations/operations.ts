@@ -36,6 +36,7 @@ import { recoverOperations } from './recover.ts';
 import { type FindTarget, findDeniedTargets, findRefusedTargets } from './refused-targets.ts';
 import { type Rule, withRules } from './rules.ts';
 import { createOperationStore } from './store.ts';
+import { findTokenRefusal } from './token-refusal.ts';
 import { validateDryRun } from './validation.ts';
 
 /**
@@ -315,8 +316,12 @@ export const createOperations = ({
     references: Record<string, unknown>,
   ): Promise<Submitted & { waitMs: number }> => {
     const action = getAction(name);
-    if (!principals.authorize(requester.actor, action.permission, 'anywhere')) {
-      const failure = refuseAction(principals, requester.actor, action);
+    const failure =
+      findTokenRefusal(requester.actor, action.traits) ??
+      (principals.authorize(requester.actor, action.permission, 'anywhere')
+        ? null
+        : refuseAction(principals, requester.actor, action));
+    if (failure) {
       const named = await findDeniedTargets(findTarget, requester.actor, action, input);
       await denials.denied({ ...requester, ...named, action: name, failure });
       throw failure;

@@ -45,6 +45,8 @@ export type Traits = Partial<WriterTraits> & {
   checksDataItself?: true;
   /** It removes or revokes its only target, so the shared rules check what depends on that. */
   removesTarget?: true;
+  /** It gives out a credential that outlasts the caller's session, so tokens are limited (token-refusal.ts). */
+  issuesCredential?: 'signInLink' | 'installCommand';
   /** Its cluster is incomplete while it creates or ends the whole swarm. */
   wholeCluster?: 'rebuilds' | 'dissolves';
 };

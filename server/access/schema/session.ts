@@ -1,12 +1,12 @@
-// The GraphQL schema for browser sessions.
+// The GraphQL schema for sessions.
 
 import { ActorRef } from '../../audit/schema/record.ts';
 import { builder } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
 import { includesOwner } from '../grants.ts';
-import { toActor } from '../principals.ts';
+import { narrowGrants } from '../oauth/token-limits.ts';
 import { canAccessSession, revokeSessionMutation } from '../revoke-session.ts';
-import type { Session } from '../sessions.ts';
+import { type Session, toSessionActor } from '../sessions.ts';
 import { RoleEnum } from './enums.ts';
 import {
   getReportedClusterGrant,
@@ -17,16 +17,17 @@ import {
 } from './grant.ts';
 
 const SessionRef = builder.objectRef<Session>('Session').implement({
-  description: 'A browser that is signed in as a person or API key.',
+  description: 'A browser that is signed in as a person or API key, or the token of an OAuth client.',
   fields: (t) => ({
     id: t.exposeID('id'),
     actor: t.field({
       type: ActorRef,
       nullable: true,
-      description: 'Who is signed in. Null if that key or person no longer exists.',
-      resolve: ({ holderId }, _, { principals }) => {
-        const principal = principals.find(holderId);
-        return principal && toActor(principal);
+      description:
+        'Who is signed in. For a token, it has the `client`. Null if that key or person no longer exists.',
+      resolve: (session, _, { principals }) => {
+        const principal = principals.find(session.holderId);
+        return principal && toSessionActor(session, principal);
       },
     }),
     role: t.field({
@@ -50,7 +51,8 @@ const SessionRef = builder.objectRef<Session>('Session').implement({
     }),
     grants: t.field({
       ...grantsFieldOptions,
-      resolve: ({ holderId }, _, { principals }) => principals.find(holderId)?.grants ?? [],
+      resolve: (session, _, { principals }) =>
+        narrowGrants(principals.find(session.holderId)?.grants ?? [], session),
     }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
     expiresAt: t.expose('expiresAt', { type: 'DateTime' }),

@@ -13,6 +13,7 @@ import type { FailedTask } from '../../platform/failure.ts';
 import type { FindingDetails } from '../../platform/finding.ts';
 import type { Actor } from '../actor.ts';
 import type { AuditTarget } from '../record.ts';
+import { readRecordedClient } from '../record-client.ts';
 import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
 import { ActorKindEnum, AuditPhase } from './enums.ts';
 import { seesAllRecords } from './visible-records.ts';
@@ -24,6 +25,12 @@ export const ActorRef = builder.objectRef<Actor>('Actor').implement({
     id: t.exposeID('id', deprecateId('actorId')),
     actorId: t.exposeID('id'),
     name: t.exposeString('name', { description: 'The name at that time.' }),
+    client: t.string({
+      nullable: true,
+      description:
+        'The OAuth client through which a person acted: `skep-cli`, or the origin of a frontend. Null without a token.',
+      resolve: ({ client }) => client,
+    }),
   }),
 });
 
@@ -112,6 +119,7 @@ const toActor = (row: Row): Actor => ({
   kind: row.actorKind as Actor['kind'],
   id: row.actorId,
   name: row.actorName,
+  ...readRecordedClient(row.inputJson),
 });
 
 export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({

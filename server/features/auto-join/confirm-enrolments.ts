@@ -40,7 +40,7 @@ export const confirmEnrolmentsAction = (deps: ConfirmEnrolmentsDeps) => {
 
   return defineAction({
     ...confirmEnrolmentsMutation,
-    traits: { stackAccess: 'none' },
+    traits: { stackAccess: 'none', issuesCredential: 'installCommand' },
     writes: null,
     writesServerData: true,
     namedTargets: ({ ids }) => (ids ?? []).map((id) => ({ kind: 'ENROLMENT', name: redactText(id) })),

@@ -96,7 +96,7 @@ export const authorizeSteps = (
 export const createEnrolmentAction = (deps: CreateEnrolmentDeps) =>
   defineAction({
     ...createEnrolmentMutation,
-    traits: { stackAccess: 'none' },
+    traits: { stackAccess: 'none', issuesCredential: 'installCommand' },
     writes: null,
     writesServerData: true,
     resolve: async (input, requester) => {

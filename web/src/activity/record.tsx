@@ -64,7 +64,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
         <DescriptionList
           facts={{
             Time: formatDateTime(at),
-            Who: `${actor.name}, ${formatEnum(actor.kind)}`,
+            Who: `${actor.name}, ${formatEnum(actor.kind)}${actor.client ? `, through ${actor.client}` : ''}`,
             Kind: formatEnum(phase),
             Result: outcome && formatEnum(outcome),
             Objects: targets.map(({ kind, name }) => `${formatEnum(kind)} ${name}`).join(', ') || null,

@@ -5,7 +5,13 @@ import { clearBrowserStorage } from './browser-storage.ts';
 /** The reason why a sign-in failed or a session ended. */
 export type SignInError = { code: string; message: string; hint: string | null };
 
-const toSignInError = async (response: Response): Promise<SignInError> => {
+export const unreachableError: SignInError = {
+  code: 'UNREACHABLE',
+  message: 'The server does not answer.',
+  hint: 'Check that it is running.',
+};
+
+export const toSignInError = async (response: Response): Promise<SignInError> => {
   try {
     const { errors } = (await response.json()) as {
       errors: { message: string; extensions?: { code?: string; hint?: string } }[];
@@ -36,7 +42,7 @@ export const signIn = async (
     await response.json();
     return null;
   } catch {
-    return { code: 'UNREACHABLE', message: 'The server does not answer.', hint: 'Check that it is running.' };
+    return unreachableError;
   }
 };
 

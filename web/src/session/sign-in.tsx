@@ -1,13 +1,10 @@
 // The sign-in page. It keeps the URL, so the user lands on the requested page afterwards.
 
 import { type ReactNode, useEffect, useState } from 'react';
-import { toggleTheme } from '../frame/theme.ts';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { TextField } from '../ui/field.tsx';
-import { Logo } from '../ui/icon.tsx';
-import { labelMessage } from '../ui/label-message.ts';
-import '../style/door.css';
+import { Door, Refusal } from './door.tsx';
 import { fetchSignInMethods, getProviderSignInUrl, type SignInMethods } from './provider.ts';
 import { type SignInError, signIn } from './session.ts';
 
@@ -80,16 +77,24 @@ const Divider = ({ children }: { children: string }) => (
   </p>
 );
 
-/** @param refusal the error of an earlier attempt with a sign-in link or a provider. */
-export default ({ refusal: initialError, onDone }: { refusal: SignInError | null; onDone: () => void }) => {
+/**
+ * @param refusal the error of an earlier attempt with a sign-in link or a provider.
+ * @param clientName the OAuth client that waits for this sign-in, which only a person can confirm.
+ */
+export default ({
+  refusal: initialError,
+  clientName,
+  onDone,
+}: {
+  refusal: SignInError | null;
+  clientName?: string;
+  onDone: () => void;
+}) => {
   const [refusal, setRefusal] = useState(initialError);
   const [isBusy, setBusy] = useState(false);
   const [{ oidc, passwords }, setMethods] = useState<SignInMethods>({ oidc: null, passwords: false });
   useEffect(() => setRefusal(initialError), [initialError]);
   useEffect(() => void fetchSignInMethods().then(setMethods), []);
-  useEffect(() => {
-    document.title = 'Sign in · Skep';
-  }, []);
   const submitCredentials: SubmitCredentials = async (credentials) => {
     setBusy(true);
     const signInError = await signIn(credentials);
@@ -99,36 +104,32 @@ export default ({ refusal: initialError, onDone }: { refusal: SignInError | null
   };
   const isOnlyMethod = oidc === null && !passwords;
   return (
-    <main className="door">
-      <header>
-        <Logo />
-        <Button variant="bare" icon="theme" label="Light or dark" onClick={toggleTheme} />
-      </header>
-      <div>
-        <h1>Sign in to Skep</h1>
-        {refusal && (
-          <div className="strip warn" role="alert" data-code={refusal.code}>
-            <div>
-              <b>{labelMessage('Error', refusal.message)}</b>
-              {refusal.hint && <p>{labelMessage('Hint', refusal.hint)}</p>}
-            </div>
-          </div>
-        )}
-        {oidc && (
-          <a className="b main" href={getProviderSignInUrl(oidc)}>
-            Sign in with {oidc.name}
-          </a>
-        )}
-        {oidc && passwords && <Divider>or with a password</Divider>}
-        {passwords && <PasswordForm onSignIn={submitCredentials} isBusy={isBusy} />}
-        {!isOnlyMethod && <Divider>or with a key</Divider>}
-        <KeyForm onSignIn={submitCredentials} isBusy={isBusy} isOnlyMethod={isOnlyMethod} />
-        <details className="past">
-          <summary>Sign in from a terminal instead</summary>
-          <CopyField text="skep-server sign-in-link" label="command" />
-          <p className="note">Run it on the server. It prints a link that works once, for 5 minutes.</p>
-        </details>
-      </div>
-    </main>
+    <Door title="Sign in to Skep" tabTitle="Sign in">
+      {clientName && <p>Then confirm that {clientName} may act as you.</p>}
+      {refusal && <Refusal error={refusal} />}
+      {oidc && (
+        <a className="b main" href={getProviderSignInUrl(oidc)}>
+          Sign in with {oidc.name}
+        </a>
+      )}
+      {oidc && passwords && <Divider>or with a password</Divider>}
+      {passwords && <PasswordForm onSignIn={submitCredentials} isBusy={isBusy} />}
+      {clientName ? (
+        <p className="note">
+          You need an account of your own, because a key or a sign-in link names no person. An admin creates
+          one with <code>skep account invite NAME</code>.
+        </p>
+      ) : (
+        <>
+          {!isOnlyMethod && <Divider>or with a key</Divider>}
+          <KeyForm onSignIn={submitCredentials} isBusy={isBusy} isOnlyMethod={isOnlyMethod} />
+          <details className="past">
+            <summary>Sign in from a terminal instead</summary>
+            <CopyField text="skep-server sign-in-link" label="command" />
+            <p className="note">Run it on the server. It prints a link that works once, for 5 minutes.</p>
+          </details>
+        </>
+      )}
+    </Door>
   );
 };

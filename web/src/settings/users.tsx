@@ -201,7 +201,7 @@ const SignOutButton = ({ session }: { session: Session }) => {
       subject: getActorName(session),
       meaning: session.isCurrent
         ? 'This is your own session: you will be signed out.'
-        : 'The browser is signed out at once.',
+        : `${session.actor?.client ?? 'The browser'} is signed out at once.`,
     },
   );
   return (
@@ -222,6 +222,7 @@ const Sessions = () => {
       cell: (session) => (
         <span data-session={getActorName(session)}>
           <b>{getActorName(session)}</b> {session.isCurrent && <span className="tag">this browser</span>}
+          {session.actor?.client && <span className="tag">{session.actor.client}</span>}
         </span>
       ),
     },
