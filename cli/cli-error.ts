@@ -29,6 +29,14 @@ export const clusterNotFoundError = (name: string): CliError =>
 export const serviceNotFoundError = (name: string): CliError =>
   notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
 
+export const sessionEndedError = (loginCommand: string): CliError =>
+  new CliError(
+    'denied',
+    'UNAUTHENTICATED',
+    'Your session has expired or was ended.',
+    `Log in again: ${loginCommand}. An operation that has started continues: skep op ls`,
+  );
+
 export const interruptedBeforeChange = (): CliError =>
   new CliError('interrupted', 'INTERRUPTED', 'Stopped. The change was not made.');
 

@@ -1,6 +1,6 @@
 // Helpers that define commands: their names, examples, common options and exit status.
 import type { Command } from 'commander';
-import { usageError } from './cli-error.ts';
+import { sessionEndedError, usageError } from './cli-error.ts';
 import { type ExitStatus, exitCodes } from './exit-codes.ts';
 import { restoreDashesInArguments, restoreDashesInOptions } from './leading-dashes.ts';
 import type { ActionOptions } from './run-action.ts';
@@ -171,6 +171,13 @@ export const addSubcommand = <Options extends object>(
         if (hint) session.hint(hint);
       }
     } catch (error) {
+      const { loginCommand } = session.settings;
+      if (
+        loginCommand !== null &&
+        Object(error).name === 'SkepError' &&
+        Object(error).code === 'UNAUTHENTICATED'
+      )
+        throw sessionEndedError(loginCommand);
       if (error instanceof Error && 'code' in error && error.code === 'NOT_FOUND') {
         const hint = await suggestServices(session, command);
         if (hint) Object.assign(error, { hint });

@@ -1,4 +1,4 @@
-// Stores named servers and their keys in $XDG_CONFIG_HOME/skep/contexts.json, which only its owner can read.
+// Stores named servers with their keys and tokens in $XDG_CONFIG_HOME/skep/contexts.json, which only its owner can read.
 import { chmodSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -7,7 +7,10 @@ import { usageError } from './cli-error.ts';
 
 export type Context = {
   server: string;
-  key: string;
+  /** Omitted in a context that `skep login` created. */
+  key?: string;
+  /** The token of `skep login`. It takes the place of the key until `skep logout`, also once it has expired. */
+  token?: string;
   /** Certificate pins; each server must match one of them. Omitted if there are none. */
   pins?: readonly string[];
   /** The cluster's name or id. Null selects the only cluster. */
@@ -55,6 +58,12 @@ export const writeContexts = (env: NodeJS.ProcessEnv, contexts: Contexts): void 
   writeFileSync(tempPath, `${JSON.stringify(contexts, null, 2)}\n`, { mode: 0o600 });
   chmodSync(tempPath, 0o600);
   renameSync(tempPath, path);
+};
+
+/** @throws CliError BAD_USAGE */
+export const assertContextName = (name: string): void => {
+  if (!/^[\w.-]+$/.test(name))
+    throw usageError(`'${name}' is not a valid name.`, 'Use letters, digits, _, - and .');
 };
 
 /** @throws CliError if no context has that name */

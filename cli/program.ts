@@ -15,6 +15,7 @@ import { addHelp } from './commands/help.ts';
 import { addHost } from './commands/host.ts';
 import { addImport } from './commands/import.ts';
 import { addKey } from './commands/key.ts';
+import { addLogin, addLogout } from './commands/login.ts';
 import { addMaintenance } from './commands/maintenance.ts';
 import { addNetwork } from './commands/network.ts';
 import { addNode } from './commands/node.ts';
@@ -76,6 +77,8 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
     backup: addBackup,
   },
   'Other commands:': {
+    login: addLogin,
+    logout: addLogout,
     context: addContext,
     whoami: addWhoami,
     completion: addCompletion,

@@ -1,5 +1,6 @@
 // Resolves the server, the API key, the cluster and the host that `self` refers to.
 import { isLoopbackHost } from '../shared/loopback.ts';
+import { sh } from '../shared/shell-quote.ts';
 import { CliError, usageError } from './cli-error.ts';
 import { type Context, getContext, readContexts } from './contexts.ts';
 import { parsePins, requireTlsForPins } from './pins.ts';
@@ -24,6 +25,8 @@ export type Settings = {
   key(): string;
   /** A description of where the key comes from. */
   keySource: string;
+  /** The command that renews the token of `skep login`, or null if the key is no such token. */
+  loginCommand: string | null;
   cluster: string | null;
   on: string | null;
   /** Whether the context asks before a risky change. */
@@ -97,20 +100,27 @@ export const resolveSettings = (options: ServerOptions, env: NodeJS.ProcessEnv):
       }
     }
   } else if (options.context !== undefined) throw usageError('Use either --server or --context, not both.');
+  const loginCommand = name === undefined ? 'skep login' : sh`skep login --context ${name}`;
+  const usesLogin = options.keyFile === undefined && context !== null && (!!context.token || !context.key);
   const sources: readonly [string, string | undefined, (options: string) => string][] = [
     ['--key-file', options.keyFile, readKey],
+    [`skep login, in the context ${contextName}`, context?.token, (token) => token],
     [`the context ${contextName}`, context?.key, (key) => key],
     ['SKEP_KEY', nonEmpty(env.SKEP_KEY), (key) => key.trim()],
     ['SKEP_KEY_FILE', nonEmpty(env.SKEP_KEY_FILE), readKey],
   ];
-  const [keySource, source, read] = sources.find(([, value]) => value !== undefined) ?? [];
+  // After a logout, a key from the environment must not be sent to the context's server.
+  const isLoggedOut = usesLogin && !context?.token;
+  const [keySource, source, read] =
+    (isLoggedOut ? [] : sources).find(([, value]) => value !== undefined) ?? [];
   const key = (): string => {
     if (source !== undefined && read) return read(source);
+    if (isLoggedOut) throw new CliError('denied', 'NO_KEY', 'You are not logged in.', `Run: ${loginCommand}`);
     throw new CliError(
       'denied',
       'NO_KEY',
       'No API key given.',
-      'Run skep context create NAME --server URL < KEY_FILE, or set SKEP_KEY_FILE',
+      'Run skep login URL. With a key, run skep context create NAME --server URL < KEY_FILE, or set SKEP_KEY_FILE',
     );
   };
   const url = toGraphqlUrls(options.server ?? context?.server ?? envServer ?? defaultServer);
@@ -122,6 +132,7 @@ export const resolveSettings = (options: ServerOptions, env: NodeJS.ProcessEnv):
     pins,
     key,
     keySource: keySource ?? 'nowhere',
+    loginCommand: usesLogin ? loginCommand : null,
     cluster: options.cluster ?? nonEmpty(env.SKEP_CLUSTER) ?? context?.cluster ?? null,
     on: options.on ?? nonEmpty(env.SKEP_ON) ?? context?.on ?? null,
     confirm: context?.confirm === true,

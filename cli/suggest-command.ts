@@ -66,7 +66,6 @@ export const commandAlternatives: Readonly<Record<string, readonly string[]>> = 
     'node reboot',
     'node maintenance',
   ],
-  'skep context create NAME --server URL or skep registry login REGISTRY': ['login'],
   'skep context use NAME': ['config use-context'],
   'skep op ls': ['operation', 'operations'],
   'skep account ls': ['user', 'users'],

@@ -1,9 +1,10 @@
 // `skep context`: manages named servers and their keys.
 import { type Command, Option } from 'commander';
 import { quoteForShell, sh } from '../../shared/shell-quote.ts';
-import { usageError } from '../cli-error.ts';
+import { sessionEndedError, usageError } from '../cli-error.ts';
 import { addGroup, type CliRuntime, formatExamples, getRootOptions } from '../command.ts';
 import {
+  assertContextName,
   type Context,
   type Contexts,
   getContext,
@@ -47,7 +48,10 @@ const testContext = async (name: string, env: NodeJS.ProcessEnv, retryCommand: s
     await session.request(ViewerDocument, {});
   } catch (error) {
     printError(`Warning: Context ${name} is saved, but does not work yet.`);
-    if ((error as { code?: unknown }).code === 'UNAUTHENTICATED') {
+    const isRefused = (error as { code?: unknown }).code === 'UNAUTHENTICATED';
+    if (isRefused && session.settings.loginCommand !== null)
+      reportError(sessionEndedError(session.settings.loginCommand));
+    else if (isRefused) {
       const message = 'The server refused the key. It may be mistyped, expired or revoked.';
       printError(formatError('UNAUTHENTICATED', message, `Run this with a valid key: ${retryCommand}`));
     } else if (signal.aborted)
@@ -128,8 +132,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
     .option('--use', 'make it the current context')
     .option('--replace', 'replace an existing context')
     .action(async (name: string, options: ContextOptions & { use?: boolean; replace?: boolean }) => {
-      if (!/^[\w.-]+$/.test(name))
-        throw usageError(`'${name}' is not a valid name.`, 'Use letters, digits, _, - and .');
+      assertContextName(name);
       const stored = readContexts(env);
       const replaced = Object.hasOwn(stored.contexts, name) ? stored.contexts[name] : undefined;
       if (replaced && !options.replace)
@@ -161,12 +164,15 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
     .option('--no-confirm', noConfirmHelp)
     .action(async (name: string, { server, pin, keyFile, cluster, on, confirm }: ContextOptions) => {
       const stored = readContexts(env);
-      const { pins: savedPins = [], ...saved } = getContext(stored, name);
+      const { pins: savedPins = [], token, ...saved } = getContext(stored, name);
       const pins = pin === undefined ? savedPins : pin.join() === 'none' ? [] : parsePins(pin);
       const updated = {
         ...saved,
         ...parseTarget(server ?? saved.server, pins),
-        key: keyFile === undefined ? saved.key : await readOrPromptKey(keyFile, 'API key: '),
+        // A new key replaces a login, which would take precedence.
+        ...(keyFile === undefined
+          ? token && { token }
+          : { key: await readOrPromptKey(keyFile, 'API key: ') }),
         cluster: cluster ?? saved.cluster,
         on: on ?? saved.on,
         ...(confirm !== undefined && { confirm }),

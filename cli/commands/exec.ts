@@ -165,7 +165,7 @@ const forwardOutput = (socket: WebSocket): Promise<number> =>
         new CliError(
           'denied',
           'FORBIDDEN',
-          'The key was revoked or its grants changed; the program is ended.',
+          'The key or session has ended, or its grants changed; the program is ended.',
         ),
       );
     });

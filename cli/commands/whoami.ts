@@ -1,4 +1,4 @@
-// `skep whoami`: prints the name and the grants of the key in use.
+// `skep whoami`: prints the name and the grants of the person or key in use.
 import type { Command } from 'commander';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { WhoamiDocument } from '../generated/documents.ts';
@@ -9,7 +9,10 @@ export const addWhoami = (runtime: CliRuntime, program: Command): void => {
     runtime,
     program,
     'whoami',
-    { summary: 'Show the name and the grants of your key', examples: ['whoami', 'whoami --format json'] },
+    {
+      summary: 'Show the name and the grants of your login or key',
+      examples: ['whoami', 'whoami --format json'],
+    },
     noOptions,
     async (session) => {
       const { viewer } = await session.request(WhoamiDocument, {});

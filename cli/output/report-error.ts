@@ -113,6 +113,7 @@ export const reportError = (error: unknown, command = 'this command'): ExitStatu
   if (name === 'SkepUnreachable') {
     const cause = findCause(error as Error);
     const hint =
+      (error as ClientError).hint ??
       getConnectionHint(cause?.code ?? '') ??
       getGatewayHint(error as ClientError) ??
       getSubPathHint(error as ClientError) ??

@@ -90,6 +90,7 @@ const connect = (): Session => {
       url: getUrl(),
       pins: [],
       key: () => 'key',
+      loginCommand: null,
       keySource: 'the test',
       cluster: null,
       on: null,
