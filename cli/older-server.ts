@@ -97,6 +97,9 @@ export const lacksOperationByKey = (error: unknown): boolean =>
 export const lacksDataProtection = (error: unknown): boolean =>
   error instanceof Error && error.message.startsWith('Cannot query field "protectData" ');
 
+export const lacksInvitations = (error: unknown): boolean =>
+  error instanceof Error && error.message.startsWith('Cannot query field "hasPassword" on type "Account"');
+
 /** Whether a server rejected the input `queue` of a deployment, before it executed anything. */
 export const lacksDeployQueue = (error: unknown): boolean =>
   error instanceof Error &&

@@ -91,7 +91,11 @@ export const createApp = async ({
   const telemetry = await createTelemetry({ otlpUrl: config.otlpUrl, version, clock, log });
   const auditLog = await wireAuditLog({ storage, telemetry, clock, log });
   const core: CoreDeps = { ...storage, ...auditLog, config, telemetry, clock, log };
-  const access = await openAccess({ ...core, wasRestored: isRestored });
+  const access = await openAccess({
+    ...core,
+    wasRestored: isRestored,
+    totpSeal: createSeal(identity.derive('second factors')),
+  });
   const { principals, scopeOf } = access;
   const inventory = await wireInventory(core);
   const { hosts, witnesses } = inventory;

@@ -174,7 +174,11 @@ const printSignInLink = async ({ data }: { data: string }): Promise<void> =>
 /** Reads the password from a file or standard input. Without either, it generates one and prints it. */
 const resetPassword = async (
   account: string,
-  { data, passwordFile: file }: { data: string; passwordFile?: string },
+  {
+    data,
+    passwordFile: file,
+    removeSecondFactor,
+  }: { data: string; passwordFile?: string; removeSecondFactor?: boolean },
   command: Command,
 ): Promise<void> => {
   if (file === '-' && process.stdin.isTTY)
@@ -186,6 +190,9 @@ const resetPassword = async (
   await sendLocalRequest(resolve(data), 'set-password', { account, password });
   printToStderr(`The password of ${account} is set, and its sessions have ended.`);
   if (file === undefined) print(password);
+  if (!removeSecondFactor) return;
+  await sendLocalRequest(resolve(data), 'remove-second-factor', { account });
+  printToStderr(`${account} now signs in without a second factor.`);
 };
 
 const confirmEnrolmentsStep = `
@@ -323,16 +330,18 @@ const createProgram = (migrations: string): Command => {
   addCommand(
     'reset-password <account>',
     'set a new password for an account',
-    'Sets a new password, prints it, and ends all sessions of the account. Run this on the server’s machine while the server runs, as root or as the server’s user.',
+    'Sets a new password, prints it, and ends all sessions of the account. Its second factor stays, unless you remove it. Run this on the server’s machine while the server runs, as root or as the server’s user.',
     [
       'skep-server reset-password alice --data /var/lib/skep',
       'docker exec skep skep-server reset-password alice',
+      'skep-server reset-password alice --remove-second-factor',
     ],
   )
     .option(
       '--password-file <file>',
       'read the password from a file, or with - from standard input, and print nothing',
     )
+    .option('--remove-second-factor', 'also remove the second factor, for example after a lost phone')
     .addOption(dataFolderOption())
     .action(resetPassword);
   const verifyAuditCommand = program

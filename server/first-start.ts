@@ -10,6 +10,7 @@ import { systemActor } from './audit/actor.ts';
 import type { AuditDeps } from './audit/deps.ts';
 import type { Config } from './config/config.ts';
 import { type BackupHistory, backupReportSchema } from './features/backup/history.ts';
+import type { MutationRequest } from './operations/mutation.ts';
 import type { Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';
 import { uuidv7 } from './platform/ids.ts';
@@ -79,16 +80,20 @@ const createOwnerLink = async (deps: Deps): Promise<{ link: string }> => {
 };
 
 const setPasswordSchema = z.object({ account: z.string(), password: z.string() });
+const removeSecondFactorSchema = setPasswordSchema.pick({ account: true });
 
 /** The audit log shows the reset as an operation of the server itself. */
-const resetPassword = async ({ operations }: Deps, body: unknown): Promise<object> => {
+const resetCredential = async (
+  { operations }: Deps,
+  { mutation, input }: MutationRequest,
+): Promise<object> => {
   const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
-  const { operation } = await operations.perform(requester, 'setPassword', setPasswordSchema.parse(body));
+  const { operation } = await operations.perform(requester, mutation, input);
   const { state, failure, targets } = operation;
   if (state !== 'SUCCEEDED')
     throw new Failure(
       failure?.code ?? 'INTERNAL',
-      failure?.message ?? `the password was not set: ${state}`,
+      failure?.message ?? `the account was not changed: ${state}`,
       failure?.hint ?? undefined,
     );
   return { account: targets[0]?.name };
@@ -102,7 +107,10 @@ const resetPassword = async ({ operations }: Deps, body: unknown): Promise<objec
 export const bootstrapAdmin = async (deps: Deps): Promise<() => void> => {
   const handlers = {
     'sign-in-link': () => createOwnerLink(deps),
-    'set-password': (body: unknown) => resetPassword(deps, body),
+    'set-password': (body: unknown) =>
+      resetCredential(deps, { mutation: 'setPassword', input: setPasswordSchema.parse(body) }),
+    'remove-second-factor': (body: unknown) =>
+      resetCredential(deps, { mutation: 'removeSecondFactor', input: removeSecondFactorSchema.parse(body) }),
     'record-backup': async (body: unknown) => {
       await deps.backupHistory.recordSuccess(backupReportSchema.parse(body));
       return { recipients: deps.config.backupRecipient ?? [] };

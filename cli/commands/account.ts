@@ -3,10 +3,14 @@ import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
+  AccountCredentialsDocument,
+  type AccountCredentialsQuery,
   type AccountFieldsFragment,
   AccountsDocument,
   CreateAccountDocument,
   DeleteAccountDocument,
+  InviteAccountDocument,
+  RemoveSecondFactorDocument,
   type Role,
   SetPasswordDocument,
   UpdateAccountDocument,
@@ -19,19 +23,47 @@ import {
   loadGrantFormatter,
   resolveGrants,
 } from '../grants.ts';
+import { lacksInvitations } from '../older-server.ts';
 import { type Column, formatTimeAgo, printList } from '../output/print.ts';
+import { checkSecretOutput, outputSecret } from '../output/secret-output.ts';
 import { parseRole, resolvePermissions } from '../permissions.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
-import { runAction } from '../run-action.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { collectText, readOrPromptPassword } from '../values.ts';
 
-const createColumns = (formatGrants: GrantFormatter): Column<AccountFieldsFragment>[] => [
+type AccountRow = AccountFieldsFragment & AccountCredentialsQuery['accounts'][number];
+
+const fetchAccounts = async (session: Session): Promise<AccountRow[]> => {
+  const { accounts } = await session.request(AccountsDocument, {});
+  const credentials = await session.request(AccountCredentialsDocument, {}).catch((error: unknown) => {
+    if (!lacksInvitations(error)) throw error;
+  });
+  return accounts.map((account) => ({
+    ...account,
+    hasPassword: true,
+    hasSecondFactor: false,
+    invitationExpiresAt: null,
+    ...credentials?.accounts.find(({ id }) => id === account.id),
+  }));
+};
+
+const formatStatus = ({ disabledAt, hasPassword, invitationExpiresAt }: AccountRow): string => {
+  if (disabledAt) return 'Disabled';
+  if (hasPassword) return 'Active';
+  return invitationExpiresAt ? 'Invited' : 'Needs a new link';
+};
+
+const createColumns = (formatGrants: GrantFormatter): Column<AccountRow>[] => [
   ['NAME', ({ name }) => name],
   ['GRANTS', (account) => formatGrants(account, account.permissions).join(' ')],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
-  ['PASSWORD SET', ({ passwordSetAt }) => formatTimeAgo(passwordSetAt)],
-  ['STATUS', ({ disabledAt }) => (disabledAt ? 'Disabled' : 'Active')],
+  [
+    'PASSWORD SET',
+    ({ hasPassword, passwordSetAt }) => (hasPassword ? formatTimeAgo(passwordSetAt) : 'never'),
+  ],
+  ['STATUS', formatStatus],
+  ['SECOND FACTOR', ({ hasSecondFactor }) => (hasSecondFactor ? 'TOTP' : 'none')],
 ];
 
 type AccessOptions = GrantOptions & { role?: Role; permission?: string[]; forCluster?: string[] };
@@ -67,6 +99,43 @@ const passwordFileOption = [
 export const addAccount = (runtime: CliRuntime, program: Command): void => {
   const account = addGroup(program, 'account', 'Manage accounts that sign in with a password');
 
+  addSubcommand<AccessOptions & { output?: string }>(
+    runtime,
+    account,
+    'invite <name>',
+    {
+      summary: 'Print a link with which a person chooses a password; creates the account if it is new',
+      isAction: true,
+      examples: [
+        'account invite alice --grant operator',
+        'account invite alice --reason "forgot the password"',
+      ],
+    },
+    (command) =>
+      addAccessOptions(command, '; only for a new account, default viewer').option(
+        '-o, --output <file>',
+        'write the link to a new file that only you can read',
+      ),
+    async (session, [name = ''], options) => {
+      const { grant, role, permission, forCluster, output } = options;
+      checkSecretOutput(session, output);
+      const existing = (await fetchAccounts(session)).find((row) => row.name === name.trim().toLowerCase());
+      const access =
+        existing && !(grant || role || permission || forCluster)
+          ? {}
+          : await resolveAccess(session, grant ? options : { role: 'VIEWER', ...options });
+      const result = await performAction(session, InviteAccountDocument, { name, ...access }, options, {
+        secret: true,
+      });
+      return reportResult(session, result, (_, { link, expiresAt }) =>
+        outputSecret(session, link, output, [
+          ...(existing ? [] : [`Created the account ${name}${grant || role ? '' : ' as a viewer'}.`]),
+          `Send this link only to ${name}. It works once, until ${expiresAt}.`,
+        ]),
+      );
+    },
+  );
+
   addSubcommand<AccessOptions & { passwordFile?: string }>(
     runtime,
     account,
@@ -93,10 +162,10 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
     runtime,
     account,
     'ls',
-    { summary: 'List accounts', aliases: ['list'], examples: ['account ls'] },
+    { summary: 'List accounts, and who has a second factor', aliases: ['list'], examples: ['account ls'] },
     noOptions,
     async (session) => {
-      const { accounts } = await session.request(AccountsDocument, {});
+      const accounts = await fetchAccounts(session);
       printList(session, accounts, createColumns(await loadGrantFormatter(session, accounts)));
       return 'succeeded';
     },
@@ -144,6 +213,20 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
       const password = await readOrPromptPassword(options.passwordFile, `New password for ${name}: `);
       return runAction(session, SetPasswordDocument, { account: name, password }, options, () => [name]);
     },
+  );
+
+  addSubcommand(
+    runtime,
+    account,
+    'remove-second-factor <name>',
+    {
+      summary: 'Remove the second factor of another account; signs it out',
+      isAction: true,
+      examples: ['account remove-second-factor alice --reason "lost her phone"'],
+    },
+    noOptions,
+    (session, [name = ''], options) =>
+      runAction(session, RemoveSecondFactorDocument, { account: name }, options, () => [name]),
   );
 
   addSubcommand(

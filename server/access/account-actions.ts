@@ -1,25 +1,15 @@
 // The actions that create, update and delete accounts and set their passwords.
 
 import * as z from 'zod';
-import type { Clock } from '../../shared/clock.ts';
 import { formatGrant, roleNames } from '../../shared/grants.ts';
 import { sh } from '../../shared/shell-quote.ts';
-import type { Actor } from '../audit/actor.ts';
 import { defineAction, type Run } from '../operations/action.ts';
 import { optional } from '../operations/input.ts';
 import { defineMutation } from '../operations/mutation.ts';
-import { needsPermission } from '../operations/needs-permission.ts';
 import { Failure, interrupted, nameTaken } from '../platform/failure.ts';
 import { referenceSchema } from '../platform/reference-schema.ts';
-import { remedies } from '../platform/remedies.ts';
-import { type Account, type Accounts, newAccountId } from './accounts.ts';
-import {
-  assertCanGrant,
-  assertCanManage,
-  canAdminister,
-  getOwnCluster,
-  getRecordedCluster,
-} from './delegation.ts';
+import { type Account, newAccountId } from './accounts.ts';
+import { assertCanGrant, getOwnCluster } from './delegation.ts';
 import {
   clustersSchema,
   createMixedGrantsFailure,
@@ -29,68 +19,17 @@ import {
   readNewGrants,
 } from './grant-input.ts';
 import { findSimpleGrant, type Grants } from './grants.ts';
-import type { CheckPassword } from './password-sign-in.ts';
-import type { Passwords } from './passwords.ts';
-import type { Principals } from './principals.ts';
-import type { Sessions } from './sessions.ts';
-import type { Tickets } from './tickets.ts';
-import type { Users } from './users.ts';
-
-export type AccountDeps = {
-  accounts: Accounts;
-  passwords: Passwords;
-  checkPassword: CheckPassword;
-  principals: Principals;
-  users: Users;
-  sessions: Sessions;
-  tickets: Tickets;
-  clock: Clock;
-};
-
-const name = z
-  .string()
-  .trim()
-  .toLowerCase()
-  .regex(
-    /^[\p{L}\p{N}][\p{L}\p{N}._@+-]{0,99}$/u,
-    'must have only letters, digits and . _ @ + -, at most 100',
-  );
-const newPasswordSchema = z
-  .string()
-  .min(12, 'must have at least 12 characters')
-  .max(200, 'must have at most 200 characters');
-
-/**
- * Actions call this again in `validate`, under the account's lock, because it may have become an owner meanwhile.
- * @throws Failure FORBIDDEN for an owner's account, or NOT_FOUND, also if the account is outside the actor's scope.
- */
-const requireManagedAccount = ({ accounts, principals }: AccountDeps, ref: string, actor: Actor): Account => {
-  const found = accounts.find(ref);
-  if (!found || !canAdminister(principals, actor, found.grants))
-    throw new Failure('NOT_FOUND', `no account ${ref}`, remedies.listAccounts);
-  assertCanManage(principals, actor, found.grants, 'change an owner’s account');
-  return found;
-};
-
-const toResolution = <Plan>(
-  { principals }: AccountDeps,
-  actor: Actor,
-  { id, name: accountName, grants }: Pick<Account, 'id' | 'name' | 'grants'>,
-  plan: Plan,
-) => ({
-  clusterId: getRecordedCluster(principals, actor, grants),
-  plan,
-  targets: [{ kind: 'PERSON', id, name: accountName }],
-  locks: [`account:${accountName}`],
-});
-
-/** Signs the user out everywhere. This is idempotent. */
-const endAccess = async ({ users, sessions, tickets }: AccountDeps, id: string): Promise<void> => {
-  tickets.revokeAll(id);
-  for (const session of sessions.list().filter(({ holderId }) => holderId === id))
-    await sessions.end(session.id);
-  await users.end(id);
-};
+import {
+  type AccountDeps,
+  accountNameSchema,
+  assertCanResetCredentials,
+  assertCurrentPassword,
+  endAccess,
+  newPasswordSchema,
+  requireManagedAccount,
+  requireOwnOrManagedAccount,
+  toResolution,
+} from './managed-accounts.ts';
 
 /** @throws Failure INTERRUPTED if the server restarted, because the password was only in memory. */
 const hashNewPassword = ({ passwords }: AccountDeps, { secrets }: Run): Promise<string> => {
@@ -102,7 +41,7 @@ export const createAccountMutation = defineMutation(
   'createAccount',
   'key:admin',
   z.object({
-    name,
+    name: accountNameSchema,
     password: newPasswordSchema,
     role: optional(z.enum(roleNames)),
     grants: optional(grantsSchema),
@@ -262,31 +201,14 @@ export const setPasswordAction = (deps: AccountDeps) =>
     secrets: ['password', 'currentPassword'],
     namedTargets: (input) => (input.account ? [{ kind: 'PERSON', name: input.account }] : []),
     resolve: async ({ account: ref, currentPassword }, { actor, sourceAddress }) => {
-      const { principals, accounts } = deps;
-      const ownAccount = actor.kind === 'PERSON' ? accounts.find(actor.id) : null;
-      const isOwn = ownAccount !== null && (!ref || accounts.find(ref)?.id === ownAccount.id);
-      if (!isOwn && !principals.authorize(actor, 'key:admin', 'anywhere'))
-        throw needsPermission(deps, actor, 'anywhere', 'setting the password of others', 'key:admin');
-      if (!isOwn && !ref)
-        throw new Failure('NOT_FOUND', 'you have no account with a password here', 'name the account');
-      const target = isOwn ? ownAccount : requireManagedAccount(deps, ref ?? '', actor);
-      if (
-        isOwn &&
-        !(await deps.checkPassword({ name: ownAccount.name, password: currentPassword ?? '' }, sourceAddress))
-      )
-        throw new Failure(
-          'FORBIDDEN',
-          'currentPassword is wrong',
-          'use the password that you signed in with',
-        );
+      const target = requireOwnOrManagedAccount(deps, ref, actor, 'setting the password of others');
+      if (target.id === actor.id) await assertCurrentPassword(deps, target, currentPassword, sourceAddress);
       const resolution = toResolution(deps, actor, target, { id: target.id, setBefore: '' });
-      return { ...resolution, clusterId: getOwnCluster(principals, actor) };
+      return { ...resolution, clusterId: getOwnCluster(deps.principals, actor) };
     },
     validate: async (plan, { actor }) => {
-      if (plan.id !== actor.id) {
-        const target = requireManagedAccount(deps, plan.id, actor);
-        assertCanGrant(deps.principals, actor, target.grants, 'an account whose password you set');
-      }
+      if (plan.id !== actor.id)
+        assertCanResetCredentials(deps, plan.id, actor, 'an account whose password you set');
       plan.setBefore = deps.accounts.find(plan.id)?.passwordSetAt.toISOString() ?? '';
     },
     execute: (run, { id, setBefore }) =>

@@ -2,13 +2,17 @@
 
 import type { Requester } from '../audit/actor.ts';
 import type { AuditDeps } from '../audit/deps.ts';
+import type { Seal } from '../platform/seal.ts';
 import { createAccounts } from './accounts.ts';
 import { createApiKeys, isSignInLinkKey } from './api-keys.ts';
 import { includesOwner } from './grants.ts';
+import { createIssuerStores } from './invitation-issuers.ts';
+import { createInvitations } from './invitations.ts';
 import type { OidcConfig } from './oidc-config.ts';
 import { createCheckPassword } from './password-sign-in.ts';
 import { createPasswords } from './passwords.ts';
 import { createPrincipals } from './principals.ts';
+import { createSecondFactors } from './second-factors.ts';
 import { createSessions } from './sessions.ts';
 import { createTickets } from './tickets.ts';
 import { createUsers } from './users.ts';
@@ -21,18 +25,20 @@ export const openAccess = async ({
   events,
   audit,
   wasRestored,
+  totpSeal,
   clock,
   log,
   config: { sessionHours: hours, wrongKeysPerMinute: wrongPerMinute, dataDir, oidc },
 }: AuditDeps & {
   config: { sessionHours: number; wrongKeysPerMinute: number; dataDir: string; oidc: OidcConfig | null };
   wasRestored: boolean;
+  totpSeal: Seal;
 }) => {
   const apiKeys = await createApiKeys({ db, events, clock });
   const accounts = await createAccounts({ db, events, clock });
   const passwords = createPasswords();
   const users = await createUsers({ db, events, clock });
-  const principals = createPrincipals({
+  const principalDeps: Parameters<typeof createPrincipals>[0] = {
     apiKeys,
     users,
     isAccount: (id) => accounts.find(id) !== null,
@@ -41,16 +47,33 @@ export const openAccess = async ({
     hasOwner: () =>
       [
         ...apiKeys.list().filter((key) => apiKeys.isValid(key.id) && !isSignInLinkKey(key)),
-        ...accounts.list().filter(({ disabledAt }) => disabledAt === null),
+        ...accounts.list().filter(({ disabledAt, hasPassword }) => disabledAt === null && hasPassword),
         ...(oidc?.rules ?? []),
       ].some(({ grants }) => includesOwner(grants)),
     dataDir,
-  });
+  };
+  const principals = createPrincipals(principalDeps);
   const sessions = await createSessions({ db, events, audit, principals, hours, wasRestored, clock, log });
+  const tickets = createTickets(clock);
+  const invitations = await createInvitations({
+    accounts,
+    passwords,
+    users,
+    sessions,
+    tickets,
+    issuers: createPrincipals({ ...principalDeps, ...createIssuerStores({ apiKeys, accounts, users }) }),
+    wasRestored,
+    events,
+    audit,
+    clock,
+    log,
+  });
   return {
     apiKeys,
     accounts,
     passwords,
+    invitations,
+    secondFactors: createSecondFactors({ accounts, seal: totpSeal, clock }),
     checkPassword: createCheckPassword({ accounts, passwords, wrongPerMinute }),
     users,
     principals,
@@ -62,6 +85,6 @@ export const openAccess = async ({
         scope?.includesStackGrants ?? false,
       ),
     sessions,
-    tickets: createTickets(clock),
+    tickets,
   };
 };

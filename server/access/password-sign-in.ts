@@ -10,23 +10,28 @@ import { haveSameGrants, includesOwner, toSignInRecord } from './grants.ts';
 import type { Passwords } from './passwords.ts';
 import { toActor } from './principals.ts';
 import { createFailedAttemptLimiter, toSourceKey } from './rate-limits.ts';
+import type { SecondFactors } from './second-factors.ts';
 import type { Session, Sessions } from './sessions.ts';
 import type { User, Users } from './users.ts';
 
 type Credentials = { name: string; password: string };
 
 /**
+ * @param confirm makes the remaining checks of a sign-in once the password is right, and throws if one fails.
  * @returns null if the name or the password is wrong.
  * @throws Failure RATE_LIMITED
  */
 export type CheckPassword = (
   credentials: Credentials,
   sourceAddress: string | null,
+  confirm?: (account: Account) => Promise<void>,
 ) => Promise<Account | null>;
 
-/** @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED, AUDIT_UNAVAILABLE */
+type SignInCredentials = Credentials & { code?: string | undefined };
+
+/** @throws Failure UNAUTHENTICATED, CODE_REQUIRED, CODE_INVALID, FORBIDDEN, RATE_LIMITED, AUDIT_UNAVAILABLE */
 export type SignInWithPassword = (
-  credentials: Credentials,
+  credentials: SignInCredentials,
   sourceAddress: string | null,
 ) => Promise<{ session: Session; secret: string }>;
 
@@ -53,15 +58,17 @@ export const createCheckPassword = ({
     message: 'too many wrong passwords for this name',
   });
   const knownSources = new LRUCache<string, true>({ max: maxKnownSources });
-  return async ({ name, password }, sourceAddress) => {
+  return async ({ name, password }, sourceAddress, confirm) => {
     const account = accounts.find(name);
     const normalizedName = account?.name ?? name.trim().toLowerCase();
     const nameAndSource = `${normalizedName} from ${toSourceKey(sourceAddress)}`;
     const limiterKey = knownSources.has(nameAndSource) ? nameAndSource : normalizedName;
     await addressLimiter.check(sourceAddress);
     await nameLimiter.check(limiterKey);
-    if (await passwords.matches(password, account && accounts.passwordHash(account.id))) {
-      knownSources.set(nameAndSource, true);
+    if ((await passwords.matches(password, account && accounts.passwordHash(account.id))) && account) {
+      await confirm?.(account);
+      // With a second factor, the password alone must not give an address a limit of its own.
+      if (confirm || account.totpAddedAt === null) knownSources.set(nameAndSource, true);
       return account;
     }
     await addressLimiter.recordFailure(sourceAddress);
@@ -73,6 +80,7 @@ export const createCheckPassword = ({
 export const createPasswordSignIn = ({
   accounts,
   checkPassword,
+  secondFactors,
   users,
   sessions,
   denials,
@@ -81,6 +89,7 @@ export const createPasswordSignIn = ({
 }: {
   accounts: Accounts;
   checkPassword: CheckPassword;
+  secondFactors: SecondFactors;
   users: Users;
   sessions: Sessions;
   denials: Denials;
@@ -88,34 +97,41 @@ export const createPasswordSignIn = ({
   hours: number;
   clock: Clock;
 }): SignInWithPassword => {
-  const check = async (credentials: Credentials, sourceAddress: string | null): Promise<Account> => {
+  const check = async (credentials: SignInCredentials, sourceAddress: string | null): Promise<Account> => {
     const existing = accounts.find(credentials.name);
-    try {
-      const account = await checkPassword(credentials, sourceAddress);
-      if (!account)
-        throw new Failure(
-          'UNAUTHENTICATED',
-          'the name or the password is wrong',
-          'try again, or have it reset: by an admin, or on the server with skep-server reset-password',
-        );
+    let checkedSecret: 'password' | 'code' = 'password';
+    const confirm = async (account: Account): Promise<void> => {
       if (account.disabledAt)
         throw new Failure(
           'FORBIDDEN',
           'this account is disabled',
           `${includesOwner(account.grants) ? 'another owner' : 'an admin'} can enable it: ${sh`skep account update ${account.name} --enable`}`,
         );
+      checkedSecret = 'code';
+      await secondFactors.verify(account, credentials.code);
+    };
+    try {
+      const account = await checkPassword(credentials, sourceAddress, confirm);
+      if (!account)
+        throw new Failure(
+          'UNAUTHENTICATED',
+          'the name or the password is wrong',
+          'try again, or have it reset: by an admin, or on the server with skep-server reset-password',
+        );
       return account;
     } catch (error) {
       // An unknown name is not recorded, because it may be a password that was typed into the wrong field.
       const actor = existing
-        ? { ...anonymousActor, id: existing.id, name: `wrong password for ${existing.name}` }
+        ? { ...anonymousActor, id: existing.id, name: `wrong ${checkedSecret} for ${existing.name}` }
         : anonymousActor;
-      if (error instanceof Failure) denials.note({ action: 'signIn', actor, failure: error, sourceAddress });
+      // Every sign-in with a second factor starts with CODE_REQUIRED, so that is no denial.
+      if (error instanceof Failure && error.code !== 'CODE_REQUIRED')
+        denials.note({ action: 'signIn', actor, failure: error, sourceAddress });
       throw error;
     }
   };
   return async (credentials, sourceAddress) => {
-    const { id, name, grants, passwordSetAt } = await check(credentials, sourceAddress);
+    const { id, name, grants, passwordSetAt, totpAddedAt } = await check(credentials, sourceAddress);
     const expiresAt = new Date(clock.now().getTime() + hours * 3_600_000);
     const user: User = {
       grants,
@@ -136,6 +152,7 @@ export const createPasswordSignIn = ({
         // that.
         const isUnchanged =
           current?.passwordSetAt.getTime() === passwordSetAt.getTime() &&
+          current.totpAddedAt?.getTime() === totpAddedAt?.getTime() &&
           haveSameGrants(current.grants, grants);
         if (!isUnchanged || current.disabledAt)
           throw new Error(`the account ${name} was changed during the sign-in`);

@@ -17,7 +17,7 @@ export type RateLimit = {
  */
 export type RateLimiter = (key: string) => Promise<void>;
 
-const rateLimited = (message: string, waitMs: number): Failure => {
+export const rateLimited = (message: string, waitMs: number): Failure => {
   const seconds = Math.max(1, Math.ceil(waitMs / 1_000));
   return new Failure('RATE_LIMITED', message, `wait ${seconds} seconds`, { retryAfterSeconds: seconds });
 };

@@ -5,8 +5,8 @@ import { defineAction } from '../operations/action.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import { Failure } from '../platform/failure.ts';
 import { referenceSchema } from '../platform/reference-schema.ts';
-import type { AccountDeps } from './account-actions.ts';
 import { assertCanManage, canAdminister, getOwnCluster } from './delegation.ts';
+import type { AccountDeps } from './managed-accounts.ts';
 import type { Session } from './sessions.ts';
 
 type Deps = Pick<AccountDeps, 'sessions' | 'principals' | 'users' | 'tickets'>;

@@ -29,7 +29,7 @@ const secret = z.string().min(1).max(200);
 const bodySchema = z.union([
   z.strictObject({ key: secret }),
   z.strictObject({ ticket: secret }),
-  z.strictObject({ name: secret, password: secret }),
+  z.strictObject({ name: secret, password: secret, code: z.string().max(200).optional() }),
 ]);
 
 export const createSessionEndpoint = ({

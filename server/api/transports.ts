@@ -1,5 +1,6 @@
 // Creates all endpoints for clients, which share the same authentication and limits.
 
+import { createInvitationEndpoint } from '../access/invitation-endpoint.ts';
 import { createOidcEndpoint } from '../access/oidc-endpoint.ts';
 import { resolveClusterIds } from '../access/oidc-groups.ts';
 import { createOidcProvider } from '../access/oidc-provider.ts';
@@ -129,6 +130,15 @@ export const createTransports = ({
           cookie,
           providerName,
           signInWithPassword: createPasswordSignIn({ ...deps, hours: config.sessionHours }),
+        }),
+      ],
+      [
+        '/session/invitation',
+        createInvitationEndpoint({
+          ...deps,
+          isSameOrigin: origins.isSameOrigin,
+          wrongPerMinute: config.wrongKeysPerMinute,
+          log,
         }),
       ],
       [

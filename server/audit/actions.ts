@@ -23,6 +23,7 @@ export const recordedActions: Readonly<Record<string, string>> = {
   addressChanged: 'A machine’s main address changed.',
   firstStart: 'The server created its first key.',
   backup: 'A backup of the server was made.',
+  acceptInvitation: 'A user chose a password with an invitation, or failed to.',
   signIn: 'A user signed in, or failed to.',
   signOut: 'A user signed out.',
   authenticate: 'A request had no valid key.',

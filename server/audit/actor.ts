@@ -32,6 +32,8 @@ export type Requester = {
   actor: Actor;
   requestId: string;
   sourceAddress: string | null;
+  /** Set for a mutation that is sent in a session. */
+  sessionId?: string;
   /** Set if an operation makes the request, as one of its steps. */
   parentId?: string;
   /**

@@ -65,6 +65,7 @@ export type WarningCode =
   | 'KERNEL_LACKS'
   | 'KERNEL_LACKS_IPVS'
   | 'KERNEL_LACKS_VXLAN'
+  | 'KEYS_NEED_NO_CODE'
   | 'KIND_UNCERTAIN'
   | 'LABEL_NOT_SET'
   | 'LAST_RUN_FAILED'

@@ -8,6 +8,9 @@ export type Endpoint = (request: IncomingMessage, response: ServerResponse) => v
 
 const statusByCode: Partial<Record<string, number>> = {
   UNAUTHENTICATED: 401,
+  CODE_REQUIRED: 401,
+  CODE_INVALID: 401,
+  INVITATION_INVALID: 401,
   FORBIDDEN: 403,
   BAD_USER_INPUT: 400,
   RATE_LIMITED: 429,

@@ -1,7 +1,6 @@
 // Lists every action that the operation runner can execute, and the rules that it applies to all of them.
 
 import {
-  type AccountDeps,
   createAccountAction,
   deleteAccountAction,
   setPasswordAction,
@@ -14,7 +13,13 @@ import {
   updateApiKeyAction,
 } from '../access/actions.ts';
 import type { ApiKeys } from '../access/api-keys.ts';
+import { type InviteAccountDeps, inviteAccountAction } from '../access/invite-account.ts';
 import { revokeSessionAction } from '../access/revoke-session.ts';
+import {
+  addSecondFactorAction,
+  removeSecondFactorAction,
+  type SecondFactorDeps,
+} from '../access/second-factor-actions.ts';
 import type { AuditSealer } from '../audit/sealer.ts';
 import {
   type ConfirmEnrolmentsDeps,
@@ -163,7 +168,8 @@ import type { SwarmState } from '../swarm/services/state.ts';
 import { updateServiceAction } from '../swarm/services/update.ts';
 import { revealJoinTokenAction, rotateJoinTokenAction } from '../swarm/tokens/join-tokens.ts';
 
-export type ActionDeps = AccountDeps &
+export type ActionDeps = InviteAccountDeps &
+  SecondFactorDeps &
   ConfirmEnrolmentsDeps &
   MemberLinkDeps &
   PublishedPortDeps &
@@ -227,6 +233,9 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     updateAccountAction(deps),
     deleteAccountAction(deps),
     setPasswordAction(deps),
+    inviteAccountAction(deps),
+    addSecondFactorAction(deps),
+    removeSecondFactorAction(deps),
     createEnrolmentAction(deps),
     confirmEnrolmentsAction(deps),
     revokeEnrolmentAction(deps),

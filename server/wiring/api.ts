@@ -60,6 +60,8 @@ export const wireApi = ({ archive, access, inventory, agents, swarm, features, .
     accounts: access.accounts,
     passwords: access.passwords,
     checkPassword: access.checkPassword,
+    secondFactors: access.secondFactors,
+    invitations: access.invitations,
     users: access.users,
     sessions: access.sessions,
     tickets: access.tickets,

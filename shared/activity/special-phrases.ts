@@ -164,6 +164,11 @@ export const withOptionalNames =
     return names === '' ? phrase : `${phrase} ${preposition} ${names}`;
   };
 
+export const acceptInvitation: Phrase = ({ input }) => {
+  const issuer = (input?.issuedBy as { name?: unknown } | undefined)?.name;
+  return `accept an invitation${typeof issuer === 'string' ? ` from ${issuer}` : ''}`;
+};
+
 export const withSilence =
   (prefix: string, fallback: string): Phrase =>
   ({ targets }) => {

@@ -1,6 +1,10 @@
 // The GraphQL schema for accounts, which sign in with a name and a password.
 import { builder, withPermission } from '../../graphql/builder.ts';
-import { operationMutation } from '../../operations/schema/operation-mutation.ts';
+import {
+  operationMutation,
+  type PayloadFields,
+  payloadMutation,
+} from '../../operations/schema/operation-mutation.ts';
 import {
   createAccountMutation,
   deleteAccountMutation,
@@ -9,6 +13,8 @@ import {
 } from '../account-actions.ts';
 import type { Account } from '../accounts.ts';
 import { canAdminister } from '../delegation.ts';
+import { inviteAccountMutation } from '../invite-account.ts';
+import { addSecondFactorMutation, removeSecondFactorMutation } from '../second-factor-actions.ts';
 import { RoleEnum } from './enums.ts';
 import {
   createClustersFieldOptions,
@@ -33,7 +39,23 @@ const AccountRef = builder.objectRef<Account>('Account').implement({
     clusters: t.idList(createClustersFieldOptions(getReportedClusterGrant)),
     grants: t.field(grantsFieldOptions),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
-    passwordSetAt: t.expose('passwordSetAt', { type: 'DateTime' }),
+    hasPassword: t.exposeBoolean('hasPassword', {
+      description: 'False until an invited person has chosen one.',
+    }),
+    passwordSetAt: t.expose('passwordSetAt', {
+      type: 'DateTime',
+      description: 'Without a password, this is `createdAt`.',
+    }),
+    hasSecondFactor: t.boolean({
+      description: 'True if a sign-in also requires a TOTP code.',
+      resolve: ({ totpAddedAt }) => totpAddedAt !== null,
+    }),
+    invitationExpiresAt: t.field({
+      type: 'DateTime',
+      nullable: true,
+      description: 'When the open invitation expires. Null if there is none.',
+      resolve: ({ invitationExpiresAt: at }, _, { clock }) => (at && at > clock.now() ? at : null),
+    }),
     disabledAt: t.expose('disabledAt', {
       type: 'DateTime',
       nullable: true,
@@ -92,10 +114,54 @@ operationMutation(deleteAccountMutation, {
 
 operationMutation(setPasswordMutation, {
   description:
-    'Sets the password of an account and ends its sessions. Setting another person’s password requires key:admin and at least the rights of that account.',
+    'Sets the password of an account and ends its sessions. Its second factor stays. Setting another person’s password requires key:admin and at least the rights of that account.',
   fields: (t) => ({
     account: t.string({ description: 'Name or id. Default: your own account.' }),
     password: t.string({ required: true, description: 'At least 12 characters. Not recorded.' }),
+    currentPassword: t.string({ description: 'Required for your own account.' }),
+  }),
+});
+
+payloadMutation(inviteAccountMutation, {
+  description:
+    'Creates a link with which a person chooses the password of an account. With `role` or `grants`, it also creates the account; without them, the account must exist, and keeps its second factor. The link works once, for 72 hours, and only while you have at least the rights of that account. A newer link or any change of the account voids it. NAME_TAKEN.',
+  fields: (t) => ({
+    name: t.string({ required: true, description: 'Ignores case.' }),
+    role: t.field({ type: RoleEnum, description: 'For a new account.' }),
+    permissions: t.stringList({ description: 'Permissions in addition to the role.' }),
+    clusters: t.idList({ description: 'Cluster ids. Null: all clusters.' }),
+    grants: t.field({ type: [GrantInput], description: 'Instead of `role`, `permissions` and `clusters`.' }),
+  }),
+  payload: (t: PayloadFields<{ invitation: string; expiresAt: Date }>) => ({
+    link: t.string({
+      nullable: true,
+      description: 'Shown only once. Null if the operation has not succeeded yet, or on a retry.',
+      resolve: ({ secret }, _, { consoleUrl }) =>
+        secret && `${consoleUrl()}/#invitation=${secret.invitation}`,
+    }),
+    expiresAt: t.field({ type: 'DateTime', nullable: true, resolve: ({ secret }) => secret?.expiresAt }),
+  }),
+});
+
+operationMutation(addSecondFactorMutation, {
+  description:
+    'Adds a TOTP second factor (SHA-1, six digits, 30 seconds) to your own account, and ends your other sessions. The warning KEYS_NEED_NO_CODE lists the API keys that you created. CODE_INVALID, IN_USE.',
+  fields: (t) => ({
+    secret: t.string({
+      required: true,
+      description: 'At least 20 random bytes in base32, which you generate. Not recorded.',
+    }),
+    code: t.string({ required: true, description: 'The current code for this secret. Not recorded.' }),
+    currentPassword: t.string({ required: true, description: 'Not recorded.' }),
+  }),
+});
+
+operationMutation(removeSecondFactorMutation, {
+  description:
+    'Removes the second factor of an account and ends its sessions, except the one that sends this request. Removing another person’s requires key:admin and at least the rights of that account. CODE_REQUIRED, CODE_INVALID.',
+  fields: (t) => ({
+    account: t.string({ description: 'Name or id. Default: your own account.' }),
+    code: t.string({ description: 'Required for your own account. A dry run also uses it up.' }),
     currentPassword: t.string({ description: 'Required for your own account.' }),
   }),
 });

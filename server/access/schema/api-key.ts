@@ -80,6 +80,11 @@ export const Viewer = builder.objectRef<Principal>('Viewer').implement({
       description: 'True if it signed in with a password, which `setPassword` changes.',
       resolve: ({ kind, id }, _, { accounts }) => kind === 'PERSON' && accounts.find(id) !== null,
     }),
+    hasSecondFactor: t.boolean({
+      description: 'True if its account has a second factor.',
+      resolve: ({ kind, id }, _, { accounts }) =>
+        kind === 'PERSON' && Boolean(accounts.find(id)?.totpAddedAt),
+    }),
     clusters: t.idList(createClustersFieldOptions(getReportedGrant)),
     stacks: t.stringList(stacksFieldOptions),
     grants: t.field(grantsFieldOptions),

@@ -1,4 +1,5 @@
 // Lists every column whose content depends on the server's key, and how a rotation rewrites it.
+import { toSealContext as toSecondFactorContext } from '../../access/second-factors.ts';
 import { toSealContext as toUnlockKeyContext } from '../../swarm/clusters/stored-unlock-keys.ts';
 import { toSealContext as toLastKnownContext } from '../../swarm/last-known/rows.ts';
 import { toKey as toRegistryContext } from '../../swarm/registries/saved.ts';
@@ -80,6 +81,14 @@ export const keyedColumns: readonly TableRewrite<RotationContext>[] = [
   defineRewrite('StoredUnlockKey', ['clusterId'], ['keySealed'], (row, { reencrypt }) => ({
     keySealed: reencrypt(['unlock keys'], row.keySealed, toUnlockKeyContext(row.clusterId)),
   })),
+  defineRewrite(
+    'Account',
+    ['id'],
+    ['totpSecretSealed'],
+    ({ id, totpSecretSealed: sealed }, { reencrypt }) => ({
+      totpSecretSealed: sealed && reencrypt(['second factors'], sealed, toSecondFactorContext(id)),
+    }),
+  ),
   defineRewrite('Webhook', ['id'], ['urlSealed', 'secretsJson', 'channelJson'], (row, { reencrypt }) => {
     const reencryptJson = (json: string, label: string): string =>
       replaceInJson(json, ['sealed'], (sealed) => reencrypt(['webhooks'], sealed, `${label} ${row.id}`));

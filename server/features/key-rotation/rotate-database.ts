@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { formatAuditHead } from '../../../protocol/head-text.ts';
 import type { Clock } from '../../../shared/clock.ts';
+import { noInvitation } from '../../access/accounts.ts';
 import { systemActor } from '../../audit/actor.ts';
 import { toSignedHead } from '../../audit/heads.ts';
 import { createAudit } from '../../audit/record.ts';
@@ -68,6 +69,7 @@ export const rotateDatabase = async ({
     const now = clock.now();
     const sessions = await tx.session.count({ where: { endedAt: null, expiresAt: { gt: now } } });
     await tx.session.deleteMany();
+    await tx.account.updateMany({ data: noInvitation });
     for (const line of await tx.enrolment.findMany({
       where: { joinJson: { not: null }, expiresAt: { gt: now } },
     })) {

@@ -15,6 +15,7 @@ export type KeyPurpose =
   | 'repositories'
   | 'git sources'
   | 'unlock keys'
+  | 'second factors'
   | 'hash keys';
 
 /**

@@ -74,9 +74,9 @@ const addMutation = <Response>(
       description: `${description}${implied} Permission: ${permission}.`,
       extensions: { actionPermission: permission },
       args: { input: t.arg({ type: input, required: true }) },
-      resolve: async (_, args: MutationArgs, { operations, requester }: Context) => {
+      resolve: async (_, args: MutationArgs, { operations, requester, session }: Context) => {
         const { operation, secret } = await operations.perform(
-          requester,
+          session === null ? requester : { ...requester, sessionId: session },
           name,
           { ...args.input },
           args.references,

@@ -248,6 +248,18 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'key:admin',
       selection: `deleteAccount(input: { account: "nosuch", ${dryRun} }) ${operation}`,
     },
+    inviteAccount: {
+      permission: 'key:admin',
+      selection: `inviteAccount(input: { name: "nosuch", ${dryRun} }) ${payload}`,
+    },
+    addSecondFactor: {
+      permission: 'session:create',
+      selection: `addSecondFactor(input: { secret: "${'A'.repeat(32)}", code: "123456", currentPassword: "x", ${dryRun} }) ${operation}`,
+    },
+    removeSecondFactor: {
+      permission: 'session:create',
+      selection: `removeSecondFactor(input: { account: "nosuch", ${dryRun} }) ${operation}`,
+    },
     setPassword: {
       permission: 'session:create',
       selection: `setPassword(input: { account: "nosuch", password: "a long password", ${dryRun} }) ${operation}`,

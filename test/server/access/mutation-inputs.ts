@@ -36,6 +36,9 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   updateAccount: ({ account }) => ({ account, disabled: true }),
   deleteAccount: ({ account }) => ({ account }),
   setPassword: ({ account }) => ({ account, password: 'another long password' }),
+  inviteAccount: ({ account }) => ({ name: account }),
+  addSecondFactor: null,
+  removeSecondFactor: ({ account }) => ({ account }),
   createEnrolment: null,
   createWebhook: ({ cluster }) => ({
     name: 'new',

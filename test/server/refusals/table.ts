@@ -651,7 +651,19 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       of: 'a key that is not there',
       input: () => ({ id: unknownId }),
     },
-    ...['updateAccount', 'deleteAccount', 'setPassword'].map((mutation) => ({
+    {
+      mutation: 'inviteAccount',
+      code: 'NOT_FOUND',
+      of: 'an account that is not there, without grants to create it',
+      input: () => ({ name: 'nosuch' }),
+    },
+    {
+      mutation: 'addSecondFactor',
+      code: 'NOT_FOUND',
+      of: 'a key, which has no account',
+      input: () => ({ secret: 'A'.repeat(32), code: '123456', currentPassword: 'a long password' }),
+    },
+    ...['updateAccount', 'deleteAccount', 'setPassword', 'removeSecondFactor'].map((mutation) => ({
       mutation,
       code: 'NOT_FOUND',
       of: 'an account that is not there',

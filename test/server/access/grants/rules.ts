@@ -166,6 +166,7 @@ export const clusterMutationRules: Record<string, Pick<Rule, 'alsoNeeds'> & { ne
   // The inputs refer to the session and the account of someone else.
   revokeSession: { alsoNeeds: ['key:admin'] },
   setPassword: { alsoNeeds: ['key:admin'] },
+  removeSecondFactor: { alsoNeeds: ['key:admin'] },
   followStack: { alsoNeeds: ['repository:write'] },
   unfollowStack: { alsoNeeds: ['repository:write'] },
   // These prepare a swarm that does not exist yet.
