@@ -1,5 +1,5 @@
 // The root component. It signs in with a ticket from the URL or uses an existing session. Otherwise it shows
-// the sign-in page, with the error of a failed external sign-in if there was one.
+// an invitation or the sign-in page, with the error of a failed external sign-in if there was one.
 import { Suspense, useCallback, useEffect, useState } from 'react';
 import { EventCursorDocument, ViewerDocument } from '../generated/documents.ts';
 import { Console } from './console.tsx';
@@ -7,12 +7,20 @@ import { lazyComponent } from './frame/lazy-component.tsx';
 import { RequestError, request } from './live/transport.ts';
 import { claimBrowserStorage, clearBrowserStorage } from './session/browser-storage.ts';
 import { takeSignInError } from './session/provider.ts';
-import { reloadOnNewTicket, type SignInError, signIn, signOut, takeTicket } from './session/session.ts';
+import {
+  reloadOnNewLink,
+  type SignInError,
+  signIn,
+  signOut,
+  takeFromUrlFragment,
+  takeTicket,
+} from './session/session.ts';
 import type { Viewer } from './session/viewer.tsx';
 import { showMessage } from './ui/message.tsx';
 import { ErrorList, Loading } from './ui/notice.tsx';
 
 const SignIn = lazyComponent(() => import('./session/sign-in.tsx'));
+const Invitation = lazyComponent(() => import('./session/invitation.tsx'));
 
 const retryMs = 3_000;
 
@@ -24,19 +32,23 @@ const legacyKeyRefusal: SignInError = {
 
 type AppState =
   | { status: 'start' }
+  | { status: 'invitation'; secret: string }
   | { status: 'sign-in'; refusal: SignInError | null }
   | { status: 'unreachable'; error: RequestError }
   | { status: 'console'; viewer: Viewer; after: string };
 
 // This runs once at page load, because React may run an effect twice and a ticket is single-use.
 const ticket = takeTicket();
+const invitation = takeFromUrlFragment('invitation');
 const redirectRefusal = takeSignInError();
 let firstSignIn: Promise<SignInError | null> | null =
   ticket === null ? redirectRefusal && Promise.resolve(redirectRefusal) : signIn({ ticket });
-reloadOnNewTicket();
+reloadOnNewLink();
 
 export const App = () => {
-  const [state, setState] = useState<AppState>({ status: 'start' });
+  const [state, setState] = useState<AppState>(
+    invitation === null ? { status: 'start' } : { status: 'invitation', secret: invitation },
+  );
   const loadViewer = useCallback(async (refusal: SignInError | null = null): Promise<void> => {
     try {
       const [{ viewer }, { eventCursor: after }] = await Promise.all([
@@ -58,6 +70,7 @@ export const App = () => {
     }
   }, []);
   useEffect(() => {
+    if (invitation !== null) return;
     const pendingSignIn = firstSignIn;
     firstSignIn = null;
     void (async () => loadViewer(pendingSignIn ? await pendingSignIn : null))();
@@ -74,6 +87,12 @@ export const App = () => {
   }, [state, loadViewer]);
 
   if (state.status === 'start') return <Loading what="Skep" />;
+  if (state.status === 'invitation')
+    return (
+      <Suspense>
+        <Invitation secret={state.secret} onDone={() => void loadViewer()} />
+      </Suspense>
+    );
   if (state.status === 'sign-in')
     return (
       <Suspense>

@@ -3,8 +3,8 @@ import { useState } from 'react';
 import { CreateAccountDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
-import { NewPasswordField } from '../settings/password.tsx';
 import { TextField } from '../ui/field.tsx';
+import { NewPasswordField } from './new-password-field.tsx';
 import { signIn } from './session.ts';
 
 export default ({ onClose }: { onClose: () => void }) => {

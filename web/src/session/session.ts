@@ -5,6 +5,8 @@ import { clearBrowserStorage } from './browser-storage.ts';
 /** The reason why a sign-in failed or a session ended. */
 export type SignInError = { code: string; message: string; hint: string | null };
 
+export type PasswordCredentials = { name: string; password: string; code?: string };
+
 export const unreachableError: SignInError = {
   code: 'UNREACHABLE',
   message: 'The server does not answer.',
@@ -29,7 +31,7 @@ export const toSignInError = async (response: Response): Promise<SignInError> =>
 
 /** @returns null on success. */
 export const signIn = async (
-  credentials: { key: string } | { ticket: string } | { name: string; password: string },
+  credentials: { key: string } | { ticket: string } | PasswordCredentials,
 ): Promise<SignInError | null> => {
   try {
     const response = await fetch('/session', {
@@ -75,7 +77,8 @@ export const takeFromUrlFragment = (name: string): string | null => {
 export const takeTicket = (): string | null => takeFromUrlFragment('ticket');
 
 /** A link that is pasted into an open console changes only the fragment, so the browser loads nothing. */
-export const reloadOnNewTicket = (): void =>
+export const reloadOnNewLink = (): void =>
   addEventListener('hashchange', () => {
-    if (new URLSearchParams(location.hash.slice(1)).has('ticket')) location.reload();
+    const fragment = new URLSearchParams(location.hash.slice(1));
+    if (fragment.has('ticket') || fragment.has('invitation')) location.reload();
   });

@@ -5,10 +5,11 @@ import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { TextField } from '../ui/field.tsx';
 import { Door, Refusal } from './door.tsx';
+import { PasswordForm } from './password-form.tsx';
 import { fetchSignInMethods, getProviderSignInUrl, type SignInMethods } from './provider.ts';
 import { type SignInError, signIn } from './session.ts';
 
-type SubmitCredentials = (credentials: Parameters<typeof signIn>[0]) => void;
+type SubmitCredentials = (credentials: Parameters<typeof signIn>[0]) => Promise<SignInError | null>;
 
 const Form = ({ onSubmit, children }: { onSubmit: () => void; children: ReactNode }) => (
   <form
@@ -20,27 +21,6 @@ const Form = ({ onSubmit, children }: { onSubmit: () => void; children: ReactNod
     {children}
   </form>
 );
-
-const PasswordForm = ({ onSignIn, isBusy }: { onSignIn: SubmitCredentials; isBusy: boolean }) => {
-  const [name, setName] = useState('');
-  const [password, setPassword] = useState('');
-  return (
-    <Form onSubmit={() => onSignIn({ name, password })}>
-      <TextField label="Name" value={name} onChange={setName} autoComplete="username" required />
-      <TextField
-        label="Password"
-        type="password"
-        value={password}
-        onChange={setPassword}
-        autoComplete="current-password"
-        required
-      />
-      <Button type="submit" isBusy={isBusy}>
-        Sign in
-      </Button>
-    </Form>
-  );
-};
 
 /** @param isOnlyMethod whether an API key is the only way to sign in. */
 const KeyForm = ({
@@ -99,8 +79,9 @@ export default ({
     setBusy(true);
     const signInError = await signIn(credentials);
     setBusy(false);
-    setRefusal(signInError);
+    setRefusal(signInError?.code === 'CODE_REQUIRED' ? null : signInError);
     if (!signInError) onDone();
+    return signInError;
   };
   const isOnlyMethod = oidc === null && !passwords;
   return (

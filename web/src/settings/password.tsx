@@ -3,11 +3,10 @@ import { useState } from 'react';
 import { SetPasswordDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
+import { NewPasswordField } from '../session/new-password-field.tsx';
 import { TextField } from '../ui/field.tsx';
 
-const minPasswordLength = 12;
-
-export const NewPasswordField = ({
+export const CurrentPasswordField = ({
   value,
   onChange,
 }: {
@@ -15,12 +14,9 @@ export const NewPasswordField = ({
   onChange: (value: string) => void;
 }) => (
   <TextField
-    label="New password"
-    hint={`At least ${minPasswordLength} characters.`}
+    label="Current password"
     type="password"
-    autoComplete="new-password"
-    minLength={minPasswordLength}
-    maxLength={200}
+    autoComplete="current-password"
     value={value}
     onChange={onChange}
     required
@@ -50,16 +46,7 @@ export const PasswordDialog = ({ account, onClose }: { account: string | null; o
       renderResult={() => <p>The new password is valid now.</p>}
       onClose={onClose}
     >
-      {account === null && (
-        <TextField
-          label="Current password"
-          type="password"
-          autoComplete="current-password"
-          value={current}
-          onChange={setCurrent}
-          required
-        />
-      )}
+      {account === null && <CurrentPasswordField value={current} onChange={setCurrent} />}
       <NewPasswordField value={password} onChange={setPassword} />
     </OneTimeResultDialog>
   );

@@ -5,6 +5,7 @@ import {
   type AccountsQuery,
   CreateAccountDocument,
   DeleteAccountDocument,
+  RemoveSecondFactorDocument,
   RevokeSessionDocument,
   SessionsDocument,
   type SessionsQuery,
@@ -15,6 +16,7 @@ import { ActionButton } from '../actions/action-button.tsx';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { NewPasswordField } from '../session/new-password-field.tsx';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -28,7 +30,8 @@ import { SettingsLayout } from './frame.tsx';
 import { GrantList, useOwnerError } from './grant.tsx';
 import { findGrantsError, toGrantDrafts, toGrantInputs } from './grant-draft.ts';
 import { GrantFields, useNewGrants } from './grant-fields.tsx';
-import { NewPasswordField, PasswordDialog } from './password.tsx';
+import { InviteDialog } from './invite-dialog.tsx';
+import { PasswordDialog } from './password.tsx';
 import { ViewerProfile } from './viewer-profile.tsx';
 
 type Account = AccountsQuery['accounts'][number];
@@ -42,7 +45,7 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
   return (
     <OneTimeResultDialog<string>
       title="Add an account"
-      text="For somebody who does not sign in with a company account. They can change the password afterwards."
+      text="You choose the password, so you can sign in under this name too. For a colleague, use an invitation."
       submitLabel="Add the account"
       permission="key:admin"
       incompleteReason={findGrantsError(grants)}
@@ -103,6 +106,18 @@ const AccountMenu = ({ account }: { account: Account }) => {
           : 'They can sign in again.',
     },
   );
+  const removeFactorAction = createAction(
+    request,
+    RemoveSecondFactorDocument,
+    { account: id },
+    {
+      title: 'Remove the second factor',
+      subject: `of ${name}`,
+      meaning:
+        'They are signed out, and their password alone signs them in until they add a new second factor.',
+    },
+  );
+  const ownError = isOwn ? 'Not your own' : ownerError;
   const deleteAction = createAction(
     request,
     DeleteAccountDocument,
@@ -120,14 +135,24 @@ const AccountMenu = ({ account }: { account: Account }) => {
       items={[
         {
           title: 'Change the grants',
-          disabledReason: isOwn ? 'Not your own' : ownerError,
+          disabledReason: ownError,
           onChoose: () => openDialog((close) => <GrantDialog account={account} onClose={close} />),
+        },
+        {
+          title: 'Create a password link',
+          disabledReason: ownError ?? (disabledAt && 'Unblock the account first'),
+          onChoose: () => openDialog((close) => <InviteDialog account={name} onClose={close} />),
         },
         {
           title: 'Set a new password',
           disabledReason: ownerError,
           onChoose: () =>
             openDialog((close) => <PasswordDialog account={isOwn ? null : name} onClose={close} />),
+        },
+        {
+          title: removeFactorAction.title,
+          disabledReason: ownError ?? (account.hasSecondFactor ? null : 'This account has none'),
+          onChoose: () => openDialog((close) => <ActionDialog action={removeFactorAction} onClose={close} />),
         },
         null,
         {
@@ -153,15 +178,25 @@ const Accounts = () => {
   const columns: readonly Column<Account>[] = [
     {
       title: 'Name',
-      cell: ({ name, disabledAt }) => (
+      cell: ({ name, disabledAt, invitationExpiresAt }) => (
         <>
           <b>{name}</b> {disabledAt && <span className="tag">blocked</span>}
+          {invitationExpiresAt && <span className="tag">invited</span>}
         </>
       ),
       sortValue: ({ name }) => name,
     },
     { title: 'Grants', cell: ({ grants }) => <GrantList grants={grants} /> },
-    { title: 'Password set', cell: ({ passwordSetAt }) => <Timestamp at={passwordSetAt} />, breakpoint: 'm' },
+    {
+      title: 'Password set',
+      cell: ({ hasPassword, passwordSetAt }) => (hasPassword ? <Timestamp at={passwordSetAt} /> : 'Not yet'),
+      breakpoint: 'm',
+    },
+    {
+      title: 'Second factor',
+      cell: ({ hasSecondFactor }) => (hasSecondFactor ? 'TOTP' : 'None'),
+      breakpoint: 'm',
+    },
     { title: '', cell: (account) => <AccountMenu account={account} />, isNumber: true },
   ];
   return (
@@ -169,9 +204,17 @@ const Accounts = () => {
       title="Accounts"
       text="For people who sign in with a name and a password"
       end={
-        <Button onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
-          Add an account
-        </Button>
+        <div className="acts">
+          <Button onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
+            Add an account
+          </Button>
+          <Button
+            variant="main"
+            onClick={() => openDialog((close) => <InviteDialog account={null} onClose={close} />)}
+          >
+            Invite a colleague
+          </Button>
+        </div>
       }
     >
       <ErrorList errors={errors} onRetry={reload} />

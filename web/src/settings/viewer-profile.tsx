@@ -13,6 +13,7 @@ import { areLetterShortcutsEnabled, setLetterShortcutsEnabled } from '../ui/page
 import { Timestamp } from '../ui/time.tsx';
 import { GrantList } from './grant.tsx';
 import { PasswordDialog } from './password.tsx';
+import { SecondFactorButton } from './second-factor.tsx';
 
 const SignInLinkDialog = ({ onClose }: { onClose: () => void }) => {
   const request = useRequest();
@@ -84,6 +85,7 @@ export const ViewerProfile = () => {
             Change your password
           </Button>
         )}
+        {hasPassword && <SecondFactorButton />}
         <Button
           disabledReason={permissionError}
           onClick={() => openDialog((close) => <SignInLinkDialog onClose={close} />)}
