@@ -20,13 +20,14 @@ export type SessionResponse = {
 export const requestSession = async (
   server: Server,
   {
+    path = '/session',
     method = 'POST',
     body,
     headers = {},
-  }: { method?: string; body?: unknown; headers?: Record<string, string> },
+  }: { path?: string; method?: string; body?: unknown; headers?: Record<string, string> },
 ): Promise<SessionResponse> => {
   const requestHeaders = { origin: getOrigin(server), 'content-type': 'application/json', ...headers };
-  const response = await fetch(`${getOrigin(server)}/session`, {
+  const response = await fetch(`${getOrigin(server)}${path}`, {
     method,
     headers: Object.fromEntries(Object.entries(requestHeaders).filter(([, value]) => value !== '')),
     ...(body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }),
@@ -48,7 +49,7 @@ export const requestSession = async (
  */
 export const signIn = async (
   server: Server,
-  body: { key: string } | { ticket: string } | { name: string; password: string },
+  body: { key: string } | { ticket: string } | { name: string; password: string; code?: string },
 ): Promise<string> => {
   const { status, cookie, code } = await requestSession(server, { body });
   if (status !== 200 || cookie === null) throw new Error(`not signed in: ${status} ${code}`);

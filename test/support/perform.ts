@@ -29,6 +29,7 @@ const payloadFields: Record<string, string> = {
   preflight: `readiness { ${readinessFields} }`,
   createApiKey: 'key apiKey { id name role clusters expiresAt permissions { name } }',
   createSignInLink: 'ticket link expiresAt',
+  inviteAccount: 'link expiresAt',
   createNotificationChannel: 'secret channel { id name type host minSeverity clusters stacks to username }',
   createSilence: 'silence { id kind subjectName until reason createdBy }',
   createWebhook: 'secret webhook { id name url host alarms clusters disabledAt }',

@@ -4,6 +4,13 @@ import { buildSchema, getNamedType, isInputObjectType } from 'graphql';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { signIn } from '../../support/console-session.ts';
+import {
+  createSignedInAccount,
+  generateCode,
+  generateSecret,
+  password,
+  performInSession,
+} from '../../support/credentials.ts';
 import { callDocker } from '../../support/docker.ts';
 import {
   connectFakeAgent,
@@ -210,6 +217,18 @@ it('changes access and notifications', async () => {
   await run('createSignInLink');
   await run('createAccount', { name: 'ann', password: 'a very long password', role: 'VIEWER' });
   await run('setPassword', { account: 'ann', password: 'another long password' });
+  const cookie = await createSignedInAccount(system.server, 'tina');
+  const secret = generateSecret();
+  const added = await system.withFrozenClock(() =>
+    performInSession(system.server, cookie, 'addSecondFactor', {
+      secret,
+      code: generateCode(secret, system.now()),
+      currentPassword: password,
+    }),
+  );
+  operationIds.push(added.id);
+  await run('removeSecondFactor', { account: 'tina' });
+  await run('inviteAccount', { name: 'ann' });
   await run('updateAccount', { account: 'ann', disabled: true });
   await run('deleteAccount', { account: 'ann' });
   const { url } = receiver;

@@ -30,6 +30,7 @@ it('knows every file that encrypts, hashes or signs with the key', () => {
     .filter((path) => path.endsWith('.ts') && !path.startsWith('features/key-rotation/'))
     .filter((path) => usesKey.test(read(`server/${path}`)));
   expect(files.sort(), advice).toEqual([
+    'access/second-factors.ts',
     'app.ts',
     'features/git/follow/head-inputs.ts',
     'features/git/follow/store.ts',
