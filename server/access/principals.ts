@@ -64,6 +64,8 @@ export type Principals = PrincipalStore & {
   setGitSources(find: (id: string) => Principal | null): void;
   /** The same for install lines. */
   setInstallLines(find: (id: string) => Principal | null): void;
+  /** Sets the lookup of whether an actor has an open operation that has left the queue. */
+  setStartedOperations(has: (actorId: string) => boolean): void;
 };
 
 /** The prefix of user ids. No key id has this form. */
@@ -102,6 +104,7 @@ export const createPrincipals = ({
 }): Principals => {
   let gitSources = createInternalStore(() => null);
   let installLines = createInternalStore(() => null);
+  let hasStartedOperation = (_actorId: string): boolean => false;
   const getStore = (id: string): PrincipalStore => {
     if (id.startsWith(gitSourceIdPrefix)) return gitSources;
     if (id.startsWith(installLineIdPrefix)) return installLines;
@@ -111,14 +114,11 @@ export const createPrincipals = ({
     const found = getStore(id).find(id);
     return found?.kind === kind ? found : null;
   };
-  /**
-   * A person's expiry ends their requests and streams, but not the operations that they have started, whose later
-   * steps are authorized too. Only a revocation stops those.
-   */
+  /** A person's expiry ends their requests and streams. A started operation still needs their grants for its steps. */
+  const isFinishingOperation = ({ kind, id }: Actor): boolean =>
+    kind === 'PERSON' && !users.isRevoked(id) && hasStartedOperation(id);
   const findValidPrincipal = (actor: Actor): Principal | null =>
-    (actor.kind === 'PERSON' ? !users.isRevoked(actor.id) : getStore(actor.id).isValid(actor.id))
-      ? findPrincipal(actor)
-      : null;
+    getStore(actor.id).isValid(actor.id) || isFinishingOperation(actor) ? findPrincipal(actor) : null;
   const getGrants = (actor: Actor): Grants =>
     actor.kind === 'SYSTEM' ? ownerGrants : narrowGrants(findPrincipal(actor)?.grants ?? [], actor);
   const getValidGrants = (actor: Actor): Grants =>
@@ -177,6 +177,9 @@ export const createPrincipals = ({
     },
     setInstallLines: (find) => {
       installLines = createInternalStore(find);
+    },
+    setStartedOperations: (has) => {
+      hasStartedOperation = has;
     },
     getOwnerHint: () =>
       `${hasOwner() ? 'ask an owner' : 'there is no owner yet'}. To sign in as one, run on the server: ${signInCommand}`,

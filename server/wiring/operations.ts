@@ -69,5 +69,8 @@ export const wireOperations = (
     clock,
     log,
   });
+  principals.setStartedOperations((actorId) =>
+    operations.listOpen().some(({ actor, state }) => actor.id === actorId && state !== 'QUEUED'),
+  );
   return operations;
 };
