@@ -202,7 +202,8 @@ export const setPasswordAction = (deps: AccountDeps) =>
     namedTargets: (input) => (input.account ? [{ kind: 'PERSON', name: input.account }] : []),
     resolve: async ({ account: ref, currentPassword }, { actor, sourceAddress }) => {
       const target = requireOwnOrManagedAccount(deps, ref, actor, 'setting the password of others');
-      if (target.id === actor.id) await assertCurrentPassword(deps, target, currentPassword, sourceAddress);
+      if (target.id === actor.id)
+        await assertCurrentPassword(deps, target, currentPassword, { actor, sourceAddress });
       const resolution = toResolution(deps, actor, target, { id: target.id, setBefore: '' });
       return { ...resolution, clusterId: getOwnCluster(deps.principals, actor) };
     },

@@ -1,8 +1,9 @@
 // The rules and steps that the actions for accounts, invitations and second factors share.
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
-import type { Actor } from '../audit/actor.ts';
+import type { Actor, Requester } from '../audit/actor.ts';
 import { needsPermission } from '../operations/needs-permission.ts';
+import { refuseToken } from '../operations/token-refusal.ts';
 import { Failure } from '../platform/failure.ts';
 import { remedies } from '../platform/remedies.ts';
 import type { Account, Accounts } from './accounts.ts';
@@ -10,7 +11,7 @@ import { assertCanGrant, assertCanManage, canAdminister, getRecordedCluster } fr
 import type { CheckPassword } from './password-sign-in.ts';
 import type { Passwords } from './passwords.ts';
 import type { Principals } from './principals.ts';
-import type { Sessions } from './sessions.ts';
+import type { Session, Sessions } from './sessions.ts';
 import type { Tickets } from './tickets.ts';
 import type { Users } from './users.ts';
 
@@ -88,13 +89,18 @@ export const requireOwnOrManagedAccount = (
   return requireManagedAccount(deps, ref, actor);
 };
 
-/** @throws Failure FORBIDDEN, RATE_LIMITED */
+/**
+ * Authorizes a change of the requester's own password or second factor. A token is refused before the password is
+ * checked, so that a frontend cannot use this to guess it either.
+ * @throws Failure FORBIDDEN, RATE_LIMITED
+ */
 export const assertCurrentPassword = async (
   { checkPassword }: Pick<AccountDeps, 'checkPassword'>,
   { name }: Account,
   password: string | null | undefined,
-  sourceAddress: string | null,
+  { actor, sourceAddress }: Pick<Requester, 'actor' | 'sourceAddress'>,
 ): Promise<void> => {
+  if (actor.client !== undefined) throw refuseToken('change its person’s password or second factor');
   if (!(await checkPassword({ name, password: password ?? '' }, sourceAddress)))
     throw new Failure('FORBIDDEN', 'currentPassword is wrong', 'use the password that you signed in with');
 };
@@ -121,7 +127,9 @@ export const endAccess = async (
   exceptSessionId: string | null = null,
 ): Promise<void> => {
   tickets.revokeAll(id);
-  for (const session of sessions.list())
-    if (session.holderId === id && session.id !== exceptSessionId) await sessions.end(session.id);
+  // The list is read again each time, because a session that is still open can obtain a token meanwhile.
+  const findOpen = (): Session | undefined =>
+    sessions.list().find((session) => session.holderId === id && session.id !== exceptSessionId);
+  for (let session = findOpen(); session; session = findOpen()) await sessions.end(session.id);
   if (exceptSessionId === null) await users.end(id);
 };

@@ -63,7 +63,7 @@ export const addSecondFactorAction = (deps: SecondFactorDeps) =>
           'you have no account with a password here',
           'sign in to the console with your name and password',
         );
-      await assertCurrentPassword(deps, account, currentPassword, sourceAddress);
+      await assertCurrentPassword(deps, account, currentPassword, { actor, sourceAddress });
       const step = findTimeStep(secret, code, deps.clock.now());
       if (step === null)
         throw new Failure(
@@ -116,7 +116,7 @@ export const removeSecondFactorAction = (deps: SecondFactorDeps) =>
       const account = requireOwnOrManagedAccount(deps, ref, actor, 'removing the second factor of others');
       const isOwn = account.id === actor.id;
       if (isOwn) {
-        await assertCurrentPassword(deps, account, currentPassword, sourceAddress);
+        await assertCurrentPassword(deps, account, currentPassword, { actor, sourceAddress });
         await deps.secondFactors.verify(account, code);
       }
       const plan = { id: account.id, sessionId: isOwn ? sessionId : null };

@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { at } from '../support/at.ts';
 import { browserSkipReason, findViolations, openBrowser, openBrowserSession } from '../support/browser.ts';
 import { checkConsoleExamples } from '../support/console-examples.ts';
+import { generateCode, password } from '../support/credentials.ts';
 import { withReplacements } from '../support/manual-shell.ts';
 import { clientSecret, writeOidcSettings } from '../support/oidc-fixture.ts';
 import { startProvider } from '../support/oidc-provider.ts';
@@ -20,7 +21,6 @@ import { readSnippets } from '../support/snippets.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-const password = 'a password of her own';
 const imports = { oauth4webapi: '/oauth.js', '@skep/client': '/client.js' };
 
 describe.skipIf(browserSkipReason !== null)('a colleague', () => {
@@ -77,7 +77,7 @@ describe.skipIf(browserSkipReason !== null)('a colleague', () => {
     await once(pages.listen(0, '127.0.0.1'), 'listening');
     // For a browser, localhost and 127.0.0.1 are different sites.
     frontendUrl = `http://localhost:${(pages.address() as AddressInfo).port}`;
-    // The provider and oathtool live in real time.
+    // The provider lives in real time.
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 1 }, hosts: 2, env });
     await system.formSwarm();
     serverUrl = new URL(system.server.url).origin.replace('http:', 'https:');
@@ -176,15 +176,33 @@ describe.skipIf(browserSkipReason !== null)('a colleague', () => {
     ]);
   };
 
-  it('with a password drains a node from another site, and activates it after skep login', async () => {
-    await asAdmin(
-      `mutation { createAccount(input: { name: "alice", password: "${password}", role: OPERATOR }) { state } }`,
+  it('is invited, sets a password and a second factor, drains a node from another site, and activates it after skep login', async () => {
+    const { inviteAccount } = await asAdmin(
+      'mutation { inviteAccount(input: { name: "alice", role: OPERATOR }) { link } }',
     );
+    const setup = await openPage();
+    await setup.goto(inviteAccount.link);
+    await setup.getByLabel('New password').fill(password);
+    await click(setup, 'Set the password');
+    await setup.getByRole('navigation', { name: 'Pages' }).waitFor();
+    await setup.goto(`${serverUrl}/access`);
+    await click(setup, 'Add a second factor');
+    const dialog = setup.getByRole('dialog');
+    const secret = await dialog.getByRole('textbox', { name: 'setup key' }).inputValue();
+    await dialog.getByLabel('Current password').fill(password);
+    await dialog.getByRole('textbox', { name: /^Code/ }).fill(generateCode(secret, system.now()));
+    await click(setup, 'Add the second factor');
+    await click(setup, 'Done');
+    await setup.context().close();
 
     await page.goto(frontendUrl);
     await page.getByLabel('Name').fill('alice');
     await page.getByLabel('Password').fill(password);
     expect(await page.getByLabel('API key').count()).toBe(0);
+    await click(page, 'Sign in');
+    // The current code may be used up, and the server also accepts the next one.
+    await page.getByLabel('Code').waitFor();
+    await page.getByLabel('Code').fill(generateCode(secret, new Date(system.now().getTime() + 30_000)));
     await click(page, 'Sign in');
     await page.getByRole('heading', { name: `Allow ${frontendUrl} to act as you?` }).waitFor();
     expect(await findViolations(page)).toEqual([]);

@@ -6,6 +6,7 @@ import WebSocket from 'ws';
 import { createSkepClient } from '../../../client/client.ts';
 import { readConfig } from '../../../server/config/config.ts';
 import { getOrigin, requestSession, signIn, signOut } from '../../support/console-session.ts';
+import { addSecondFactor, generateCode, password } from '../../support/credentials.ts';
 import { cliClient, type OauthClient, postForm, requestToken, startFlow } from '../../support/oauth.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { startSystem } from '../../support/system.ts';
@@ -15,7 +16,6 @@ import { openSocket, send } from '../api/raw.ts';
 
 const origin = 'https://dashboard.example';
 const frontend: OauthClient = { client_id: origin, redirect_uri: `${origin}/callback?tenant=1` };
-const password = 'a password of a person';
 const viewerQuery = JSON.stringify({ query: '{ viewer { name } }' });
 
 describe('on a server without hosts', () => {
@@ -212,6 +212,37 @@ describe('on a server without hosts', () => {
       });
     });
 
+    it('cannot change its person’s password or second factor, even with both, or invite that person', async () => {
+      const session = await createPerson('otto', 'OWNER');
+      const before = await requestToken(server, session, cliClient);
+      const secret = await addSecondFactor(server, session, fixture.now());
+      expect(await isAccepted(before)).toBe(false);
+      const credentials = {
+        currentPassword: password,
+        code: generateCode(secret, new Date(fixture.now().getTime() + 30_000)),
+      };
+      const changes: [mutation: string, input: Record<string, unknown>][] = [
+        ['setPassword', { currentPassword: password, password: 'another long password' }],
+        ['setPassword', { account: 'Otto', password: 'another long password' }],
+        ['addSecondFactor', { ...credentials, secret }],
+        ['removeSecondFactor', credentials],
+        ['removeSecondFactor', { account: 'otto' }],
+      ];
+      const asFrontend = createPerform(server.url, await requestToken(server, session, frontend));
+      const asCli = createPerform(server.url, await requestToken(server, session, cliClient));
+      for (const perform of [asFrontend, asCli])
+        for (const [mutation, input] of changes)
+          expect((await perform(mutation, input)).failure, mutation).toMatchObject({
+            code: 'FORBIDDEN',
+            message: 'a token cannot change its person’s password or second factor',
+          });
+      expect((await asCli('inviteAccount', { name: 'otto' })).failure.code).toBe('FORBIDDEN');
+      expect((await asFrontend.error('inviteAccount', { name: 'new', role: 'VIEWER' })).code).toBe(
+        'FORBIDDEN',
+      );
+      expect((await asFrontend('setPassword', { account: 'olga', password })).failure.code).toBe('FORBIDDEN');
+    });
+
     it('is not interchangeable with the secret of a cookie', async () => {
       expect(await isAccepted(cookie.replace('skep_session=', ''))).toBe(false);
     });
@@ -247,8 +278,11 @@ describe('on a server without hosts', () => {
       const asOwner = createPerform(server.url, await requestToken(server, cookie, cliClient));
       expect((await asOwner('createEnrolment', {})).state).toBe('SUCCEEDED');
       expect((await asOwner('createApiKey', { name: 'ci', role: 'VIEWER' })).state).toBe('SUCCEEDED');
-      const token = await requestToken(server, await createPerson('vera', 'VIEWER'), cliClient);
-      expect((await createPerform(server.url, token).error('createEnrolment', {})).code).toBe('FORBIDDEN');
+      const token = await requestToken(server, await createPerson('ada', 'ADMIN'), cliClient);
+      const asAda = createPerform(server.url, token);
+      expect((await asAda.error('revealUnlockKey', { cluster: 'any' })).code).toBe('FORBIDDEN');
+      for (const input of [{ name: 'olga' }, { name: 'ada-2', role: 'OWNER' }])
+        expect((await asAda('inviteAccount', input)).failure.code).toBe('FORBIDDEN');
     });
 
     it('is named with its person in each audit record, whose chain stays intact', async () => {
