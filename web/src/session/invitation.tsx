@@ -88,7 +88,7 @@ export default ({ secret, onDone }: { secret: string; onDone: () => void }) => {
     );
   return (
     <Door title="Choose your password" tabTitle="Invitation">
-      <p>{invitation.issuedBy} created this link for you. It works once.</p>
+      <p>This link is from {invitation.issuedBy}, and works once.</p>
       {error && <Refusal error={error} />}
       <form
         onSubmit={(event) => {

@@ -51,8 +51,8 @@ const AddDialog = ({ onChanged, onClose }: DialogProps) => {
     >
       <img src={qrCode} alt="QR code of the setup key" width={200} height={200} />
       <CopyField text={secret} label="setup key" />
-      <CodeField value={code} onChange={setCode} />
       <CurrentPasswordField value={currentPassword} onChange={setCurrentPassword} />
+      <CodeField value={code} onChange={setCode} />
     </OneTimeResultDialog>
   );
 };
@@ -76,8 +76,8 @@ const RemoveDialog = ({ onChanged, onClose }: DialogProps) => {
       renderResult={() => <p>The second factor is removed. You can delete its entry in your app.</p>}
       onClose={onClose}
     >
-      <CodeField value={code} onChange={setCode} />
       <CurrentPasswordField value={currentPassword} onChange={setCurrentPassword} />
+      <CodeField value={code} onChange={setCode} />
     </OneTimeResultDialog>
   );
 };

@@ -200,29 +200,24 @@ const Accounts = () => {
     { title: '', cell: (account) => <AccountMenu account={account} />, isNumber: true },
   ];
   return (
-    <Section
-      title="Accounts"
-      text="For people who sign in with a name and a password"
-      end={
-        <div className="acts">
-          <Button onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
-            Add an account
-          </Button>
-          <Button
-            variant="main"
-            onClick={() => openDialog((close) => <InviteDialog account={null} onClose={close} />)}
-          >
-            Invite a colleague
-          </Button>
-        </div>
-      }
-    >
+    <Section title="Accounts" text="For people who sign in with a name and a password">
       <ErrorList errors={errors} onRetry={reload} />
       {accounts.length > 0 ? (
         <Table label="Accounts" items={accounts} columns={columns} />
       ) : (
         <p className="quiet">None yet.</p>
       )}
+      <div className="acts after">
+        <Button
+          variant="main"
+          onClick={() => openDialog((close) => <InviteDialog account={null} onClose={close} />)}
+        >
+          Invite a colleague
+        </Button>
+        <Button onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
+          Add an account
+        </Button>
+      </div>
     </Section>
   );
 };
