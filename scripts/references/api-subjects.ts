@@ -45,7 +45,7 @@ const apiSubjects: readonly ApiSubject[] = [
   {
     file: 'access.md',
     title: 'Access and the server',
-    pattern: /account|apiKey|session|signIn|password|permission|viewer|serverVersion|backup/i,
+    pattern: /account|apiKey|session|signIn|password|secondFactor|permission|viewer|serverVersion|backup/i,
   },
 ];
 

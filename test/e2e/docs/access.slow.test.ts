@@ -9,9 +9,8 @@ import { send } from '../../server/api/raw.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { getOrigin, requestSession, signIn } from '../../support/console-session.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
-import { createManualShell } from '../../support/manual-shell.ts';
+import { createManualShell, withReplacements } from '../../support/manual-shell.ts';
 import { runServerCommand } from '../../support/server-command.ts';
-import { createCliRunner } from '../../support/skep.ts';
 import { snippet } from '../../support/snippets.ts';
 
 describe('access as documented, on no engines', () => {
@@ -55,6 +54,19 @@ describe('access as documented, on no engines', () => {
     expect((await graphql('{ sessions { id } }')).sessions).toEqual([]);
   });
 
+  // This page lists the accounts, so it runs before others create any.
+  it('docs/accounts.md', async () => {
+    const shell = withReplacements(createManualShell({ dir, members: [], server }), {
+      'https://skep.example.org:4000': getOrigin(server),
+      '/var/lib/skep': join(dir, 'data'),
+    });
+    await checkConsoleExamples('docs/accounts.md', {
+      ...shell,
+      paste: (command) => shell.paste(`${command} <<< 'a long password'`),
+    });
+    await graphql('mutation { deleteAccount(input: { account: "demo" }) { state } }');
+  });
+
   it('docs/access.md', async () => {
     const shell = createManualShell({ dir, members: [], server });
     await checkConsoleExamples(
@@ -67,33 +79,13 @@ describe('access as documented, on no engines', () => {
     );
   });
 
-  it('docs/sign-in.md: accounts and keys, as typed', async () => {
-    const skep = createCliRunner(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey });
-    const lines = readShellBlocks('docs/sign-in.md', '## Accounts')
-      .filter((text) => text.startsWith('skep '))
-      .flatMap((text) => text.trim().split('\n'));
-    expect(lines.length).toBeGreaterThan(5);
-    for (const line of lines) {
-      const { code, err } = await skep(line.replace(/^skep /, ''), { input: 'a long password\n' });
-      expect([line, code, code === 0 ? '' : err]).toEqual([line, 0, '']);
-    }
-  });
-
-  it('docs/sign-in.md: commands on the server', async () => {
-    await createCliRunner(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey })(
-      'account create alice',
-      {
-        input: 'a long password',
-      },
-    );
-    for (const [heading, printed] of [
-      ['## Sign in for the first time', /#ticket=skep_ticket_/],
-      ['## Accounts', /^[\w-]{20}$/m],
-    ] as const) {
-      const box = readShellBlocks('docs/sign-in.md', heading).find((text) => text.startsWith('skep-server'));
-      const [program, ...words] = (box ?? '').trim().replace('/var/lib/skep', join(dir, 'data')).split(' ');
-      expect(program).toBe('skep-server');
-      expect(await runServerCommand(words)).toMatchObject({ code: 0, text: expect.stringMatching(printed) });
-    }
+  it('docs/sign-in.md: the command on the server', async () => {
+    const [box = ''] = readShellBlocks('docs/sign-in.md', '## Sign in for the first time');
+    const [program, ...words] = box.trim().replace('/var/lib/skep', join(dir, 'data')).split(' ');
+    expect(program).toBe('skep-server');
+    expect(await runServerCommand(words)).toMatchObject({
+      code: 0,
+      text: expect.stringMatching(/#ticket=skep_ticket_/),
+    });
   });
 });
