@@ -14,24 +14,22 @@ export const createIssuerStores = ({
   accounts: Accounts;
   users: Users;
 }): Pick<Parameters<typeof createPrincipals>[0], 'apiKeys' | 'users'> => {
-  const isRevoked = (id: string): boolean => {
+  const findUser = (id: string): User | null => {
+    const user = users.find(id);
+    return user && { ...user, grants: accounts.find(id)?.grants ?? user.grants };
+  };
+  const isUserValid = (id: string): boolean => {
     const account = accounts.find(id);
     // Deleting an account ends its user, and so does revoking the last session of an OpenID user.
-    return account ? account.disabledAt !== null : users.find(id)?.endedAt !== null;
-  };
-  const issuingUsers = {
-    ...users,
-    find: (id: string): User | null => {
-      const user = users.find(id);
-      return user && { ...user, grants: accounts.find(id)?.grants ?? user.grants };
-    },
-    isValid: (id: string): boolean => !isRevoked(id),
-    isRevoked,
+    return account ? account.disabledAt === null : users.find(id)?.endedAt === null;
   };
   const isKeyValid = (id: string): boolean => {
     const key = apiKeys.find(id);
     // The key of a sign-in link expires with its session.
     return apiKeys.isValid(id) || (key !== null && isSignInLinkKey(key) && key.revokedAt === null);
   };
-  return { apiKeys: { ...apiKeys, isValid: isKeyValid }, users: issuingUsers };
+  return {
+    apiKeys: { ...apiKeys, isValid: isKeyValid },
+    users: { ...users, find: findUser, isValid: isUserValid },
+  };
 };

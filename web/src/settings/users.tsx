@@ -173,7 +173,8 @@ const AccountMenu = ({ account }: { account: Account }) => {
 
 const Accounts = () => {
   const openDialog = useDialog();
-  const { data, errors, reload } = useLiveQuery(AccountsDocument, {}, { topics: ['operation'] });
+  // The use of an invitation is no operation, but has an audit record.
+  const { data, errors, reload } = useLiveQuery(AccountsDocument, {}, { topics: ['operation', 'audit'] });
   const accounts = data?.accounts ?? [];
   const columns: readonly Column<Account>[] = [
     {
