@@ -9,7 +9,7 @@ const withheldFromFrontends: readonly Permission[] = ['key:admin', 'secret:revea
 
 type TokenHolder = { client?: Actor['client'] | null };
 
-export const isFrontend = ({ client }: TokenHolder): boolean => client != null && client !== cliClientId;
+const isFrontend = ({ client }: TokenHolder): boolean => client != null && client !== cliClientId;
 
 /** Other caches are keyed by the identity of a list of grants, so each list is narrowed only once. */
 const frontendGrants = new WeakMap<Grants, Grants>();
