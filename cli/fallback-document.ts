@@ -1,6 +1,12 @@
 // Removes from a GraphQL document what an older server lacks. It is loaded only for such a server.
 import { type FieldNode, Kind, type NameNode, parse, print, visit } from 'graphql';
-import { fieldsAfter030, fragmentsAfter030, newerFields, newestFields } from './older-server.ts';
+import {
+  fieldsAfter030,
+  fieldsAfter040,
+  fragmentsAfter030,
+  newerFields,
+  newestFields,
+} from './older-server.ts';
 
 /** Other types have a field named `services` too. */
 const isImpactServices = ({ name, selectionSet }: FieldNode): boolean =>
@@ -17,15 +23,14 @@ const withoutStaleStacks = (field: FieldNode): FieldNode =>
 const omitNewerFragment = ({ name }: { name: NameNode }): null | undefined =>
   fragmentsAfter030.includes(name.value) ? null : undefined;
 
-export const withoutNewerFields = (document: string, age: 1 | 2 | 3): string => {
-  const missing = [fieldsAfter030, newestFields, newerFields].slice(0, age).flat();
+export const withoutNewerFields = (document: string, age: 1 | 2 | 3 | 4): string => {
+  const missing = [fieldsAfter040, fieldsAfter030, newestFields, newerFields].slice(0, age).flat();
   return print(
     visit(parse(document), {
-      FragmentSpread: omitNewerFragment,
-      FragmentDefinition: omitNewerFragment,
+      ...(age > 1 && { FragmentSpread: omitNewerFragment, FragmentDefinition: omitNewerFragment }),
       Field: (field) => {
         if (missing.includes(field.name.value) && !field.arguments?.length) return null;
-        if (age < 3) return undefined;
+        if (age < 4) return undefined;
         if (isImpactServices(field)) return null;
         return field.name.value === 'stacks' ? withoutStaleStacks(field) : undefined;
       },

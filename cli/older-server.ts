@@ -56,6 +56,9 @@ export const fieldsAfter030 = [
   'join',
 ];
 
+/** The fields of that sort that 0.4.0 lacks too. */
+export const fieldsAfter040 = ['client'];
+
 /** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */
 export const fragmentsAfter030 = [
   'OperationDetails',
@@ -75,19 +78,20 @@ export const fragmentsAfter030 = [
 const missingDetailsPattern =
   /^(?:Cannot query field "(?:title|subjects|ask|flags)" on type "(?:GuardResult|Warning|Failure|NextStep)"|Cannot query field "changes" on type "Webhook"|Unknown type "(?:Subject|NextStep|EnrolmentJoin)")/;
 
-/** 0: the server has all fields. 1: it is 0.3.0. 2: it is 0.2.0. 3: it is older. */
-export type ServerAge = 0 | 1 | 2 | 3;
+/** 0: the server has all fields. 1: it is 0.4.0. 2: it is 0.3.0. 3: it is 0.2.0. 4: it is older. */
+export type ServerAge = 0 | 1 | 2 | 3 | 4;
 
 /** Returns the least age of a server that sends this error. It validates first, so nothing was executed. */
 export const inferServerAge = (error: unknown): ServerAge => {
   const message = error instanceof Error ? error.message : '';
   const isRejected = (field: string): boolean => message.startsWith(`Cannot query field "${field}" `);
-  if (fieldsAfter030.some(isRejected) || missingDetailsPattern.test(message)) return 1;
-  if (newestFields.some(isRejected)) return 2;
+  if (fieldsAfter040.some(isRejected)) return 1;
+  if (fieldsAfter030.some(isRejected) || missingDetailsPattern.test(message)) return 2;
+  if (newestFields.some(isRejected)) return 3;
   return message.startsWith('Cannot query field "services" on type "Impact"') ||
     message.startsWith('Unknown argument "allowStale" on field "Query.stacks"') ||
     newerFields.some(isRejected)
-    ? 3
+    ? 4
     : 0;
 };
 

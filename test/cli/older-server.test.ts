@@ -132,15 +132,15 @@ it('omits only what 0.2.0 lacks from a query to that release', () => {
   for (const document of [StacksDocument, ServiceDetailsDocument].map(String)) {
     // The first error may be about a field that 0.3.0 lacks too, so the age is found in two steps.
     expect(inferServerAge(validate(released, parse(document))[0])).toBeGreaterThan(0);
-    expect(inferServerAge(validate(released, parse(withoutNewerFields(document, 1)))[0])).toBe(2);
-    const adapted = withoutNewerFields(document, 2);
+    expect(inferServerAge(validate(released, parse(withoutNewerFields(document, 2)))[0])).toBe(3);
+    const adapted = withoutNewerFields(document, 3);
     expect(validate(released, parse(adapted))).toEqual([]);
     expect(adapted).toContain('allowStale: true');
   }
   for (const document of [StackVersionsDocument, AuditLogDocument].map(String)) {
     expect(inferServerAge(validate(released, parse(document))[0])).toBeGreaterThan(0);
-    expect(inferServerAge(validate(released, parse(withoutNewerFields(document, 1)))[0])).toBe(2);
-    expect(validate(released, parse(withoutNewerFields(document, 2)))).toEqual([]);
+    expect(inferServerAge(validate(released, parse(withoutNewerFields(document, 2)))[0])).toBe(3);
+    expect(validate(released, parse(withoutNewerFields(document, 3)))).toEqual([]);
   }
 });
 
@@ -150,9 +150,9 @@ it('omits only the newer fields from a fleet plan for 0.3.0', () => {
   );
   // The plan's other fields are the same in 0.2.0.
   const document = String(PlanFleetDocument);
-  expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
-  expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
-  expect(withoutNewerFields(String(WhoamiDocument), 1)).toContain('grants');
+  expect(inferServerAge(validate(released, parse(document))[0])).toBe(2);
+  expect(validate(released, parse(withoutNewerFields(document, 2)))).toEqual([]);
+  expect(withoutNewerFields(String(WhoamiDocument), 2)).toContain('grants');
 });
 
 it('adapts the documents of all commands that 0.3.0 had to that release', () => {
@@ -165,16 +165,27 @@ it('adapts the documents of all commands that 0.3.0 had to that release', () => 
   const current = Object.entries(documents).filter(([name]) => names.includes(name));
   expect(current.length).toBeGreaterThan(100);
   for (const [name, document] of current) {
-    const [error] = validate(released, parse(String(document)));
+    const [error] = validate(released, parse(withoutNewerFields(String(document), 1)));
     if (!error) continue;
-    expect(inferServerAge(error), `${name}: ${error.message}`).toBe(1);
-    expect(validate(released, parse(withoutNewerFields(String(document), 1))), name).toEqual([]);
+    expect(inferServerAge(error), `${name}: ${error.message}`).toBe(2);
+    expect(validate(released, parse(withoutNewerFields(String(document), 2))), name).toEqual([]);
   }
+});
+
+it('omits only the client from the audit log of 0.4.0', () => {
+  const released = buildSchema(
+    readFileSync(new URL('../fixtures/releases/0.4.0/schema.graphql', import.meta.url), 'utf8'),
+  );
+  const document = String(AuditLogDocument);
+  expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
+  const adapted = withoutNewerFields(document, 1);
+  expect(validate(released, parse(adapted))).toEqual([]);
+  expect(adapted).toContain('...FailedSubjects');
 });
 
 it('omits fields however a document is formatted', () => {
   for (const document of [StacksDocument, StackNamesDocument, ServiceNamesDocument, OperationByIdDocument])
-    expect(validate(schema, parse(withoutNewerFields(stripIgnoredCharacters(String(document)), 3)))).toEqual(
+    expect(validate(schema, parse(withoutNewerFields(stripIgnoredCharacters(String(document)), 4)))).toEqual(
       [],
     );
 });
@@ -202,7 +213,7 @@ it('finds no git sources on a server that has none', async () => {
 
 it('manages keys and accounts without grants, and says that --grant needs a newer server', async () => {
   for (const document of [ApiKeysDocument, AccountsDocument, CreateApiKeyDocument])
-    expect(validate(schema, parse(withoutNewerFields(String(document), 3)))).toEqual([]);
+    expect(validate(schema, parse(withoutNewerFields(String(document), 4)))).toEqual([]);
   const session = connect();
   const { viewer: received } = await session.request(WhoamiDocument, {});
   expect((await loadGrantFormatter(session, [received]))(received)).toEqual(['operator:stack=shop']);

@@ -167,6 +167,8 @@ describe.skipIf(browserSkipReason !== null)('a colleague', () => {
     expect(login).toMatchObject({ code: 0, out: expect.stringContaining(`Logged in as ${name} until`) });
     expect(await skep(`node update --availability active ${getWorker()}`)).toMatchObject({ code: 0 });
 
+    expect((await skep('audit --action drainNodes')).out).toContain(`${name} (${frontendUrl})`);
+
     const { nodeHistory } = await asAdmin(
       '{ nodeHistory(first: 2) { edges { node { new actor { kind name client } } } } }',
     );
