@@ -2,6 +2,7 @@
 import { type FieldNode, Kind, type NameNode, parse, print, visit } from 'graphql';
 import {
   fieldsAfter030,
+  fieldsAfter040,
   fragmentsAfter030,
   fragmentsAfter040,
   newerFields,
@@ -22,7 +23,7 @@ const withoutStaleStacks = (field: FieldNode): FieldNode =>
   });
 
 export const withoutNewerFields = (document: string, age: Exclude<ServerAge, 0>): string => {
-  const missing = [fieldsAfter030, newestFields, newerFields].slice(0, age - 1).flat();
+  const missing = [fieldsAfter040, fieldsAfter030, newestFields, newerFields].slice(0, age).flat();
   const missingFragments = [fragmentsAfter040, fragmentsAfter030].slice(0, age).flat();
   const omitNewerFragment = ({ name }: { name: NameNode }): null | undefined =>
     missingFragments.includes(name.value) ? null : undefined;

@@ -56,6 +56,9 @@ export const fieldsAfter030 = [
   'join',
 ];
 
+/** The fields of that sort that 0.4.0 lacks too. */
+export const fieldsAfter040 = ['client'];
+
 /** Fragments that 0.3.0 cannot serve. They are left out as a whole, because other types have fields of the same names. */
 export const fragmentsAfter030 = [
   'OperationDetails',
@@ -85,7 +88,7 @@ export type ServerAge = 0 | 1 | 2 | 3 | 4;
 export const inferServerAge = (error: unknown): ServerAge => {
   const message = error instanceof Error ? error.message : '';
   const isRejected = (field: string): boolean => message.startsWith(`Cannot query field "${field}" `);
-  if (isRejected('health') || isRejected('adviceCause')) return 1;
+  if ([...fieldsAfter040, 'health', 'adviceCause'].some(isRejected)) return 1;
   if (fieldsAfter030.some(isRejected) || missingDetailsPattern.test(message)) return 2;
   if (newestFields.some(isRejected)) return 3;
   return message.startsWith('Cannot query field "services" on type "Impact"') ||
@@ -100,6 +103,9 @@ export const lacksOperationByKey = (error: unknown): boolean =>
 
 export const lacksDataProtection = (error: unknown): boolean =>
   error instanceof Error && error.message.startsWith('Cannot query field "protectData" ');
+
+export const lacksInvitations = (error: unknown): boolean =>
+  error instanceof Error && error.message.startsWith('Cannot query field "hasPassword" on type "Account"');
 
 /** Whether a server rejected the input `queue` of a deployment, before it executed anything. */
 export const lacksDeployQueue = (error: unknown): boolean =>

@@ -14,6 +14,7 @@ import {
   listGrantedStacks,
   ownerGrants,
 } from './grants.ts';
+import { findWithheldHint, narrowGrants } from './oauth/token-limits.ts';
 import { formatPermissionHint, type HintRecipient } from './permission-hint.ts';
 
 export type Principal = {
@@ -63,6 +64,8 @@ export type Principals = PrincipalStore & {
   setGitSources(find: (id: string) => Principal | null): void;
   /** The same for install lines. */
   setInstallLines(find: (id: string) => Principal | null): void;
+  /** Sets the lookup of whether an actor has an open operation that has left the queue. */
+  setStartedOperations(has: (actorId: string) => boolean): void;
 };
 
 /** The prefix of user ids. No key id has this form. */
@@ -91,7 +94,7 @@ export const createPrincipals = ({
   dataDir,
 }: {
   apiKeys: PrincipalStore;
-  users: PrincipalStore;
+  users: PrincipalStore & { isRevoked(id: string): boolean };
   /** Whether a user signs in with a password rather than through OpenID Connect. */
   isAccount: (id: string) => boolean;
   isKeyNameUnique: (name: string) => boolean;
@@ -101,6 +104,7 @@ export const createPrincipals = ({
 }): Principals => {
   let gitSources = createInternalStore(() => null);
   let installLines = createInternalStore(() => null);
+  let hasStartedOperation = (_actorId: string): boolean => false;
   const getStore = (id: string): PrincipalStore => {
     if (id.startsWith(gitSourceIdPrefix)) return gitSources;
     if (id.startsWith(installLineIdPrefix)) return installLines;
@@ -110,12 +114,15 @@ export const createPrincipals = ({
     const found = getStore(id).find(id);
     return found?.kind === kind ? found : null;
   };
+  /** A person's expiry ends their requests and streams. A started operation still needs their grants for its steps. */
+  const isFinishingOperation = ({ kind, id }: Actor): boolean =>
+    kind === 'PERSON' && !users.isRevoked(id) && hasStartedOperation(id);
   const findValidPrincipal = (actor: Actor): Principal | null =>
-    getStore(actor.id).isValid(actor.id) ? findPrincipal(actor) : null;
+    getStore(actor.id).isValid(actor.id) || isFinishingOperation(actor) ? findPrincipal(actor) : null;
   const getGrants = (actor: Actor): Grants =>
-    actor.kind === 'SYSTEM' ? ownerGrants : (findPrincipal(actor)?.grants ?? []);
+    actor.kind === 'SYSTEM' ? ownerGrants : narrowGrants(findPrincipal(actor)?.grants ?? [], actor);
   const getValidGrants = (actor: Actor): Grants =>
-    actor.kind === 'SYSTEM' ? ownerGrants : (findValidPrincipal(actor)?.grants ?? []);
+    actor.kind === 'SYSTEM' ? ownerGrants : narrowGrants(findValidPrincipal(actor)?.grants ?? [], actor);
   const toHintRecipient = ({ kind, id, name, grants }: Principal): HintRecipient =>
     kind === 'API_KEY'
       ? { kind: 'key', name: isKeyNameUnique(name) ? name : id, grants }
@@ -155,11 +162,14 @@ export const createPrincipals = ({
       if (principal.kind === 'INSTALL_LINE') return 'create a new install line: skep host add --join';
       if (principal.kind === 'GIT_SOURCE')
         return `ask someone who has ${permissions.join(', ')} to follow the stack again`;
-      return formatPermissionHint(
-        toHintRecipient(principal),
-        permissions,
-        place,
-        hasOwner() ? null : ownerSetupHint,
+      return (
+        findWithheldHint(actor, permissions) ??
+        formatPermissionHint(
+          toHintRecipient(principal),
+          permissions,
+          place,
+          hasOwner() ? null : ownerSetupHint,
+        )
       );
     },
     setGitSources: (find) => {
@@ -167,6 +177,9 @@ export const createPrincipals = ({
     },
     setInstallLines: (find) => {
       installLines = createInternalStore(find);
+    },
+    setStartedOperations: (has) => {
+      hasStartedOperation = has;
     },
     getOwnerHint: () =>
       `${hasOwner() ? 'ask an owner' : 'there is no owner yet'}. To sign in as one, run on the server: ${signInCommand}`,

@@ -3,6 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import * as z from 'zod';
 import type { Requester } from '../audit/actor.ts';
+import { refuseToken } from '../operations/token-refusal.ts';
 import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
@@ -28,7 +29,7 @@ const secret = z.string().min(1).max(200);
 const bodySchema = z.union([
   z.strictObject({ key: secret }),
   z.strictObject({ ticket: secret }),
-  z.strictObject({ name: secret, password: secret }),
+  z.strictObject({ name: secret, password: secret, code: z.string().max(200).optional() }),
 ]);
 
 export const createSessionEndpoint = ({
@@ -59,6 +60,7 @@ export const createSessionEndpoint = ({
       'key' in data ? { authorization: data.key } : data,
       source,
     );
+    if (requester.actor.client !== undefined) throw refuseToken('sign in to the console');
     return sessions.signIn(viewer, requester, 'key' in data ? 'KEY' : 'TICKET');
   };
 

@@ -14,7 +14,13 @@ type ActorKind =
   | 'ANONYMOUS'
   | 'GIT_SOURCE'
   | 'INSTALL_LINE';
-export type Actor = { kind: ActorKind; id: string; name: string };
+export type Actor = {
+  kind: ActorKind;
+  id: string;
+  name: string;
+  /** The id of the OAuth client, if the person is authenticated by a token. Child operations inherit it. */
+  client?: string;
+};
 
 /** The server acting on its own, for example at its first start. */
 export const systemActor: Actor = { kind: 'SYSTEM', id: 'skep', name: 'Skep' };
@@ -26,6 +32,8 @@ export type Requester = {
   actor: Actor;
   requestId: string;
   sourceAddress: string | null;
+  /** Set for a mutation that is sent in a session. */
+  sessionId?: string;
   /** Set if an operation makes the request, as one of its steps. */
   parentId?: string;
   /**

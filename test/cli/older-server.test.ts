@@ -90,6 +90,7 @@ const connect = (): Session => {
       url: getUrl(),
       pins: [],
       key: () => 'key',
+      loginCommand: null,
       keySource: 'the test',
       cluster: null,
       on: null,
@@ -164,25 +165,22 @@ it('adapts the documents of all commands that 0.3.0 had to that release', () => 
   const current = Object.entries(documents).filter(([name]) => names.includes(name));
   expect(current.length).toBeGreaterThan(100);
   for (const [name, document] of current) {
-    const [error] = validate(released, parse(String(document)));
+    const [error] = validate(released, parse(withoutNewerFields(String(document), 1)));
     if (!error) continue;
-    // The first error may be about a field that 0.4.0 lacks too.
-    const [second] = validate(released, parse(withoutNewerFields(String(document), 1)));
-    expect(inferServerAge(error), `${name}: ${error.message}`).toBeOneOf([1, 2]);
-    if (second) expect(inferServerAge(second), `${name}: ${second.message}`).toBe(2);
+    expect(inferServerAge(error), `${name}: ${error.message}`).toBe(2);
     expect(validate(released, parse(withoutNewerFields(String(document), 2))), name).toEqual([]);
   }
 });
 
-it('omits the health of nodes and the steps of the advice for 0.4.0', () => {
+it('omits only the client from the audit log of 0.4.0', () => {
   const released = buildSchema(
     readFileSync(new URL('../fixtures/releases/0.4.0/schema.graphql', import.meta.url), 'utf8'),
   );
-  const { NodesDocument, NodeChangedDocument, ClusterAdviceDocument } = documents;
-  for (const document of [NodesDocument, NodeChangedDocument, ClusterAdviceDocument].map(String)) {
-    expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
-    expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
-  }
+  const document = String(AuditLogDocument);
+  expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
+  const adapted = withoutNewerFields(document, 1);
+  expect(validate(released, parse(adapted))).toEqual([]);
+  expect(adapted).toContain('...FailedSubjects');
 });
 
 it('omits fields however a document is formatted', () => {
