@@ -183,6 +183,17 @@ it('omits only the client from the audit log of 0.4.0', () => {
   expect(adapted).toContain('...FailedSubjects');
 });
 
+it('omits the health of nodes and the steps of the advice for 0.4.0', () => {
+  const released = buildSchema(
+    readFileSync(new URL('../fixtures/releases/0.4.0/schema.graphql', import.meta.url), 'utf8'),
+  );
+  const { NodesDocument, NodeChangedDocument, ClusterAdviceDocument } = documents;
+  for (const document of [NodesDocument, NodeChangedDocument, ClusterAdviceDocument].map(String)) {
+    expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
+    expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
+  }
+});
+
 it('omits fields however a document is formatted', () => {
   for (const document of [StacksDocument, StackNamesDocument, ServiceNamesDocument, OperationByIdDocument])
     expect(validate(schema, parse(withoutNewerFields(stripIgnoredCharacters(String(document)), 4)))).toEqual(
