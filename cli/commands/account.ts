@@ -129,7 +129,9 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
       });
       return reportResult(session, result, (_, { link, expiresAt }) =>
         outputSecret(session, link, output, [
-          ...(existing ? [] : [`Created the account ${name}${grant || role ? '' : ' as a viewer'}.`]),
+          existing
+            ? `The account ${existing.name} already exists. The link sets its password.`
+            : `Created the account ${name}${grant || role ? '' : ' as a viewer'}.`,
           `Send this link only to ${name}. It works once, until ${expiresAt}.`,
         ]),
       );

@@ -7,7 +7,7 @@ import { skep } from '../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { diagnoseNode, isListedMissing } from '../../swarm/clusters/health/diagnose-node.ts';
 import { reachabilityGraceMs } from '../../swarm/clusters/health/health-delays.ts';
-import { isSwarmError } from '../../swarm/clusters/health/host-faults.ts';
+import { findAddressChange, isSwarmError } from '../../swarm/clusters/health/host-faults.ts';
 import { type HealthCause, healthCauses } from '../../swarm/clusters/health/node-health.ts';
 import { getNodeRemedy } from '../../swarm/clusters/health/node-remedies.ts';
 import { removeUnfinishedJoins } from '../../swarm/membership/unfinished-joins.ts';
@@ -99,7 +99,7 @@ export const detectNodeProblems = (
       kind: 'NODE_DOWN',
       severity: 'ERROR',
       what: `${hostname} is down`,
-      ...(cutOffCauses.has(cause)
+      ...(cutOffCauses.has(cause) && !findAddressChange({ node, host })
         ? extendCutOff({ ...steps, cause: `${reason}. Its tasks may run there and on other nodes, too` })
         : { ...steps, cause: reason }),
       graceMs: status.state === 'DOWN' ? Math.min(5_000, connectionGraceMs) : reachabilityGraceMs,

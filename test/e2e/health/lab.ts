@@ -12,7 +12,14 @@ import { type Member, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { connect, subscribe } from '../../support/ws-subscriber.ts';
 
-export type Fault = 'powered off' | 'cut off' | 'locked' | 'replaced' | 'without engine' | 'without agent';
+export type Fault =
+  | 'powered off'
+  | 'cut off'
+  | 'locked'
+  | 'replaced'
+  | 'replaced and brought back'
+  | 'without engine'
+  | 'without agent';
 export type SwarmOptions = { managers: number; hasAutolock?: boolean };
 export type HealthLab = Awaited<ReturnType<typeof startHealthLab>>;
 
@@ -81,7 +88,7 @@ export const startHealthLab = async ({ managers, hasAutolock = false }: SwarmOpt
 
   const inject = async (member: Member, fault: Fault): Promise<void> => {
     const { host, agent } = member;
-    faults.set(host, fault);
+    faults.set(host, fault === 'replaced and brought back' ? 'replaced' : fault);
     if (fault === 'cut off') await host.cut();
     else if (fault === 'without engine') await host.stop();
     else if (fault === 'without agent') await agent.stop();
@@ -91,6 +98,30 @@ export const startHealthLab = async ({ managers, hasAutolock = false }: SwarmOpt
       await agent.end();
       await host.powerOff();
       if (fault === 'replaced') await system.replaceMachine(member);
+    }
+  };
+
+  /** Installs an agent on a machine with the hostname of a lost one, which is the same machine if that is blank. */
+  const addReplacement = async (lost: Member): Promise<void> => {
+    if (!system.members.includes(lost)) return enrol(lost.host);
+    (system.members as Member[]).splice(system.members.indexOf(lost), 1);
+    const spare = await system.machines.addHost();
+    await spare.rename(lost.host.hostname);
+    await enrol(spare);
+  };
+
+  /** The old machines that run again although they were replaced. */
+  const returned: Member[] = [];
+  const bringBack = async (old: Member): Promise<void> => {
+    await old.host.start();
+    proxies.get(old.host)?.heal();
+    await old.agent.start();
+    returned.push(old);
+  };
+  const retireReturned = async (): Promise<void> => {
+    for (const { host, agent } of returned.splice(0)) {
+      await createEngineApi(host).post('/swarm/leave?force=true');
+      await agent.stop();
     }
   };
 
@@ -128,6 +159,9 @@ export const startHealthLab = async ({ managers, hasAutolock = false }: SwarmOpt
     faults,
     turnAutolockOn,
     enrol,
+    addReplacement,
+    bringBack,
+    retireReturned,
     inject,
     repair,
     findMember,

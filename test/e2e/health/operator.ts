@@ -67,6 +67,8 @@ const findNamedHosts = ({ system }: HealthLab, text: string): LabHost[] =>
 const isApplicable = (lab: HealthLab, [step]: Step[]): boolean => {
   if (!step) return false;
   const faults = findNamedHosts(lab, step.text).map((host) => lab.faults.get(host));
+  // The problem changes once the wait is over.
+  if (/wait until the old node is Down/.test(step.text)) return false;
   if (/^Start /.test(step.text)) return !faults.includes('replaced');
   const givesUp = /(?:not|no manager) comes? back|^Make sure that the lost/.test(step.text);
   return !givesUp || [...lab.faults.values()].includes('replaced');
@@ -97,6 +99,7 @@ const takeStep = async (lab: HealthLab, { text, command }: Step): Promise<void> 
     for (const part of command.split(' && ')) await runSkep(lab, part);
     return;
   }
+  if (/docker swarm leave --force.*skep-agent/.test(command)) return lab.retireReturned();
   const [, faults] =
     shellCommands.find(([pattern]) => pattern.test(command)) ?? expect.fail(`unknown: ${command}`);
   for (const host of findNamedHosts(lab, text))

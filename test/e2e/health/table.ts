@@ -4,6 +4,7 @@ import { healthCauses } from '../../../server/swarm/clusters/health/node-health.
 import { engines, enginesLabel } from '../../support/engines.ts';
 import type { Member } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
+import { waitForProblem } from '../../support/wait-for-problem.ts';
 import { type Fault, type HealthLab, type SwarmOptions, startHealthLab } from './lab.ts';
 import { followPrintedSteps, listOwnProblems, listProblems } from './operator.ts';
 
@@ -17,10 +18,12 @@ const maxFirstEventMs = 45_000;
 const pauseMs = 250;
 const timeoutMs = engines.kind === 'real' ? 200_000 : 30_000;
 
+const silentCauses = ['AGENT_SILENT', 'MISSING', 'MANAGER_UNREACHABLE', 'HOST_UNREACHABLE'];
 /** What is true of a broken node, although the last of its causes says more. */
 const trueCauses: Record<Fault, string[]> = {
-  'powered off': ['AGENT_SILENT', 'MISSING', 'MANAGER_UNREACHABLE', 'HOST_UNREACHABLE'],
-  replaced: ['AGENT_SILENT', 'MISSING', 'MANAGER_UNREACHABLE', 'HOST_UNREACHABLE'],
+  'powered off': silentCauses,
+  replaced: silentCauses,
+  'replaced and brought back': silentCauses,
   'cut off': ['MISSING', 'MANAGER_UNREACHABLE', 'NO_HEARTBEAT', 'NO_QUORUM'],
   locked: ['ENGINE_DOWN', 'SWARM_LOCKED'],
   'without engine': ['ENGINE_DOWN'],
@@ -138,9 +141,15 @@ const runCase = async (lab: HealthLab, [victim, fault, health, kind]: Case): Pro
     );
 
   // The steps of a rebuild include the installation of the new manager.
-  if (fault === 'replaced' && victim !== 'the only manager')
-    for (const { host } of members) await lab.enrol(host);
+  const isReplaced = fault.startsWith('replaced');
+  if (isReplaced && victim !== 'the only manager')
+    for (const member of members) await lab.addReplacement(member);
   const steps = await followPrintedSteps(lab);
+  if (fault === 'replaced and brought back') {
+    for (const member of members) await lab.bringBack(member);
+    await waitForProblem(system, 'HOST_REJECTED');
+    steps.push(...(await followPrintedSteps(lab)));
+  }
   if (engines.kind === 'real') process.stdout.write(`${steps.join('\n').replaceAll(/^/gm, '    ')}\n`);
   lab.faults.clear();
   await lab.waitForService();
@@ -156,7 +165,7 @@ const runCase = async (lab: HealthLab, [victim, fault, health, kind]: Case): Pro
         event.node.health.state === 'HEALTHY',
       'the subscriber learns of the end',
     );
-  expect(after.filter(isAffected)).toHaveLength(fault === 'replaced' ? 0 : affected.length);
+  expect(after.filter(isAffected)).toHaveLength(isReplaced ? 0 : affected.length);
   expect(subscriber.errors).toEqual([]);
 };
 
@@ -187,6 +196,7 @@ const listNodeCases = (victim: Victim): Case[] => [
   [victim, 'cut off', 'DOWN NO_HEARTBEAT', 'NODE_DOWN'],
   [victim, 'replaced', 'DOWN HOST_UNREACHABLE', 'NODE_DOWN'],
   [victim, 'without engine', 'DOWN ENGINE_DOWN', 'NODE_DOWN'],
+  [victim, 'replaced and brought back', 'DOWN HOST_UNREACHABLE', 'NODE_DOWN'],
 ];
 
 const majorityCases: Case[] = [
@@ -198,8 +208,8 @@ const majorityCases: Case[] = [
 const majorityReplaced: Case = ['a majority', 'replaced', 'DOWN HOST_UNREACHABLE', 'QUORUM_LOST'];
 
 export const describeHealthTable = (): void => {
-  describeCases('a worker and a follower', { managers: 3 }, [
-    ...listNodeCases('a worker'),
+  describeCases('a worker', { managers: 3 }, listNodeCases('a worker'));
+  describeCases('a follower', { managers: 3 }, [
     ...listNodeCases('a follower'),
     ['a follower', 'locked', 'DOWN SWARM_LOCKED', 'NODE_DOWN'],
   ]);

@@ -81,7 +81,7 @@ it('sends no event for a node without an agent, or for a short restart of an age
   await health.next(() => true, 'the first event');
   expect(health.received).toEqual([
     {
-      changes: [{ path: 'health.cause' }, { path: 'health.state' }],
+      changes: [{ path: 'health.state' }, { path: 'health.cause' }],
       node: { hostname: 'web-4', health: { state: 'IMPAIRED', cause: 'AGENT_SILENT' } },
     },
   ]);
