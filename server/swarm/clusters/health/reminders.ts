@@ -2,13 +2,7 @@
 // counts that tolerate too few failures. All functions are pure and take the time as an argument.
 import { X509Certificate } from 'node:crypto';
 import type { Hosts } from '../../../hosts/registry.ts';
-import {
-  formatNextStep,
-  mutationStep,
-  type NextStep,
-  nextStep,
-  viewStep,
-} from '../../../platform/next-step.ts';
+import { formatNextStep, mutationStep, type NextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';
 import { type Cluster, isLockedOut, type TokenRole, tokenRoles } from '../cluster.ts';
@@ -171,9 +165,7 @@ const getUnlockKeyReminders = ({ swarm, unlockKey: { revealedAt, seenAt } }: Clu
 
 /** Only the problem checks whether the workers can be promoted without stopping a service. */
 const formatManagerHint = (missing: string): string =>
-  formatNextStep(
-    nextStep(`Add ${missing}. See whether to promote workers or to add machines`, skep.listProblems()),
-  );
+  `Add ${missing}. See whether to promote workers or to add machines: skep problems`;
 
 const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] => {
   const managers = listManagers(cluster, hosts);
