@@ -7,6 +7,7 @@ import { assertCallerPresent, runSingleTarget } from '../operations/action-resul
 import { optional } from '../operations/input.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import { Failure } from '../platform/failure.ts';
+import { referenceSchema } from '../platform/reference-schema.ts';
 import { newAccountId } from './accounts.ts';
 import { assertCanGrant } from './delegation.ts';
 import { clustersSchema, grantsSchema, permissionsSchema, readNewGrants } from './grant-input.ts';
@@ -26,13 +27,20 @@ export const inviteAccountMutation = defineMutation(
   'inviteAccount',
   'key:admin',
   z.object({
-    name: accountNameSchema,
+    name: referenceSchema,
     role: optional(z.enum(roleNames)),
     grants: optional(grantsSchema),
     permissions: optional(permissionsSchema, []),
     clusters: optional(clustersSchema),
   }),
 );
+
+/** @throws Failure BAD_USER_INPUT */
+const parseNewName = (text: string): string => {
+  const { data, error } = accountNameSchema.safeParse(text);
+  if (error) throw new Failure('BAD_USER_INPUT', `name: ${error.issues[0]?.message}`, 'choose another name');
+  return data;
+};
 
 export const inviteAccountAction = (deps: InviteAccountDeps) =>
   defineAction({
@@ -42,13 +50,14 @@ export const inviteAccountAction = (deps: InviteAccountDeps) =>
     writesServerData: true,
     namedTargets: ({ name }) => [{ kind: 'PERSON', name }],
     resolve: async (input, { actor }) => {
-      const { name, role, grants, permissions, clusters } = input;
+      const { role, grants, permissions, clusters } = input;
       const newGrants = role || grants || clusters || permissions.length > 0 ? readNewGrants(input) : null;
+      const name = newGrants ? parseNewName(input.name) : input.name;
       if (newGrants) assertCanGrant(deps.principals, actor, newGrants, 'an account');
       const account = newGrants
         ? { id: deps.accounts.find(name)?.id ?? newAccountId(), name, grants: newGrants }
         : requireManagedAccount(deps, name, actor);
-      return toResolution(deps, actor, account, { id: account.id, name, newGrants });
+      return toResolution(deps, actor, account, { id: account.id, name: account.name, newGrants });
     },
     validate: async ({ id, name, newGrants }, { actor }) => {
       const existing = deps.accounts.find(name);

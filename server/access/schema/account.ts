@@ -126,7 +126,7 @@ payloadMutation(inviteAccountMutation, {
   description:
     'Creates a link with which a person chooses the password of an account. With `role` or `grants`, it also creates the account; without them, the account must exist, and keeps its second factor. The link works once, for 72 hours, and only while you have at least the rights of that account. A newer link or any change of the account voids it. NAME_TAKEN.',
   fields: (t) => ({
-    name: t.string({ required: true, description: 'Ignores case.' }),
+    name: t.string({ required: true, description: 'Ignores case. For an existing account, also its id.' }),
     role: t.field({ type: RoleEnum, description: 'For a new account.' }),
     permissions: t.stringList({ description: 'Permissions in addition to the role.' }),
     clusters: t.idList({ description: 'Cluster ids. Null: all clusters.' }),

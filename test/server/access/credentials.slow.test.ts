@@ -100,7 +100,10 @@ describe('an invitation', () => {
   });
 
   it('can be repeated with its grants until it is used, but never gives an account to a namesake', async () => {
-    await invite({ name: 'bob', role: 'VIEWER' });
+    expect((await owner.error('inviteAccount', { name: 'b o b', role: 'VIEWER' })).code).toBe(
+      'BAD_USER_INPUT',
+    );
+    await invite({ name: 'Bob ', role: 'VIEWER' });
     await invite({ name: 'bob', role: 'VIEWER' });
     for (const input of [
       { name: 'bob', role: 'ADMIN' },

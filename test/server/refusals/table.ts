@@ -967,6 +967,10 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   testNotificationChannel: ['DELIVERY_FAILED'],
   // access/accounts.slow.test.ts
   createAccount: ['NAME_TAKEN'],
+  // access/credentials.slow.test.ts; KEYS_NEED_NO_CODE is a warning.
+  inviteAccount: ['NAME_TAKEN'],
+  addSecondFactor: ['CODE_INVALID', 'IN_USE', 'KEYS_NEED_NO_CODE'],
+  removeSecondFactor: ['CODE_REQUIRED', 'CODE_INVALID'],
   // FORBIDDEN: access/keys.test.ts.
   createApiKey: [],
   // Like createEnrolment.

@@ -64,6 +64,7 @@ afterAll(async () => {
 
 const attempts: Record<string, (giver: readonly Grant[], grants: Grant[]) => Attempt> = {
   createApiKey: (giver, grants) => ({ input: { name: 'new', grants }, isAllowed: canGrant(giver, grants) }),
+  inviteAccount: (giver, grants) => ({ input: { name: 'new', grants }, isAllowed: canGrant(giver, grants) }),
   createAccount: (giver, grants) => ({
     input: { name: 'new', password, grants },
     isAllowed: canGrant(giver, grants),
