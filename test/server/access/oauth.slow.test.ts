@@ -401,6 +401,10 @@ it('an operation outlasts the expiry of its session, and its later steps name th
     const token = await system.withFrozenClock(async () => {
       const issued = await requestToken(server, await signIn(server, { name: 'adam', password }), frontend);
       await createPerform(server.url, issued)('applyFleet', { document, waitSeconds: 0 });
+      await until(
+        async () => (await listOperations()).join().includes('promoteNodes RUNNING'),
+        'the first step runs',
+      );
       return issued;
     });
     await until(
