@@ -1,5 +1,6 @@
 // `skep login` and `skep logout`: save a person's token in a context, and end its session.
 import type { Command } from 'commander';
+import { SkepUnreachable } from '../../client/errors.ts';
 import { formatTime } from '../../shared/format-time.ts';
 import { isLoopbackHost } from '../../shared/loopback.ts';
 import { type CliRuntime, formatExamples, getRootOptions } from '../command.ts';
@@ -12,10 +13,15 @@ import { getPlaintextWarning, resolveSettings } from '../settings.ts';
 import { collectText } from '../values.ts';
 
 /** The hints for other commands name a context, which does not exist before the first login. */
-const withPinHint = (error: unknown): never => {
+const withLoginHint = (error: unknown): never => {
+  if (!(error instanceof SkepUnreachable)) throw error;
   const { code = '' } = Object(Object(error).cause) as NodeJS.ErrnoException;
-  if (!/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)|PIN_MISMATCH/.test(code)) throw error;
-  throw Object.assign(error as Error, {
+  if (code === 'PROXY_FAILED' || code === 'CERT_HAS_EXPIRED') throw error;
+  if (!/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)|PIN_MISMATCH/.test(code))
+    throw Object.assign(error, {
+      hint: 'Check that the server is running, and that the address is right (http or https)',
+    });
+  throw Object.assign(error, {
     hint: 'Repeat the command with --pin sha256//…, which the server logs at its start, or with --pin and a copy of tls-certificate.pem from its data folder. For your own CA, run: export NODE_EXTRA_CA_CERTS=/path/to/ca.pem',
   });
 };
@@ -38,7 +44,7 @@ const logIn = async (
   const { createOauthClient } = await import('../login/oauth-client.ts');
   const { authorize } = await import('../login/authorize.ts');
   const client = createOauthClient({ url: context.server, pins: context.pins ?? [] }, signal);
-  const metadata = await client.discover().catch(withPinHint);
+  const metadata = await client.discover().catch(withLoginHint);
   warnOfOtherIssuer(context.server, metadata.issuer);
   const { code, verifier, redirectUri } = await authorize(metadata, { env, signal, usesBrowser });
   const { token, expiresAt } = await client.exchangeCode(code, verifier, redirectUri);

@@ -121,8 +121,11 @@ export const createPasswordSignIn = ({
       return account;
     } catch (error) {
       // An unknown name is not recorded, because it may be a password that was typed into the wrong field.
+      // An attempt that has to wait was not checked, so it is not called wrong.
+      const isUnchecked = checkedSecret === 'code' && error instanceof Failure && error.code === 'RATE_LIMITED';
+      const attempt = isUnchecked ? 'unchecked code' : `wrong ${checkedSecret}`;
       const actor = existing
-        ? { ...anonymousActor, id: existing.id, name: `wrong ${checkedSecret} for ${existing.name}` }
+        ? { ...anonymousActor, id: existing.id, name: `${attempt} for ${existing.name}` }
         : anonymousActor;
       // Every sign-in with a second factor starts with CODE_REQUIRED, so that is no denial.
       if (error instanceof Failure && error.code !== 'CODE_REQUIRED')
