@@ -36,7 +36,17 @@ export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
   Patching: [patching],
   'Moving data': [volumeCopy, volumeDistantCopy, volumeStreamMemory],
   Monitoring: [serviceLogs, deathToProblem, usageHistory],
-  'Many hosts': [largeFleet, storm, nodeHealth, bootStorm, hostLimit, ephemeralHosts, history, usageFleet, whatIf],
+  'Many hosts': [
+    largeFleet,
+    storm,
+    nodeHealth,
+    bootStorm,
+    hostLimit,
+    ephemeralHosts,
+    history,
+    usageFleet,
+    whatIf,
+  ],
   'Many services and large stacks': [services, stackLimits, concurrentDeployments],
   Console: [consoleFilter],
 };

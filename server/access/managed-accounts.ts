@@ -102,7 +102,11 @@ export const assertCurrentPassword = async (
 ): Promise<void> => {
   if (actor.client !== undefined) throw refuseToken('change its person’s password or second factor');
   if (!(await checkPassword({ name, password: password ?? '' }, sourceAddress)))
-    throw new Failure('FORBIDDEN', 'the current password is wrong', 'use the password that you signed in with');
+    throw new Failure(
+      'FORBIDDEN',
+      'the current password is wrong',
+      'use the password that you signed in with',
+    );
 };
 
 export const toResolution = <Plan>(

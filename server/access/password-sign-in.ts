@@ -99,7 +99,7 @@ export const createPasswordSignIn = ({
 }): SignInWithPassword => {
   const check = async (credentials: SignInCredentials, sourceAddress: string | null): Promise<Account> => {
     const existing = accounts.find(credentials.name);
-    let checkedSecret: 'password' | 'code' = 'password';
+    let isPasswordRight = false;
     const confirm = async (account: Account): Promise<void> => {
       if (account.disabledAt)
         throw new Failure(
@@ -107,7 +107,7 @@ export const createPasswordSignIn = ({
           'this account is disabled',
           `${includesOwner(account.grants) ? 'another owner' : 'an admin'} can enable it: ${sh`skep account update ${account.name} --enable`}`,
         );
-      checkedSecret = 'code';
+      isPasswordRight = true;
       await secondFactors.verify(account, credentials.code);
     };
     try {
@@ -122,8 +122,8 @@ export const createPasswordSignIn = ({
     } catch (error) {
       // An unknown name is not recorded, because it may be a password that was typed into the wrong field.
       // An attempt that has to wait was not checked, so it is not called wrong.
-      const isUnchecked = checkedSecret === 'code' && error instanceof Failure && error.code === 'RATE_LIMITED';
-      const attempt = isUnchecked ? 'unchecked code' : `wrong ${checkedSecret}`;
+      const isUnchecked = isPasswordRight && error instanceof Failure && error.code === 'RATE_LIMITED';
+      const attempt = isUnchecked ? 'unchecked code' : `wrong ${isPasswordRight ? 'code' : 'password'}`;
       const actor = existing
         ? { ...anonymousActor, id: existing.id, name: `${attempt} for ${existing.name}` }
         : anonymousActor;

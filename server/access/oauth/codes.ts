@@ -72,7 +72,8 @@ export const createAuthorizationCodes = ({
       issued.isUsed = true;
       if (client !== issued.client || redirectUri !== issued.redirectUri)
         throw invalidGrant('client_id and redirect_uri must be those of the authorization request');
-      if (!hasVerifier) throw invalidGrant('the code belongs to another sign-in, or its code_verifier is missing');
+      if (!hasVerifier)
+        throw invalidGrant('the code belongs to another sign-in, or its code_verifier is missing');
       const person = principals.use(sessions.find(issued.sessionId)?.holderId ?? '');
       if (!person) throw invalidGrant('the session that confirmed the client has ended');
       const requester = { actor: { ...toActor(person), client }, requestId: uuidv7(), sourceAddress };

@@ -156,6 +156,10 @@ export const detectClusterProblems = (
       graceMs: 5_000,
       // Once the managers have lost a locked one, its node's problem has the lock as its cause.
       ...(nodeId && { coveredBy: getTopicProblemId('node', nodeId) }),
+      // The cluster's problem leads to all locked managers, but only this one has a button for a stored key.
+      ...(nodeId &&
+        cluster.readError &&
+        !cluster.storedUnlockKey && { causedBy: getTopicProblemId('cluster', cluster.id) }),
     }),
   );
   return [

@@ -7,6 +7,7 @@ import type { ClusterDeps } from '../clusters/deps.ts';
 import { diagnoseNode } from '../clusters/health/diagnose-node.ts';
 import { getDetectionMs } from '../clusters/health/health-delays.ts';
 import { findOutageManagerId, mapNodesInMaintenance } from '../nodes/in-maintenance.ts';
+import { addEarlierCause, chooseFinalCause, type EarlierCauses } from './final-cause.ts';
 import {
   type Evidence,
   findOutageEnd,
@@ -37,8 +38,8 @@ type Suspect = {
   pendingStart?: Moment | undefined;
   /** When a maintenance last explained the node's state. */
   plannedUntil?: Date;
-  /** The cause with which the ongoing outage began, if it has another one now. */
-  firstCause?: { cause: OutageCause; until: Date };
+  /** Set if the ongoing outage has changed its cause. */
+  earlierCauses?: EarlierCauses | undefined;
   /** Whether a host that has since been forgotten left this node. */
   hasFormerHostLeft?: boolean;
 };
@@ -85,8 +86,13 @@ export const createOutageTracker = async ({
     store.saveOutage(outage);
   };
 
-  const close = (outage: Outage, endReason: OutageEndReason, { at, isExact }: Moment): void =>
-    save({ ...outage, endReason, endedAt: getLatest(at, outage.startedAt), isEndExact: isExact });
+  const close = (outage: Outage, endReason: OutageEndReason, { at, isExact }: Moment): void => {
+    const suspect = suspects.get(outage.nodeId);
+    const endedAt = getLatest(at, outage.startedAt);
+    const cause = chooseFinalCause(addEarlierCause(suspect?.earlierCauses, outage, endedAt));
+    if (suspect) suspect.earlierCauses = undefined;
+    save({ ...outage, cause, endReason, endedAt, isEndExact: isExact });
+  };
 
   /** For something that Skep learns of only now, and that may have happened in a gap. */
   const getCurrentMoment = (clusterId: string, nodeId: string): Moment => {
@@ -178,33 +184,26 @@ export const createOutageTracker = async ({
     });
   };
 
-  /**
-   * The first cause stays, with two exceptions. An agent can seem connected for half a minute after its machine is
-   * gone. And an engine that is back may still be locked, or unable to start its node.
-   */
+  /** An ongoing outage follows the health of its node, so that the two agree. */
   const refineCause = (evidence: Evidence, suspect: Suspect, outage: Outage): void => {
-    const { cluster, now } = evidence;
+    const { cluster, node, diagnosis, now } = evidence;
     const cause = findCause(evidence);
     if (cause === null || cause === outage.cause || cause === 'UNKNOWN') return;
+    // An agent can seem connected for half a minute after its machine is gone.
     const isGuess = outage.cause === 'NO_HEARTBEAT' || outage.cause === 'UNKNOWN';
-    const isEarly = getElapsedMs(outage.startedAt, now) < getDetectionMs(cluster);
-    const isStuck = cause === 'SWARM_LOCKED' || cause === 'SWARM_ERROR';
-    if (isStuck && !isEarly) suspect.firstCause ??= { cause: outage.cause, until: now };
-    if (isStuck || (isGuess && isEarly)) save({ ...outage, cause });
+    if (!isGuess || getElapsedMs(outage.startedAt, now) >= getDetectionMs(cluster)) {
+      if (diagnosis.cause !== node.health.cause) return;
+      suspect.earlierCauses = addEarlierCause(suspect.earlierCauses, outage, now);
+    }
+    save({ ...outage, cause });
   };
-
-  /** A long power failure stays one, although the manager then had to be unlocked. */
-  const withLongestCause = (outage: Outage, { firstCause }: Suspect, end: Moment): Outage =>
-    firstCause && getElapsedMs(outage.startedAt, firstCause.until) > getElapsedMs(firstCause.until, end.at)
-      ? { ...outage, cause: firstCause.cause }
-      : outage;
 
   const updateNode = (evidence: Evidence, suspect: Suspect, isPlanned: boolean): void => {
     const { node, listing, host, absence } = evidence;
     if (!ongoing.has(node.id) && !isPlanned) open(evidence, suspect);
     const outage = ongoing.get(node.id);
     const end = outage && findOutageEnd(evidence, outage);
-    if (outage && end) close(withLongestCause(outage, suspect, end), 'RECOVERED', end);
+    if (outage && end) close(outage, 'RECOVERED', end);
     else if (outage) refineCause(evidence, suspect, outage);
     if (ongoing.has(node.id) || !listing.upSince || (absence && !end && !isAbsenceDisproved(evidence)))
       return;

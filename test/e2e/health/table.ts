@@ -61,7 +61,7 @@ const waitUntilHealthy = (lab: HealthLab): Promise<Node[]> =>
   );
 
 /** The problem, the outage and the advice must have the node's cause, where they exist. */
-const checkAgreement = async (lab: HealthLab, node: Node, kind: string): Promise<void> => {
+const checkAgreement = async (lab: HealthLab, node: Node, [, fault, , kind]: Case): Promise<void> => {
   const { state, cause } = node.health;
   const clause = healthCauses[cause ?? 'MISSING'];
   const problems = (await listOwnProblems(lab)).filter(({ causedById }) => causedById === null);
@@ -70,8 +70,8 @@ const checkAgreement = async (lab: HealthLab, node: Node, kind: string): Promise
     (problem) => problem.kind === 'NODE_DOWN' && problem.subject.name === node.hostname,
   );
   if (down) expect([state, down.cause]).toEqual(['DOWN', expect.stringContaining(clause)]);
-  // A node that is down in a working cluster has exactly one problem.
-  if (down) expect(problems).toEqual([down]);
+  // Everything else is listed under the problem of the node or the cluster.
+  if (down || fault === 'locked') expect(problems).toHaveLength(1);
   const { outages, cluster } = await lab.system.graphql(
     'query($node: String!) { outages(filter: { machines: [$node], ongoing: true }) { edges { node { summary } } } cluster(id: "test") { quorum { adviceCause } } }',
     { node: node.id },
@@ -83,7 +83,8 @@ const checkAgreement = async (lab: HealthLab, node: Node, kind: string): Promise
   else expect(advice).not.toContain(`${node.hostname} (`);
 };
 
-const runCase = async (lab: HealthLab, [victim, fault, health, kind]: Case): Promise<void> => {
+const runCase = async (lab: HealthLab, row: Case): Promise<void> => {
+  const [victim, fault, health, kind] = row;
   const { system, subscriber } = lab;
   const before = await waitUntilHealthy(lab);
   const broken = chooseNodes(before, victim);
@@ -116,7 +117,7 @@ const runCase = async (lab: HealthLab, [victim, fault, health, kind]: Case): Pro
         expect(listEvents().findLast((event) => event.node.id === node.id)?.node.health).toMatchObject(
           node.health,
         );
-        await checkAgreement(lab, node, kind);
+        await checkAgreement(lab, node, row);
       }
       return true;
     },

@@ -225,7 +225,7 @@ describe('a second factor', () => {
       const found = records
         .filter(({ phase, actor }) => phase === 'DENIED' && actor.name.endsWith(' tina'))
         .map(({ actor, failure }) => `${failure?.code}: ${actor.name}`);
-      return found.some((text) => text.startsWith('UNAUTHENTICATED')) && found;
+      return found.some((text) => text.startsWith('UNAUTHENTICATED')) ? found : null;
     }, 'the wrong password is recorded');
     expect(new Set(denials)).toEqual(
       new Set(['CODE_INVALID: wrong code for tina', 'UNAUTHENTICATED: wrong password for tina']),

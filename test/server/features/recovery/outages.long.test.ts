@@ -67,7 +67,7 @@ it('leads from an error of the only manager to a rebuild on the same machine', a
     /test cannot be read.*skep cluster advice test/s,
   );
   const { output, findCommand } = await readAdvice(shell);
-  expect(output).toContain(`the swarm of ${host.hostname} reports an error`);
+  expect(output).toContain(`${host.hostname} (its certificate has expired)`);
   expect(output).toMatch(/tar .* && docker swarm leave --force\n.*Create the new swarm/);
   await callDocker(host, 'POST', '/swarm/leave?force=true');
   await until(() => pasteOrFail(shell, findCommand('swarm init')), 'the agent reports that it has left');
