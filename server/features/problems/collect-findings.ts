@@ -8,6 +8,7 @@ import type { Operation } from '../../operations/operation.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { ApprovalStore } from '../../swarm/approvals/store.ts';
+import { getClusterState } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { isListedMissing } from '../../swarm/clusters/health/diagnose-node.ts';
 import type { NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
@@ -176,10 +177,12 @@ export const createFindingCollector = (
         ...gitSources.flatMap((source) => detectSyncDrift(sources, source)),
       );
       if (cluster.readError) {
-        // Only an agent can tell more about a node that was down, such as that it is back but locked.
-        for (const node of cluster.nodes.values()) {
-          const host = isListedMissing(node) ? hosts.findByMember(node.id) : null;
-          if (host && sources.outages.isReporting(host))
+        // A node that was down keeps its problem. Its cause and steps are updated unless they would soon change back:
+        // after an election, or when its agent has reconnected to a server that has just started.
+        const isLasting = cluster.watchedThrough !== null && getClusterState(cluster) !== 'NO_LEADER';
+        for (const node of [...cluster.nodes.values()].filter(isListedMissing)) {
+          const host = hosts.findByMember(node.id);
+          if (isLasting || (host && sources.outages.isReporting(host)))
             findings.push(...detectNodeProblems(cluster, node, hosts, connectionGraceMs));
         }
         continue;

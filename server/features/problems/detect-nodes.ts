@@ -21,6 +21,7 @@ const cutOffCauses: ReadonlySet<HealthCause> = new Set(['NO_HEARTBEAT', 'ADDRESS
 const connectionCauses: ReadonlySet<HealthCause> = new Set([
   'MANAGER_UNREACHABLE',
   'NOT_MANAGER',
+  'FORMER_MANAGER',
   'ADDRESS_CHANGED',
 ]);
 

@@ -125,7 +125,14 @@ const detectHeldNodes = (deps: Deps): Explanation[] =>
 
 /** The managers can take a minute to list the old node as Down, and the replacement is refused until then. */
 const mentionReplacement = (deps: Deps, pairs: readonly LikelyReplacement[], finding: Finding): Finding => {
-  const pair = pairs.find(({ old }) => finding.kind === 'AGENT_SILENT' && old.id === finding.subject.id);
+  const { kind, subject, clusterId } = finding;
+  // A lost leader is a problem before it is Down.
+  const isLostLeader =
+    kind === 'NODE_DOWN' &&
+    deps.clusters.find(clusterId ?? '')?.nodes.get(subject.id)?.status.state !== 'DOWN';
+  const pair = pairs.find(({ old }) =>
+    isLostLeader ? old.membership?.nodeId === subject.id : kind === 'AGENT_SILENT' && old.id === subject.id,
+  );
   if (pair?.replacement.report?.swarm?.localState !== 'INACTIVE') return finding;
   const wasManager = wasManagerBefore(deps, pair.old);
   const text = `If ${pair.replacement.name} is its replacement, wait until the old node is Down, then replace it`;

@@ -10,7 +10,7 @@ import { followPrintedSteps, listOwnProblems, listProblems } from './operator.ts
 
 type Victim = 'a worker' | 'a follower' | 'the leader' | 'the only manager' | 'a majority';
 /** The health that lasts, as `STATE CAUSE`, and the kind of the first problem. */
-export type Case = [victim: Victim, fault: Fault, health: string, problem: string];
+type Case = [victim: Victim, fault: Fault, health: string, problem: string];
 type Node = { id: string; hostname: string; managerStatus: { leader: boolean } | null; health: Health };
 type Health = { state: string; cause: keyof typeof healthCauses | null };
 

@@ -1,7 +1,6 @@
 // Finds the way out for a cluster whose managers need attention: what is wrong, and the steps that end it. The
 // cluster's advice, its problem and the refusals of changes all print these steps.
 
-import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { toRejoinCommand } from '../../../hosts/rejoin-command.ts';
 import { type Remedy, remedyFromSteps } from '../../../platform/failure.ts';
@@ -190,7 +189,11 @@ const adviseOnUnreachable = (
 };
 
 /** Covers the nodes that were managers before a recovery. */
-const adviseOnFormerManagers = (former: readonly ObservedManager[], hosts: Hosts): Advice => {
+const adviseOnFormerManagers = (
+  cluster: Cluster,
+  former: readonly ObservedManager[],
+  hosts: Hosts,
+): Advice => {
   const steps: NextStep[] = [];
   const alternatives: NextStep[] = [];
   for (const { name, host, state, node } of former) {
@@ -200,15 +203,11 @@ const adviseOnFormerManagers = (former: readonly ObservedManager[], hosts: Hosts
       steps.push(
         viewStep(`Join ${name} again as a new node`, chain(remove, toRejoinCommand(name, node, 'MANAGER'))),
       );
-    else {
-      const leave = skep.forceLeave(toHostReference(host, hosts.list()), host.id);
-      const isOffline = state === 'AGENT_AWAY' || state === 'ENGINE_DOWN';
-      const text = isOffline
-        ? `Start ${name}, but not together with another old manager, because two can form a second swarm. When it is back, let it leave`
-        : `Let ${name} leave the old swarm`;
-      steps.push(nextStep(text, leave));
-      if (isOffline) alternatives.push(viewStep(`If ${name} does not come back, remove its node`, remove));
-    }
+    else if (state === 'AGENT_AWAY' || state === 'ENGINE_DOWN') {
+      const text = `Start ${name}, but not together with another old manager, because two can form a second swarm. When it is back, get this advice again`;
+      steps.push(nextStep(text));
+      alternatives.push(viewStep(`If ${name} does not come back, remove its node`, remove));
+    } else steps.push(getNodeRemedy(cluster, node, hosts, 'FORMER_MANAGER').next);
   }
   return {
     cause: `old managers from before the recovery no longer work: ${formatNames(former)}`,
@@ -268,7 +267,7 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
       return adviseOnUnreachable(cluster, hosts, managers);
     default: {
       const former = listFormerManagers(cluster, hosts);
-      if (former.length > 0) return adviseOnFormerManagers(former, hosts);
+      if (former.length > 0) return adviseOnFormerManagers(cluster, former, hosts);
       // A leader continues for up to half a minute without a majority, but can change nothing.
       const quorum = getClusterQuorum(cluster);
       if (hasNoMajority(managers) || (quorum.tolerates < 0 && findOfflineMajority(managers).length > 0))

@@ -61,14 +61,15 @@ const hasRejoined = ({ cluster, node, hosts, host }: Evidence): boolean => {
   );
 };
 
+const isLeftFromRecovery = ({ cluster, node }: Evidence): boolean =>
+  cluster.formerManagers.includes(node.id) && isFormerManager(cluster, node);
+
 const findDownCause = (evidence: Evidence): HealthCause => {
-  const { cluster, node, fault } = evidence;
+  const { fault } = evidence;
   if (hasRejoined(evidence)) return 'REJOINED';
   if (fault === 'AGENT_SILENT') return 'HOST_UNREACHABLE';
   if (fault === null)
-    return cluster.formerManagers.includes(node.id) && isFormerManager(cluster, node)
-      ? 'FORMER_MANAGER'
-      : findIsolationCause(evidence, 'NO_HEARTBEAT');
+    return isLeftFromRecovery(evidence) ? 'FORMER_MANAGER' : findIsolationCause(evidence, 'NO_HEARTBEAT');
   return fault === 'NO_AGENT' ? 'MISSING' : fault;
 };
 
@@ -109,6 +110,7 @@ const diagnoseUnreadable = (evidence: Evidence): Diagnosis => {
 const diagnoseReady = (evidence: Evidence): Diagnosis => {
   const { node, host, fault } = evidence;
   if (fault === 'AGENT_SILENT' || fault === 'ENGINE_DOWN') return { state: 'IMPAIRED', cause: fault };
+  if (isLeftFromRecovery(evidence)) return { state: 'IMPAIRED', cause: 'FORMER_MANAGER' };
   if (!isListedUnreachable(node)) return healthy;
   if (fault === null && !host?.report?.swarm?.controlAvailable)
     return { state: 'IMPAIRED', cause: isReconnecting(evidence) ? 'RESTARTED' : 'NOT_MANAGER' };

@@ -3,7 +3,7 @@ import { listCandidateAddresses, stripPort } from '../../../hosts/addresses.ts';
 import { type Host, hasLeftNode } from '../../../hosts/host.ts';
 import type { NodeObservation } from '../observe/observation.ts';
 
-export const swarmErrors = ['WRONG_CLOCK', 'CERTIFICATE_EXPIRED', 'SWARM_ERROR'] as const;
+const swarmErrors = ['WRONG_CLOCK', 'CERTIFICATE_EXPIRED', 'SWARM_ERROR'] as const;
 type SwarmError = (typeof swarmErrors)[number];
 export type EngineFault = 'ENGINE_DOWN' | 'SWARM_LOCKED' | SwarmError;
 export type HostFault = 'NO_AGENT' | 'AGENT_SILENT' | 'LEFT_SWARM' | EngineFault;

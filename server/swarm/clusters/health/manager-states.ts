@@ -63,11 +63,13 @@ export const listManagers = (cluster: Cluster, hosts: MemberLookup): ObservedMan
   );
 
 /**
- * Returns the offline managers if the rest are too few to elect a leader, otherwise none. A manager without a
+ * Returns the managers that are offline or gone if the rest are too few to elect a leader, otherwise none. A manager without a
  * host may be up and does not count as offline.
  */
 export const findOfflineMajority = (all: readonly ObservedManager[]): readonly ObservedManager[] => {
-  const offline = all.filter(({ fault }) => fault === 'ENGINE_DOWN' || fault === 'AGENT_SILENT');
+  const offline = all.filter(
+    ({ fault, state }) => fault === 'AGENT_SILENT' || state === 'ENGINE_DOWN' || state === 'GONE',
+  );
   return computeQuorum(all.length, all.length - offline.length).tolerates < 0 ? offline : [];
 };
 

@@ -7,7 +7,7 @@ export const healthStates = {
   DOWN: 'The node does not take part in the swarm.',
   UNKNOWN: 'Skep can confirm neither that the node works nor that it is down.',
 } as const;
-export type HealthState = keyof typeof healthStates;
+type HealthState = keyof typeof healthStates;
 
 /** Each clause is about the node. Problems, outages and advice use the same words. */
 export const healthCauses = {
@@ -24,7 +24,7 @@ export const healthCauses = {
   MISSING: 'the managers do not hear from it',
   MANAGER_UNREACHABLE: 'the other managers cannot reach it',
   NOT_MANAGER: 'its engine does not work as a manager',
-  FORMER_MANAGER: 'it was a manager before a recovery, and no longer works',
+  FORMER_MANAGER: 'it was a manager before a recovery, and no longer works as one',
   LEFT_SWARM: 'its engine left the swarm',
   REJOINED: 'its host joined again as another node',
   JOIN_UNFINISHED: 'Docker added it for a join that was repeated or did not finish',

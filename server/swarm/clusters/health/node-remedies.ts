@@ -1,4 +1,5 @@
 // Says what to do about each cause of a node's health. The node's problem and the cluster's advice print these steps.
+import { getNodeAddress } from '../../../../shared/node-address.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
@@ -33,12 +34,13 @@ export const setClockStep = (name: string): NextStep =>
 export const getSwarmErrorText = (host: Host | null): string =>
   host?.report?.swarm?.error?.split('. ')[0] || 'its engine does not say why';
 
-const startMachineStep = ({ node: { hostname, status }, name }: Member): NextStep =>
-  nextStep(
+const startMachineStep = ({ node, name }: Member): NextStep => {
+  const address = getNodeAddress(node);
+  return nextStep(
     `Start ${name}, or repair its network. If it already responds, restart Docker on it. It rejoins by itself`,
-    // Docker reports this address for some managers.
-    sh`ping -c 3 ${status.address && status.address !== '0.0.0.0' ? status.address : hostname}`,
+    sh`ping -c 3 ${address && address !== '0.0.0.0' ? address : node.hostname}`,
   );
+};
 
 const removeStep = ({ node, name }: Member): NextStep =>
   viewStep(`If ${name} does not come back, remove it for good`, skep.decommission(node.id));
@@ -111,7 +113,10 @@ const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason
     case 'FORMER_MANAGER':
       return {
         next: mutationStep(
-          `Let ${name} leave the old swarm`,
+          // One that reaches the recovered manager can enter its raft group without help.
+          node.status.state === 'READY'
+            ? `Wait a minute, because ${name} may become a manager again by itself. Otherwise let it leave`
+            : `Let ${name} leave the old swarm`,
           skep.forceLeave(host ? toHostReference(host, hosts.list()) : name, host?.id ?? name),
         ),
       };
@@ -145,5 +150,11 @@ export const getNodeRemedy = (
 ): NodeRemedy => {
   const host = hosts.findByMember(node.id);
   const name = host?.name ?? node.hostname;
-  return { reason: healthCauses[cause], ...listSteps(cause, { cluster, node, host, name, hosts }) };
+  const { alternative, ...remedy } = listSteps(cause, { cluster, node, host, name, hosts });
+  // No node can be removed without a quorum.
+  return {
+    reason: healthCauses[cause],
+    ...remedy,
+    ...(alternative && !cluster.readError && { alternative }),
+  };
 };
