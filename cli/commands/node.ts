@@ -1,7 +1,6 @@
 // `skep node`: manages nodes, with the commands and flags of the Docker CLI.
 
 import type { Command } from 'commander';
-import { formatEnum } from '../../shared/wording.ts';
 import { showFound, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
@@ -32,6 +31,7 @@ import { fetchLastChanges } from '../node-changes.ts';
 import { formatPrettyNode, toDockerNode } from '../output/format-node.ts';
 import { hasWarning } from '../output/format-operation.ts';
 import { addPrettyOption, type PrettyOptions, printInspected } from '../output/inspect-output.ts';
+import { formatHealth, warnAboutHealth } from '../output/node-health.ts';
 import { type Column, capitalize, printList } from '../output/print.ts';
 import { printTasks } from '../output/tasks.ts';
 import { fetchAllPages } from '../pagination.ts';
@@ -57,10 +57,6 @@ type NodeRow = NodesQuery['nodes']['edges'][number]['node'];
 
 const formatManagerStatus = ({ managerStatus: status }: NodeRow): string =>
   status === null ? '' : status.leader ? 'Leader' : capitalize(status.reachability);
-
-/** Servers up to 0.4.0 report no health. */
-const formatHealth = ({ health }: Partial<NodeRow>): string =>
-  health ? `${capitalize(health.state)}${health.cause ? ` (${formatEnum(health.cause)})` : ''}` : '';
 
 const fetchNodes = async (session: Session): Promise<NodeRow[]> => {
   const cluster = await getSelectedClusterId(session);
@@ -110,11 +106,8 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
         ['ENGINE VERSION', (row) => row.engineVersion],
       ];
       if (hasSeveralClusters) columns.push(['CLUSTER', (row) => row.cluster.name]);
-      if (session.template === undefined && session.format !== 'json' && !session.quiet) {
-        columns.push(...(await createMachineColumns(session, allNodes)));
-        // While all is well, the table is the same as Docker's.
-        if (nodes.some(({ health }) => health?.cause)) columns.push(['HEALTH', formatHealth]);
-      }
+      const isTable = session.template === undefined && session.format !== 'json' && !session.quiet;
+      if (isTable) columns.push(...(await createMachineColumns(session, allNodes)));
       printList(
         session,
         nodes,
@@ -122,6 +115,7 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
         (row) => row.id,
         (row) => ({ ID: row.id, Self: isSelf(row), TLSStatus: 'Ready', Health: formatHealth(row) }),
       );
+      if (isTable) warnAboutHealth(session, nodes);
       if (nodes.length === 0 && filter === undefined) session.hint(noClusterHint);
       return 'succeeded';
     },

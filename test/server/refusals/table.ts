@@ -662,6 +662,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       code: 'NOT_FOUND',
       of: 'a key, which has no account',
       input: () => ({ secret: 'A'.repeat(32), code: '123456', currentPassword: 'a long password' }),
+      recorded: { secret: '[redacted]', code: '[redacted]', currentPassword: '[redacted]' },
     },
     ...['updateAccount', 'deleteAccount', 'setPassword', 'removeSecondFactor'].map((mutation) => ({
       mutation,

@@ -198,7 +198,9 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       await at(system.members, member).host.start();
       await until(async () => {
         const { quorum } = await readCluster(system.graphql, cluster);
-        return quorum.advice.includes(`Let ${name(member)} leave the old swarm: skep swarm leave --force`);
+        return quorum.advice.includes(
+          `Otherwise let it leave: skep swarm leave --force --host ${name(member)}`,
+        );
       }, 'the advice names the next step of the one that is back');
       expect(
         await perform('leaveSwarm', { hosts: [host(member)], force: true, waitSeconds: 120 }),
