@@ -32,6 +32,13 @@ export const nodeHealth: Measure = {
       compare: 'ours',
       goal: 200,
     },
+    {
+      id: 'healthReturnWait',
+      what: 'The same while their manager returns, and all nodes become healthy again',
+      unit: 'ms',
+      compare: 'ours',
+      goal: 200,
+    },
   ],
   maxRounds: 3,
   run: async (context) => {
@@ -85,19 +92,14 @@ export const nodeHealth: Measure = {
     const measureWait = await startOtherCaller(context, { ...bench, pid: server.pid() });
     const { agent } = at(system.members, 0);
     const healthWait: Sample[] = [];
+    const healthReturnWait: Sample[] = [];
     for (let round = 0; round < context.rounds; round += 1) {
       const before = await countEvents();
-      healthWait.push(
-        await measureWait(async () => {
-          await agent.stop();
-          await waitForAll('UNKNOWN');
-          await agent.start();
-          await waitForAll('HEALTHY');
-        }),
-      );
+      healthWait.push(await measureWait(() => agent.stop().then(() => waitForAll('UNKNOWN'))));
+      healthReturnWait.push(await measureWait(() => agent.start().then(() => waitForAll('HEALTHY'))));
       const events = (await countEvents()) - before;
       if (events !== 2 * count) throw new Error(`${count} nodes failed and recovered with ${events} events`);
     }
-    return { healthRestart, healthWait };
+    return { healthRestart, healthWait, healthReturnWait };
   },
 };

@@ -154,13 +154,12 @@ export const createClusterPublisher = ({
     const cached = clusters.find(clusterId);
     if (!cached || cached.dissolvedAt) return;
     const observation = { ...read, nodes: omitUnnamedNodes(read, cached) };
-    const { differences } = compareNodes(cached.nodes, observation.nodes, () => false);
     const isUnchanged =
       cached.swarm !== null &&
       // Observations that were stored by older versions lack this field.
       'trustRoot' in cached.swarm &&
       cached.readError === null &&
-      differences.length === 0 &&
+      compareNodes(cached.nodes, observation.nodes, () => false).differences.length === 0 &&
       !isRestored(cached, observation, hostId) &&
       compareSwarm(cached.swarm, observation).length === 0 &&
       cached.swarm.version === observation.swarm.version &&
