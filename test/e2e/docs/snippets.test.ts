@@ -188,6 +188,7 @@ describe('names in the documents', () => {
     const known = new Set(
       [
         ...source,
+        'test/e2e/health/engine-reports.long.real.test.ts',
         'test/e2e/volumes/volumes.slow.test.ts',
         'test/suites.config.ts',
         'test/support/booted-machine.ts',

@@ -38,13 +38,15 @@ describe(`past events of a node (${enginesLabel})`, () => {
     const all = await until(
       async () => {
         const receivedEvents = await events();
-        return receivedEvents[0]?.node.status.state === 'DOWN' ? receivedEvents : null;
+        // The node's health follows its status.
+        const isDown = ({ path, new: value }: any): boolean => path === 'health.state' && value === 'DOWN';
+        return receivedEvents[0]?.changes.some(isDown) ? receivedEvents : null;
       },
       'the node was seen down',
       60_000,
     );
-    expect(all[0].changes).toContainEqual({ path: 'status.state', old: 'READY', new: 'DOWN' });
-    expect(all[0].operation).toBeNull();
+    expect(all[1].changes).toContainEqual({ path: 'status.state', old: 'READY', new: 'DOWN' });
+    expect([all[0].operation, all[1].operation]).toEqual([null, null]);
     const labelled = all.find(({ changes }: any) => changes.some(({ path }: any) => path === 'labels.zone'));
     expect(labelled).toMatchObject({ operation: { action: 'updateNodeLabels' }, node: { id: worker } });
     expect(all.at(-1).kind).toBe('ADDED');

@@ -12,9 +12,11 @@ it('says that a suggested promotion was not checked against the services', async
   });
   onTestFinished(() => system.stop());
   await system.formSwarm();
-  const step = await until(async () => {
+  // Until the workers have joined, the step is to add machines.
+  await until(async () => {
     const { problems } = await system.graphql('{ problems { kind nextStep { text } } }');
-    return problems.find(({ kind }: { kind: string }) => kind === 'SINGLE_MANAGER')?.nextStep;
-  }, 'the only manager is reported');
-  expect(step.text).toContain('a promotion stops or moves those that must run on a worker');
+    const step = problems.find(({ kind }: { kind: string }) => kind === 'SINGLE_MANAGER')?.nextStep;
+    expect(step?.text).toContain('a promotion stops or moves those that must run on a worker');
+    return true;
+  }, 'the promotion is suggested');
 });

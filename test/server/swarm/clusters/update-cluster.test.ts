@@ -131,7 +131,10 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
 
   it('autolock warns that the key must be saved; the key is revealed, rotated and distinguishable', async () => {
     const on = await perform('updateCluster', { cluster, autolock: true });
-    expect(on).toMatchObject({ state: 'SUCCEEDED', warnings: [{ code: 'UNLOCK_KEY_TO_KEEP' }] });
+    expect(on).toMatchObject({
+      state: 'SUCCEEDED',
+      warnings: [{ code: 'UNLOCK_KEY_TO_KEEP' }, { code: 'AUTOLOCK_PREVENTS_RECOVERY' }],
+    });
     const remindersNow = async () => (await clusterIs()).reminders.map(({ code }: any) => code);
     expect(await remindersNow()).toEqual(['SINGLE_MANAGER', 'UNLOCK_KEY_NOT_KEPT']);
     const first = (await clusterIs()).unlockKey;
