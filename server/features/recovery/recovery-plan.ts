@@ -89,7 +89,7 @@ const listRestoreSteps = (
   );
   return [
     nextStep(
-      `Make sure that no lost manager starts again. Give a machine with the same Docker version the address of the manager that the copy is from: ${addresses.join(', ')}. The swarm does not work with another address`,
+      `Make sure that no old manager starts again. Give a machine with the same Docker version the address of the manager that the copy is from: ${addresses.join(', ')}. The swarm does not work with another address`,
     ),
     nextStep('As root on that machine, put the copy in place', restoreCommand),
     ...stepIf(

@@ -126,6 +126,7 @@ describe('every string of every mutation', () => {
   /** What these need besides their required fields to be valid. */
   const additions: Readonly<Record<string, Input>> = {
     acceptDataMove: { to: 'x' },
+    addSecondFactor: { secret: 'A'.repeat(32) },
     createAccount: { role: 'VIEWER', password: 'a long password', clusters: ['missing'] },
     createApiKey: { role: 'VIEWER', clusters: ['missing'] },
     sealAudit: { before: '2020-01-01T00:00:00Z' },
