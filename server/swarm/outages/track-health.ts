@@ -32,6 +32,10 @@ export const createHealthTracker = ({
   /** By node id. */
   let candidates = new Map<string, Candidate>();
 
+  /** An agent that has connected to this server and gone again is not reconnecting after the server's start. */
+  const isReconnecting = (host: Host | null): boolean =>
+    host !== null && isAwaited(host) && (host.status === 'CONNECTED' || !absences.list().has(host.id));
+
   /** An agent that timed out was silent for a while before the server noticed it. */
   const findSilenceStart = (host: Host | null, now: Date): Date => {
     const absence = host?.status === 'DISCONNECTED' ? absences.list().get(host.id) : undefined;
@@ -56,11 +60,11 @@ export const createHealthTracker = ({
     candidates.set(node.id, { cause, since, differsSince });
     // Docker has already waited before it lists a node as Down, but the agent's connection may be outdated.
     if (state === 'DOWN' && node.status.state === 'DOWN' && node.health.state !== 'DOWN') {
-      const isCauseCertain = cause !== 'NO_HEARTBEAT' && !(host && isAwaited(host));
+      const isCauseCertain = cause !== 'NO_HEARTBEAT' && !isReconnecting(host);
       return { state, cause: isCauseCertain ? cause : 'MISSING', since: since.toISOString() };
     }
     const delayMs = getHealthDelayMs(diagnosis, { cluster, node, host }, hasConnectedManager);
-    const isDue = getElapsedMs(since, now) >= delayMs && !(host && isAwaited(host));
+    const isDue = getElapsedMs(since, now) >= delayMs && !isReconnecting(host);
     // A node whose cause keeps changing must not stay healthy.
     if (!isDue && getElapsedMs(differsSince, now) < 3 * getDetectionMs(cluster)) return null;
     candidates.delete(node.id);

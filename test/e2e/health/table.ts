@@ -99,13 +99,15 @@ const runCase = async (lab: HealthLab, row: Case): Promise<void> => {
   const startedAt = system.now();
   const listEvents = () => subscriber.received.filter(({ at }) => new Date(at) >= startedAt);
   await Promise.all(members.map((member) => lab.inject(member, fault)));
+  // Stopping an agent takes real time, in which the simulated clock runs on.
+  const brokenAt = engines.kind === 'simulated' ? system.now() : startedAt;
 
   const first = await until(
     () => listEvents().find(({ node }) => isAffected(node)),
     'an event arrives',
     timeoutMs,
   );
-  const firstEventMs = Date.parse(first.at) - startedAt.getTime();
+  const firstEventMs = Date.parse(first.at) - brokenAt.getTime();
   if (engines.kind === 'simulated') expect(firstEventMs).toBeLessThanOrEqual(maxFirstEventMs);
   else
     process.stdout.write(`${victim}, ${fault}: first event after ${(firstEventMs / 1_000).toFixed(1)} s\n`);

@@ -96,7 +96,7 @@ export const testReusedAddress = (engines: EngineKind): void => {
     const risk = await until(
       async () => {
         const problem = await problems.find('QUORUM_AT_RISK');
-        const cause = `another manager (node ${newId}) has the address of the old m3`;
+        const cause = `m3 (another manager, node ${newId}, has its address`;
         return problem?.cause.includes(cause) ? problem : null;
       },
       'the risk is listed',
