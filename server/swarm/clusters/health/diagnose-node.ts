@@ -39,9 +39,15 @@ export const isListedMissing = (node: ObservedNode): boolean =>
   node.status.state === 'DOWN' || (node.status.state !== 'READY' && isListedUnreachable(node));
 
 /** Whether the engine has restarted since the managers lost the node, and only shortly before their last read. */
-const isReconnecting = ({ cluster: { observedAt }, node: { downSince }, host }: Evidence): boolean => {
+const isReconnecting = ({
+  cluster: { observedAt },
+  node: { downSince, health },
+  host,
+}: Evidence): boolean => {
   const restartedAt = host?.engineRun?.restartedAt;
   if (!restartedAt || !observedAt || new Date(downSince ?? 0) > restartedAt) return false;
+  // A node that has recovered and failed again has another cause.
+  if (health.cause !== 'RESTARTED' && new Date(health.since ?? 0) > restartedAt) return false;
   return observedAt.getTime() - restartedAt.getTime() < reconnectMs;
 };
 

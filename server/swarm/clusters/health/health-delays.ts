@@ -2,7 +2,13 @@
 // no event.
 import { isEngineUnreachable } from '../../../hosts/engine-error.ts';
 import type { Host } from '../../../hosts/host.ts';
-import { type Cluster, getClusterState, maxElectionMs, type ObservedNode } from '../cluster.ts';
+import {
+  type Cluster,
+  getClusterQuorum,
+  getClusterState,
+  maxElectionMs,
+  type ObservedNode,
+} from '../cluster.ts';
 import { parseSwarmSettings } from '../settings.ts';
 import type { Diagnosis } from './node-health.ts';
 
@@ -39,8 +45,10 @@ export const getHealthDelayMs = (
     case 'NO_QUORUM':
     case 'CLUSTER_UNREACHABLE':
       return getSilenceDelayMs(cluster, hasConnectedManager);
-    case 'AGENT_SILENT':
     case 'MANAGER_UNREACHABLE':
+      // A leader without a majority soon steps down, and nothing more is known until the time for an election is over.
+      return getClusterQuorum(cluster).tolerates < 0 ? agentGraceMs / 2 : agentGraceMs;
+    case 'AGENT_SILENT':
     case 'NOT_MANAGER':
       return agentGraceMs;
     case 'ENGINE_DOWN':

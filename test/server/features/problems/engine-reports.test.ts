@@ -29,7 +29,14 @@ const toHost = (name: string, more: Partial<Host> = {}): Host =>
     ...more,
   }) as Host;
 const toNode = (state: string, downSince: string | null = null) =>
-  ({ id: nodeId, hostname: 'web', status: { state }, managerStatus: null, downSince }) as ObservedNode;
+  ({
+    id: nodeId,
+    hostname: 'web',
+    status: { state },
+    managerStatus: null,
+    downSince,
+    health: {},
+  }) as ObservedNode;
 const toCluster = (node: ObservedNode, observedAt = new Date(0)) =>
   ({
     id: 'c',
@@ -73,6 +80,11 @@ it('names a restart, and blames the network only if the node stays down', () => 
   const down = toNode('DOWN', recorded.running.at);
   expect(diagnose(host, down, after(5)).cause).toBe('RESTARTED');
   expect(diagnose(host, down, after(40)).cause).toBe('NO_HEARTBEAT');
+  const recovered = {
+    ...down,
+    health: { state: 'HEALTHY', cause: null, since: after(3).toISOString() } as const,
+  };
+  expect(diagnose(host, recovered, after(10)).cause).toBe('NO_HEARTBEAT');
   expect(diagnose(host, toNode('DOWN', after(20).toISOString()), after(25)).cause).toBe('NO_HEARTBEAT');
 });
 
