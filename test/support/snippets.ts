@@ -16,6 +16,18 @@ export const readSnippets = (path: string): Snippet[] => {
   }));
 };
 
+/**
+ * Returns the range of lines from a `##` heading to the next one, or all lines without a heading. `end` is exclusive.
+ * @throws Error if the page lacks the heading.
+ */
+export const findSection = (lines: readonly string[], heading?: string): { start: number; end: number } => {
+  if (heading === undefined) return { start: 0, end: lines.length };
+  const start = lines.indexOf(heading);
+  if (start === -1) throw new Error(`the page has no heading ${heading}`);
+  const next = lines.findIndex((line, index) => index > start && line.startsWith('## '));
+  return { start, end: next === -1 ? lines.length : next };
+};
+
 /** Returns whether a snippet is a query or a dry run, which a reader can paste without changing anything. */
 export const isReadOnlySnippet = (text: string): boolean => {
   const [definition] = parse(text).definitions;

@@ -93,9 +93,17 @@ describe('snippets', () => {
     expect(examples).toContain(text);
   });
 
-  it.each(inLanguage('console'))('%s has its output checked by a test', (_, { path }) => {
-    const isChecked = new RegExp(`checkConsoleExamples\\(\\s*'${path}'`).test(tests);
-    expect(isChecked, `a test has checkConsoleExamples('${path}', …)`).toBe(true);
+  it.each(inLanguage('console'))('%s has its output checked by a test', (_, { path, line }) => {
+    const section = read(path)
+      .split('\n')
+      .slice(0, line)
+      .findLast((text) => text.startsWith('## '));
+    // The option `section` comes first in a call's options.
+    const calls = tests.matchAll(
+      new RegExp(`checkConsoleExamples\\(\\s*'${path}',(?:[^;]*?\\{\\s*section: '(.+?)')?`, 'g'),
+    );
+    const isChecked = [...calls].some(([, checked]) => checked === undefined || checked === section);
+    expect(isChecked, `a test has checkConsoleExamples('${path}', …) for ${section ?? 'it'}`).toBe(true);
   });
 
   /** Typed by those who run the tests, and by the machine that does. */
