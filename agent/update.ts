@@ -59,7 +59,7 @@ const download = async (serverUrl: string): Promise<Buffer> => {
 };
 
 /**
- * @param program this process's own file. It is replaced only if the install line put it into the state
+ * @param program this process's own file. It is replaced only if the install command put it into the state
  * folder.
  * @param end shuts this process down gracefully. Its supervisor then starts the new program.
  */
@@ -79,7 +79,9 @@ export const createUpdateAgent = ({
     if (isExiting) fail('the agent is about to start its new program');
     const installed = join(stateFolder, 'bin/agent.cjs');
     if (!existsSync(installed) || realpathSync(program) !== realpathSync(installed))
-      fail('this agent was not installed by the line of skep host add: paste that line on its host');
+      fail(
+        'this agent was not installed by an install command: print one with skep host add, and paste it on its host',
+      );
     if (sha256Hex(readFileSync(installed)) === sha256) return { isCurrent: true };
     const bytes = await servers
       .reduce(

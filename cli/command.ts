@@ -94,7 +94,7 @@ const addActionOptions = (command: Command): void => {
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--wait <duration>', 'how long to wait for the result; default: until done', parseDuration)
     .option('--no-wait', 'do not wait (exit code 4); with --quiet, print the id of the operation')
-    .option('--override <guard,…>', 'safety checks to skip; needs --reason', parseGuards)
+    .option('--override <check,…>', 'safety checks to skip; needs --reason', parseGuards)
     .option('--idempotency-key <key>', 'key for safe retries: within 24 hours the change is made only once');
 };
 

@@ -63,7 +63,7 @@ export const legacySentences: readonly string[] = [
 export const legacyHints: ReadonlyMap<string, string> = new Map([
   ['list clusters', 'List clusters: skep cluster ls'],
   ['list hosts', 'List hosts: skep host ls'],
-  ['list enrolments', 'List install lines: skep enrolment ls --all'],
+  ['list enrolments', 'List install commands: skep enrolment ls --all'],
   ['list nodes', 'List nodes: skep node ls'],
   ['list networks', 'List networks: skep network ls'],
   ['list secrets', 'List secrets: skep secret ls'],

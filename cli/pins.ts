@@ -19,7 +19,7 @@ const readPinsFromFile = (path: string): string[] => {
     throw usageError(
       syscall === undefined
         ? `${path} contains no valid certificate.`
-        : `'${path}' is neither a pin nor a readable certificate file (${code}).`,
+        : `'${path}' is neither a fingerprint nor a readable certificate file (${code}).`,
       pinHint,
     );
   }
@@ -28,7 +28,7 @@ const readPinsFromFile = (path: string): string[] => {
 const parsePin = (text: string): string[] => {
   const digest = /^sha256\/\/(.*)$/i.exec(text)?.[1];
   if (digest === undefined) return readPinsFromFile(text);
-  if (!/^[\w+/-]{43}=?$/.test(digest)) throw usageError(`'${text}' is not a complete pin.`, pinHint);
+  if (!/^[\w+/-]{43}=?$/.test(digest)) throw usageError(`'${text}' is not a complete fingerprint.`, pinHint);
   return [`sha256//${Buffer.from(digest, 'base64').toString('base64')}`];
 };
 
@@ -48,5 +48,8 @@ export const parsePins = (values: readonly string[]): string[] => [
 export const requireTlsForPins = (urls: string, pins: readonly string[]): void => {
   const httpUrl = urls.split(',').find((url) => url.startsWith('http:'));
   if (httpUrl !== undefined && pins.length > 0)
-    throw usageError(`A pin cannot be checked for ${httpUrl}, which has no TLS.`, 'Use https://, or no pin');
+    throw usageError(
+      `A fingerprint cannot be checked for ${httpUrl}, which has no TLS.`,
+      'Use https://, or no pin',
+    );
 };

@@ -42,7 +42,10 @@ export const verifyCertificate = (socket: TLSSocket, host: string, pins: readonl
   if (pins.length > 0) {
     const pin = computePin(certificate.raw);
     if (pins.includes(pin)) return;
-    throw new CertificateError('PIN_MISMATCH', `its certificate has the pin ${pin}, which is not trusted`);
+    throw new CertificateError(
+      'PIN_MISMATCH',
+      `its certificate has the fingerprint ${pin}, which is not trusted`,
+    );
   }
   // Node's own switch for turning the check off keeps working.
   if (socket.authorized || process.env.NODE_TLS_REJECT_UNAUTHORIZED === '0') return;

@@ -188,7 +188,7 @@ const containerEventSchema = z.object({
 export type ContainerEvent = z.infer<typeof containerEventSchema>;
 
 /**
- * The state of the join that the host's install line makes. `none`: the line changed only the agent. `failed` can
+ * The state of the join that the host's install command makes. `none`: the line changed only the agent. `failed` can
  * still become `joined`. `message` is the cause, or the warnings of `joined`, and may be empty.
  */
 const joinStatusSchema = z.object({
@@ -243,7 +243,7 @@ export const agentRequests = {
   },
   /**
    * Subscribes to commands and heads. Commands without a result are sent first, with their original ids. `join` is
-   * set if the host's install line joins hosts, and the server then sends each change of it.
+   * set if the host's install command joins hosts, and the server then sends each change of it.
    */
   listen: { input: emptySchema, answer: z.object({ join: z.optional(joinStatusSchema) }) },
   report: { input: reportSchema, answer: emptySchema },

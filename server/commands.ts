@@ -306,7 +306,7 @@ const createProgram = (migrations: string): Command => {
   addCommand(
     'rotate-key',
     'replace the server’s key',
-    'Replaces the server’s key and a self-signed TLS key, encrypts the stored data again, and ends all sessions. Stop all servers first. Afterwards, agents refuse the server until you paste a new line of skep host add on their hosts. If it is interrupted, run it again.',
+    'Replaces the server’s key and a self-signed TLS key, encrypts the stored data again, and ends all sessions. Stop all servers first. Afterwards, agents refuse the server until you paste a new install command (skep host add) on their hosts. If it is interrupted, run it again.',
     ['skep-server rotate-key --data /var/lib/skep'],
   )
     .addOption(dataFolderOption())

@@ -95,7 +95,7 @@ const formatReport = (
   const pin = selfSigned && computePin(selfSigned);
   const rows = [
     ['public key', publicKey],
-    ['TLS pin', pin],
+    ['TLS fingerprint', pin],
     ['encrypted', counts && `${counts.reencrypted} values`],
     ['unreadable', counts?.unreadable && `${counts.unreadable} values of an earlier key, left as they were`],
     ['sessions', counts && `${counts.sessions} ended`],
@@ -105,8 +105,8 @@ const formatReport = (
     postgresUrl === null
       ? 'Start the server.'
       : `Copy ${join(data, '*.pem')} to every other server, then start them all.`,
-    pin && sh`If skep connects with a pin: skep context update NAME --pin ${pin}`,
-    'Agents refuse the server until you paste a new line on each host: skep host add',
+    pin && sh`If skep connects with a fingerprint: skep context update NAME --pin ${pin}`,
+    'Agents refuse the server until you paste a new install command on each host: skep host add',
     'Make a new backup. Older ones restore the old key.',
     'If a backup leaked, change the passwords and tokens in it: see docs/key-rotation.md.',
   ].filter(Boolean);

@@ -1,4 +1,4 @@
-// Decides whether a viewer sees install lines. The query `enrolments` is empty for one that does not.
+// Decides whether a viewer sees install commands. The query `enrolments` is empty for one that does not.
 
 type Grant = { effectivePermissions: readonly string[]; clusters: readonly string[] | null };
 

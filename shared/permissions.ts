@@ -24,7 +24,7 @@ export const permissions = {
   'host:join': 'Let hosts join a cluster. Joining as a manager also needs node:promote.',
   'host:leave': 'Let hosts leave their cluster.',
   'host:preflight': 'Check ports between hosts (preflight).',
-  'host:enrol': 'Create, see and revoke enrolments for new hosts.',
+  'host:enrol': 'Create, see and revoke install commands for new hosts.',
   'host:update':
     'Rename, update, revoke and forget hosts. Replacing one also needs the permission of each step.',
   'host:prune': 'Remove stopped containers, unused images, build cache and volumes from hosts.',

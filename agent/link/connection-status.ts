@@ -24,7 +24,7 @@ const formatDetail = (text: string): string =>
  * Writes `connection-status` in the state folder: one line `STATE URL [ERROR]` per server, in the order of the first
  * attempts. The log cannot serve instead, because its level and destination are the operator's choice.
  *
- * If the host's install line joins hosts, the last line is `join waiting|joined|failed|none [MESSAGE]`. It is written
+ * If the host's install command joins hosts, the last line is `join waiting|joined|failed|none [MESSAGE]`. It is written
  * together with `connected` or `no-engine`, so its absence then means that the line changes only the agent.
  */
 export function createRecordStatus({ folder, log }: { folder: string; log: Log }): RecordStatus {

@@ -1,4 +1,4 @@
-// Measures how long machines that boot at once with one install line take to become labelled workers. The engines are
+// Measures how long machines that boot at once with one install command take to become labelled workers. The engines are
 // simulated in real time. All agents share one other process, so the time includes work that real machines would do
 // side by side.
 import { setTimeout as delay } from 'node:timers/promises';

@@ -120,7 +120,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
     },
     (command) =>
       command
-        .option('--node <node>', 'records about this machine, as any node that it has been')
+        .option('--node <node>', 'records about this host, as any node that it has been')
         .option('--host <host>', 'the same, by the name or id of its host')
         .option('--stack <stack>', 'records about this stack')
         .option('--actor <actor>', 'changes made by this key or user (name or id)')

@@ -69,7 +69,7 @@ export const addClusterRebuild = (runtime: CliRuntime, cluster: Command): void =
       command
         .requiredOption('--into <cluster>', 'the new, empty cluster')
         .requiredOption('--confirm <name>', 'repeat the name of the lost cluster to confirm')
-        .option('--powered-off <host>', 'confirm that a silent machine is off for good', collectText)
+        .option('--powered-off <host>', 'confirm that a silent host is off for good', collectText)
         .addOption(createPairOption('--secret', 'NAME=FILE', 'the value of a secret'))
         .addOption(createPairOption('--config', 'NAME=FILE', 'the content of a config that is not stored'))
         .addOption(

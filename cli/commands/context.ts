@@ -94,7 +94,7 @@ const noConfirmHelp = 'only warn about such a change';
 
 const pinOption = (extraHelp = '') =>
   new Option(
-    '--pin <pin>',
+    '--pin <fingerprint>',
     `trust only this certificate: sha256//… or a PEM file; may be repeated${extraHelp}`,
   ).argParser(collectText);
 
@@ -156,7 +156,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
     'context update shop --key-file shop.key',
   ])
     .option('--server <url>', 'server URL; several, separated by commas, are tried in turn')
-    .addOption(pinOption('; replaces all pins, none removes them'))
+    .addOption(pinOption('; replaces all fingerprints, none removes them'))
     .option('--key-file <file>', 'file with the API key; - reads standard input')
     .option('--cluster <cluster>', 'default cluster')
     .option('--on <host>', 'host that self refers to')

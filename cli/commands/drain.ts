@@ -108,7 +108,7 @@ export const addDecommission = (runtime: CliRuntime, program: Command): void => 
         )
         .option('--replace-constraints', 'with --move-data: replace constraints on these nodes with pins')
         .option('-f, --force', 'also remove nodes whose host cannot be reached')
-        .option('--forget', 'also forget the hosts and refuse their agents; default: keep them as retired'),
+        .option('--forget', 'also forget the hosts and refuse their agents; default: keep them listed'),
     async (session, names, options) => {
       const {
         deadline: deadlineSeconds,

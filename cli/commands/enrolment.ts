@@ -1,4 +1,4 @@
-// `skep enrolment`: lists, confirms and revokes the install lines and secrets that `skep host add` and `enrol` create.
+// `skep enrolment`: lists, confirms and revokes the install commands and secrets that `skep host add` and `enrol` create.
 
 import type { Command } from 'commander';
 import { mayManageEnrolments } from '../../shared/enrolment-access.ts';
@@ -56,7 +56,7 @@ const readIds = (path: string): string[] => {
   const ids = extractIds(readSecret(path).toString());
   if (ids.length === 0)
     throw usageError(
-      `${path === '-' ? 'Standard input' : path} contains no install line or enrolment secret.`,
+      `${path === '-' ? 'Standard input' : path} contains no install command or enrolment secret.`,
       'A secret starts with skep_enr_. Decode encoded user data first, or use the id from skep enrolment ls',
     );
   return ids;
@@ -72,11 +72,11 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
     enrolment,
     'ls',
     {
-      summary: 'List the install lines that can still add hosts',
+      summary: 'List the install commands that can still add hosts',
       aliases: ['list'],
       examples: ['enrolment ls', 'enrolment ls --all --format json'],
     },
-    (command) => command.option('-a, --all', 'also list used, expired and revoked install lines'),
+    (command) => command.option('-a, --all', 'also list used, expired and revoked install commands'),
     async (session, _, { all = false }) => {
       const { enrolments } = await session.request(EnrolmentsDocument, { onlyOpen: !all });
       if (
@@ -86,7 +86,7 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
         throw new CliError(
           'denied',
           'FORBIDDEN',
-          'Listing install lines requires the permission host:enrol for all clusters.',
+          'Listing install commands requires the permission host:enrol for all clusters.',
           'Use a key or an account that is not limited to clusters',
         );
       const hasJoins = enrolments.some(({ join }) => join);
@@ -96,9 +96,9 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
         columns.filter(([title]) => hasJoins || title !== 'JOINS'),
       );
       if (enrolments.length === maxListed)
-        session.err(`Only the newest ${maxListed} install lines are listed.`);
+        session.err(`Only the newest ${maxListed} install commands are listed.`);
       if (enrolments.length === 0 && !all)
-        session.hint('List install lines that have ended: skep enrolment ls --all');
+        session.hint('List install commands that have ended: skep enrolment ls --all');
       if (enrolments.some(({ state }) => state === 'SUSPENDED'))
         session.hint(
           'Suspended install commands add no hosts. Revoke any that must stay revoked, then run: skep enrolment confirm --all',
@@ -135,7 +135,7 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
     enrolment,
     'revoke [enrolment...]',
     {
-      summary: 'Revoke install lines by name or id (at least 4 characters); their hosts stay',
+      summary: 'Revoke install commands by name or id (at least 4 characters); their hosts stay',
       isAction: true,
       examples: [
         "enrolment revoke 3f9a1c07b2e4 --reason 'it was in a log'",
@@ -145,21 +145,21 @@ export const addEnrolment = (runtime: CliRuntime, program: Command): void => {
     (command) =>
       command.option(
         '--from-file <file>',
-        'revoke every install line or secret in this file; - reads standard input',
+        'revoke every install command or secret in this file; - reads standard input',
       ),
     async (session, args, { fromFile, ...options }) => {
       if (args.some((arg) => arg.trim() === ''))
         throw usageError(
-          'The id or name of an install line is empty.',
-          'List install lines: skep enrolment ls',
+          'The id or name of an install command is empty.',
+          'List install commands: skep enrolment ls',
         );
       // A secret that was pasted as an argument is exposed already, so refusing it would only leave it valid.
       const named = args.flatMap(toReferences);
       const references = [...new Set([...named, ...(fromFile === undefined ? [] : readIds(fromFile))])];
       if (references.length === 0)
         throw usageError(
-          'Name an install line, or use --from-file.',
-          'List install lines: skep enrolment ls',
+          'Name an install command, or use --from-file.',
+          'List install commands: skep enrolment ls',
         );
       return runForEach(session, references, options, (id, actionOptions) =>
         runAction(session, RevokeEnrolmentDocument, { id }, actionOptions, ({ targets }) =>

@@ -11,7 +11,10 @@ const environmentVariables: readonly (readonly [string, string])[] = [
     'SKEP_SERVER',
     'Server URL; default http://127.0.0.1:4000. Several, separated by commas, are tried in turn.',
   ],
-  ['SKEP_SERVER_PIN', 'Certificate pins or files, separated by commas, unless the context has pins.'],
+  [
+    'SKEP_SERVER_PIN',
+    'Certificate fingerprints or files, separated by commas, unless the context has its own.',
+  ],
   ['SKEP_KEY', 'API key. Other processes of the same user can read it, so prefer SKEP_KEY_FILE.'],
   [
     'SKEP_KEY_FILE',

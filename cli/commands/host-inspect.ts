@@ -37,7 +37,7 @@ const formatHost = (host: InspectedHost, clusterNames: ReadonlyMap<string, strin
     Retired: retiredAt && `${formatTimeAgo(retiredAt)}, until it joins a swarm again`,
     Ephemeral:
       host.isEphemeral &&
-      'its install line removes it when it is gone, unless it has data, is a manager or was joined outside Skep',
+      'its install command removes it when it is gone, unless it has data, is a manager or was joined outside Skep',
     Engine: host.engine?.version,
     Agent: host.agentVersion,
     Replaces: replaces

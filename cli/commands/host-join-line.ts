@@ -1,4 +1,4 @@
-// The options of `skep host add` that make an install line join its hosts, and how such a line is shown.
+// The options of `skep host add` that make an install command join its hosts, and how such a line is shown.
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import type { EnrolmentJoinFieldsFragment, EnrolmentJoinInput } from '../generated/documents.ts';
@@ -45,7 +45,7 @@ export const toWholeMinutes = (session: Session, flag: string, seconds: number, 
   if (minutes < 1 || minutes > maxDays * minutesPerDay)
     throw usageError(
       `${flag} must be between 1m and ${maxDays}d.`,
-      maxDays === 7 ? 'A line with --join can be valid for a year' : undefined,
+      maxDays === 7 ? 'An install command with --join can be valid for a year' : undefined,
     );
   if (minutes * 60 !== seconds)
     session.err(`Warning: ${flag} counts whole minutes, so ${seconds}s becomes ${formatMinutes(minutes)}.`);

@@ -26,13 +26,13 @@ const findHost = (hosts: readonly HostFieldsFragment[], reference: string): Host
   }
 };
 
-/** Anyone with an install line can choose a hostname, so the reader needs more to recognize the machine. */
+/** Anyone with an install command can choose a hostname, so the reader needs more to recognize the machine. */
 const describeNewHost = async (session: Session, host: HostFieldsFragment): Promise<string> => {
   // The caller may lack host:enrol.
   const response = await session.request(EnrolmentsDocument, { onlyOpen: false }).catch(() => null);
   const line = response?.enrolments.find(({ hosts }) => hosts.some(({ id }) => id === host.id));
   const origin = line
-    ? ` with the install line ${line.id}${line.createdBy ? ` of ${line.createdBy.name}` : ''}`
+    ? ` with the install command ${line.id}${line.createdBy ? ` of ${line.createdBy.name}` : ''}`
     : '';
   return `New host: ${host.name} at ${getHostAddress(host) ?? 'an unknown address'}, enrolled ${formatTimeAgo(host.enrolledAt)}${origin}`;
 };

@@ -64,7 +64,7 @@ const columns: Column<HostFieldsFragment>[] = [
 const parseServerUrl = (command: string | null | undefined): string =>
   /--server (\S+)/.exec(command ?? '')?.[1] ?? 'wss://SERVER/agent';
 
-/** Whether the install line points to a loopback address, on which a server listens by default. */
+/** Whether the install command points to a loopback address, on which a server listens by default. */
 const isLocalOnly = (line: string | null | undefined): boolean =>
   isLoopbackHost(/\bhttps?:\/\/(\[.*?\]|[\w.-]+)/.exec(line ?? '')?.[1] ?? '');
 
@@ -76,7 +76,7 @@ const printRevokeCommand = async (session: Session, hostId: string, warning: str
     .catch(() => ({ enrolments: [] }));
   const line = enrolments.find(({ hosts }) => hosts.some(({ id }) => id === hostId));
   if (line && !warning.includes(line.id))
-    session.err(sh`To revoke the install line: skep enrolment revoke ${line.id}`);
+    session.err(sh`To revoke the install command: skep enrolment revoke ${line.id}`);
 };
 
 export const addHost = (runtime: CliRuntime, program: Command): void => {
@@ -122,29 +122,33 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
     host,
     'add [name]',
     {
-      summary: 'Print the line that installs the agent on a host, or updates it',
+      summary: 'Print the command that installs the agent on a host, or updates it',
       isAction: true,
       examples: [
         'host add --allow full',
         'host add --allow full --hosts 20 --for 8h',
         'host add --join --label-add pool=web --ephemeral 10m --for 365d',
-        'host add cloud04 --allow services:privileged --output line.sh',
+        'host add cloud04 --allow services:privileged --output install.sh',
       ],
     },
     (command) =>
       addJoinLineOptions(command)
         .option(
           '--hosts <number>',
-          'how many hosts can use the line (default 1, or 100 with --join)',
+          'how many hosts can use the install command (default 1, or 100 with --join)',
           parsePositiveCount,
         )
-        .option('--for <duration>', 'how long the line is valid, such as 8h (default 15m)', parseDuration)
+        .option(
+          '--for <duration>',
+          'how long the install command is valid, such as 8h (default 15m)',
+          parseDuration,
+        )
         .option(
           '--allow <rights>',
           'what these hosts allow: full (gives the server root on them), restricted or read-only; or add services, services:privileged, services:engine, exec, update, volumes',
           collectText,
         )
-        .option('-o, --output <file>', 'write the line to a file that only you can read'),
+        .option('-o, --output <file>', 'write the install command to a file that only you can read'),
     async (session, [name], { hosts, for: seconds, allow, ...options }) => {
       checkSecretOutput(session, options.output);
       const maxDays = options.join ? 366 : 7;
@@ -157,10 +161,10 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
           ...(enrolment?.join
             ? [
                 `Each host joins ${formatJoinSettings(enrolment.join)} as a worker.`,
-                'Keep this line secret: anyone who has it can add a worker, and read the secrets of its tasks.',
+                'Keep this command secret: anyone who has it can add a worker, and read the secrets of its tasks.',
               ]
             : []),
-          sh`To revoke the install line: skep enrolment revoke ${enrolment?.id ?? 'ID'}`,
+          sh`To revoke the install command: skep enrolment revoke ${enrolment?.id ?? 'ID'}`,
           ...(allow?.length
             ? []
             : [
@@ -274,7 +278,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       summary: 'Release a host from quarantine',
       isAction: true,
       examples: [
-        "host release cloud04 --reason 'the copy is stopped'",
+        "host release cloud04 --reason 'the clone is stopped'",
         "host release cloud04 --engine 7f3c… --reason 'Docker was reinstalled'",
       ],
     },

@@ -35,7 +35,11 @@ export const addImport = (runtime: CliRuntime, program: Command): void => {
           'access token of a Portainer administrator; default: prompt or standard input',
         )
         .option('--ca-file <file>', 'certificate of the CA that signed Portainer’s certificate')
-        .option('--pin <pin>', 'Portainer’s self-signed certificate, as a file or sha256//…', collectText)
+        .option(
+          '--pin <fingerprint>',
+          'Portainer’s self-signed certificate, as a file or sha256//…',
+          collectText,
+        )
         .option('--output-dir <dir>', 'also write the file and variables of every stack into this folder'),
     async (session, [address = ''], options) => {
       const { parsePortainerUrl } = await import('../portainer/http.ts');

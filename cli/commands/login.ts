@@ -80,7 +80,7 @@ export const addLogin = (runtime: CliRuntime, program: Command): void => {
     .description(summary)
     .option('--server <url>', 'the same as the argument; default: the server of the current context')
     .option(
-      '--pin <pin>',
+      '--pin <fingerprint>',
       'trust only this certificate: sha256//… or a PEM file; may be repeated',
       collectText,
     )

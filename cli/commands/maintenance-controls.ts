@@ -81,7 +81,7 @@ export const addMaintenanceControls = (runtime: CliRuntime, maintenance: Command
     {
       summary: 'Continue with nodes after you finished the work on them; default: all waiting nodes',
       isAction: true,
-      examples: ["maintenance proceed cloud02 --reason 'patched'", 'maintenance proceed'],
+      examples: ["maintenance proceed cloud02 --reason 'updated'", 'maintenance proceed'],
     },
     (command) => command.option('--operation <id>', 'maintenance operation; default: the running one'),
     async (session, names, options) => {

@@ -50,9 +50,9 @@ const addSettingOptions = (command: Command): Command =>
     // It is declared only so that it can be rejected with an explanation.
     .addOption(new Option('-p, --password <password>').hideHelp())
     .option('--ca-file <file>', 'certificate of your own CA, for HTTPS')
-    .option('--host-key <fingerprint>', 'SSH host key to pin: SHA256:…; may be repeated', collectText)
+    .option('--host-key <fingerprint>', 'SSH host key to trust: SHA256:…; may be repeated', collectText)
     .addOption(
-      new Option('--host-keys-file <file>', 'SSH host keys to pin, as ssh-keyscan prints them').conflicts(
+      new Option('--host-keys-file <file>', 'SSH host keys to trust, as ssh-keyscan prints them').conflicts(
         'hostKey',
       ),
     )
@@ -175,7 +175,7 @@ export const addRepoUpdate = (runtime: CliRuntime, repo: Command): Command =>
           ]),
         )
         .addOption(new Option('--remove-ca', 'trust the CAs of the system again').conflicts('caFile'))
-        .option('--scan-host-keys', 'show the current SSH host keys, and pin them if you confirm')
+        .option('--scan-host-keys', 'show the current SSH host keys, and trust them if you confirm')
         .option('--rotate-deploy-key', 'replace the deploy key, and print the new one')
         .option('--rotate-webhook-secret', 'replace the webhook secret, and print the new one'),
     async (session, [reference = ''], options) => {

@@ -253,7 +253,7 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
     service,
     'accept-move <service>',
     {
-      summary: 'Accept a copy of a service’s data, or that it runs without the data that it left behind',
+      summary: 'Give up the data that a service left behind, or accept a copy that you made',
       isAction: true,
       examples: [
         "service accept-move db --reason 'restored from the backup'",

@@ -72,7 +72,7 @@ export const formatFleetPlan = (plan: FleetPlan): string => {
     const rows = skippedLineHosts.map(({ hostId, name }) => [name, hostId]);
     sections.push(
       [
-        'Skipped, because a machine that joins by an install line can choose its name and engine labels.',
+        'Skipped, because a machine that joins by an install command can choose its name and engine labels.',
         'To manage one, check it, then give it a `host` entry with its id:',
         formatTable(['NAME', 'ID'], rows),
       ].join('\n'),

@@ -58,9 +58,9 @@ download_from_server() {
       # curl does not retry a connection that was refused or broke, as it is while the server restarts.
       7 | 18 | 35 | 52 | 55 | 56) pause 3 ;;
       *) false ;;
-    esac || fail "Could not download $install_url/$1. Run the line again."
+    esac || fail "Could not download $install_url/$1. Run the install command again."
   done
-  has_sha256 "$programs/$1.new" "$2" || fail "$install_url/$1 arrived damaged. Run the line again."
+  has_sha256 "$programs/$1.new" "$2" || fail "$install_url/$1 arrived damaged. Run the install command again."
 }
 
 install_agent() {
@@ -96,10 +96,10 @@ check_server_key() {
   case ,$retired_pins, in
     *,"$trusted_pin",*) ;;
     # With systemd, $state is a link, and deleting only that would keep the identity.
-    *) fail "This host belongs to another Skep server. To move it here, stop its agent, delete $(readlink -f "$state") and run the line again." ;;
+    *) fail "This host belongs to another Skep server. To move it here, stop its agent, delete $(readlink -f "$state") and run the install command again." ;;
   esac
   [ "${secret##*.}" = "$identity_pin" ] ||
-    fail "The server has a new key, which this line does not name. Print a new line with 'skep host add'."
+    fail "The server has a new key, which this install command does not name. Print a new install command with 'skep host add'."
   trust_new_key
 }
 
@@ -241,13 +241,13 @@ wait_for_engine() {
   find_socket
   if ! request_engine /_ping > /dev/null; then
     [ -S "$socket" ] || command -v dockerd > /dev/null || command -v docker > /dev/null ||
-      fail "There is no Docker socket at $socket. Install Docker, or set SKEP_AGENT_DOCKER_SOCKET before 'sh', and run the line again."
+      fail "There is no Docker socket at $socket. Install Docker, or set SKEP_AGENT_DOCKER_SOCKET before 'sh', and run the install command again."
     say "waiting up to $wait_seconds seconds for Docker at $socket"
     start_timer
     while pause && ! request_engine /_ping > /dev/null; do :; done
   fi
   [ -S "$socket" ] ||
-    fail "There is no Docker socket at $socket. Start Docker as root, or set SKEP_AGENT_DOCKER_SOCKET before 'sh', and run the line again."
+    fail "There is no Docker socket at $socket. Start Docker as root, or set SKEP_AGENT_DOCKER_SOCKET before 'sh', and run the install command again."
   case $(request_engine /info) in
     *name=rootless*) say "Warning: Docker runs rootless here, so it cannot run services with overlay networks or the routing mesh." ;;
   esac
@@ -310,12 +310,12 @@ check_agent() {
   new_line="'skep host add'"
   [ -z "${SKEP_JOIN:-}" ] || new_line="'skep host add --join' and the options that 'skep enrolment ls --all' shows for this one"
   case $reason in
-    *'enrolment secret is revoked'*) fail "Not enrolled: this install line was revoked. Print a new one with $new_line." ;;
-    *'enrolment secret is'*) fail "Not enrolled: $reason. Print a new line with $new_line; for several hosts, add --hosts 5." ;;
+    *'enrolment secret is revoked'*) fail "Not enrolled: this install command was revoked. Print a new one with $new_line." ;;
+    *'enrolment secret is'*) fail "Not enrolled: $reason. Print a new install command with $new_line; for several hosts, add --hosts 5." ;;
     *'after its next boot'*) fail "Not joined: this host has left its cluster. It joins again when you reboot it." ;;
-    *'unknown or revoked'*) fail "Not connected: $reason. To add this host again, uninstall its agent and run a new line." ;;
+    *'unknown or revoked'*) fail "Not connected: $reason. To add this host again, uninstall its agent and run a new install command." ;;
     *quarantine*) fail "Not connected: $reason. 'skep host ls' says what to do." ;;
-    *certificate*) fail "Not connected: $reason. If the certificate is from your own CA, run the line again with SKEP_AGENT_CA_FILE=FILE before 'sh'." ;;
+    *certificate*) fail "Not connected: $reason. If the certificate is from your own CA, run the install command again with SKEP_AGENT_CA_FILE=FILE before 'sh'." ;;
     *WebSockets*) fail "Not connected: $reason." ;;
   esac
 }
@@ -333,7 +333,7 @@ wait_until_connected() {
     [ -z "$reason" ] || say_once "waiting for the server: $reason"
     if ! pause; then
       case $reason in
-        *'install line is full'*) fail "Not joined within $wait_seconds seconds, because the install line is full. The agent keeps trying, and this host joins when Skep removes one of the others. Run the line again to wait longer; to give up, uninstall the agent." ;;
+        *'install command is full'*) fail "Not joined within $wait_seconds seconds, because the install command is full. The agent keeps trying, and this host joins when Skep removes one of the others. Run the install command again to wait longer; to give up, uninstall the agent." ;;
         *'is suspended after a restore'*) fail "Not connected within $wait_seconds seconds, because this install command is suspended after a restore of the server. The agent keeps trying, and connects once an admin has confirmed the command: see 'skep problems'." ;;
       esac
       sed -n 's/^failed \([^ ]*\) /skep: \1: /p' "$status" >&2 2> /dev/null || true
@@ -347,7 +347,7 @@ wait_until_connected() {
 # Succeeds only if this very line has made the host a node.
 wait_until_joined() {
   [ "$(cat "$state/install-line" 2> /dev/null)" = "$(get_line_id)" ] ||
-    fail "Not joined: another line added this host, so this one only updated its agent. To join it or to set its labels, use 'skep swarm join'."
+    fail "Not joined: another install command added this host, so this one only updated its agent. To join it or to set its labels, use 'skep swarm join'."
   start_timer
   while :; do
     if is_connected; then
@@ -363,14 +363,14 @@ wait_until_joined() {
           ;;
         waiting*) ;;
         failed*) fail "The join did not succeed: $cause" ;;
-        *) fail "Not joined: ${cause:-this line does not join hosts}. The agent runs and is connected." ;;
+        *) fail "Not joined: ${cause:-this install command does not join hosts}. The agent runs and is connected." ;;
       esac
     else
       check_agent
       cause="the agent is not connected${reason:+: $reason}"
     fi
     say_once "waiting for the join${cause:+: $cause}"
-    pause || fail "Not joined within $wait_seconds seconds${cause:+: $cause}. Skep keeps trying; run the line again to wait longer."
+    pause || fail "Not joined within $wait_seconds seconds${cause:+: $cause}. Skep keeps trying; run the install command again to wait longer."
   done
 }
 
@@ -479,8 +479,8 @@ export_line() {
 
 # sudo clears the environment, and all users can read its arguments, so the settings go through standard input.
 run_as_root() {
-  command -v sudo > /dev/null || fail "Run the line as root."
-  script=$(download --retry 8 --retry-connrefused "$install_url") || fail "Could not download $install_url. Run the line again."
+  command -v sudo > /dev/null || fail "Run the install command as root."
+  script=$(download --retry 8 --retry-connrefused "$install_url") || fail "Could not download $install_url. Run the install command again."
   {
     export_line SKEP_ENROL "$secret"
     for name in SKEP_JOIN SKEP_ALLOW SKEP_ALLOW_ADD SKEP_RUN SKEP_WAIT_SECONDS SKEP_AGENT_STATE SKEP_AGENT_SETTINGS \
@@ -516,7 +516,7 @@ main() {
   fi
 
   if [ "$how" = container ] && ! command -v docker > /dev/null; then
-    fail "The docker command was not found. Without systemd, the agent runs in a container. Install the Docker CLI, or set SKEP_RUN=foreground before 'sh', and run the line again."
+    fail "The docker command was not found. Without systemd, the agent runs in a container. Install the Docker CLI, or set SKEP_RUN=foreground before 'sh', and run the install command again."
   fi
 
   umask 077
@@ -532,7 +532,7 @@ main() {
   if [ -e "$state/membership.json" ]; then
     check_server_key
   elif [ -z "$secret" ]; then
-    fail "This host is not enrolled yet. Run the whole line that 'skep host add' prints."
+    fail "This host is not enrolled yet. Run the whole command that 'skep host add' prints."
   fi
   write_settings
   if [ "$how" = foreground ]; then

@@ -112,7 +112,7 @@ install_official_node() {
   download_release "$version/$archive" "$node.tar.gz" || return 1
   if ! has_sha256 "$node.tar.gz" "${entry%% *}"; then
     rm -f "$node.tar.gz"
-    fail "$url does not match its checksum, so it was not installed. Run the line again."
+    fail "$url does not match its checksum, so it was not installed. Run the install command again."
   fi
   if ! tar -xzOf "$node.tar.gz" "${archive%.tar.gz}/bin/node" > "$node.new"; then
     rm -f "$node.tar.gz" "$node.new"
@@ -141,5 +141,5 @@ find_node() {
     *-musl) example=", on Alpine with 'apk add nodejs'" ;;
     *) example= ;;
   esac
-  fail "This host needs Node.js 20.19 or newer below /usr. Install it from a package for all users$example, then run the line again."
+  fail "This host needs Node.js 20.19 or newer below /usr. Install it from a package for all users$example, then run the install command again."
 }

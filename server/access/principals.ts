@@ -1,4 +1,4 @@
-// A principal is an API key, a signed-in user, a git source or an install line. Code that checks permissions need not
+// A principal is an API key, a signed-in user, a git source or an install command. Code that checks permissions need not
 // know which.
 import { coversPlace, type Place, type StackScope } from '../../shared/grants.ts';
 import { sh } from '../../shared/shell-quote.ts';
@@ -62,7 +62,7 @@ export type Principals = PrincipalStore & {
   getOwnerHint(): string;
   /** Sets the lookup of git sources, whose slice is created after this one. */
   setGitSources(find: (id: string) => Principal | null): void;
-  /** The same for install lines. */
+  /** The same for install commands. */
   setInstallLines(find: (id: string) => Principal | null): void;
   /** Sets the lookup of whether an actor has an open operation that has left the queue. */
   setStartedOperations(has: (actorId: string) => boolean): void;
@@ -159,7 +159,7 @@ export const createPrincipals = ({
     getPermissionHint: (actor, permissions, place) => {
       const principal = findValidPrincipal(actor);
       if (!principal) return 'your access has ended; sign in again, or use another key';
-      if (principal.kind === 'INSTALL_LINE') return 'create a new install line: skep host add --join';
+      if (principal.kind === 'INSTALL_LINE') return 'create a new install command: skep host add --join';
       if (principal.kind === 'GIT_SOURCE')
         return `ask someone who has ${permissions.join(', ')} to follow the stack again`;
       return (

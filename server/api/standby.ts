@@ -50,7 +50,7 @@ export const createStandby = ({
   };
   const handleReadyz: RequestHandler = (_, response) =>
     sendUnavailable(response, 'text/plain', `standby: ${state.problem ?? getHint()}`);
-  // The install line is not redirected, because its pin and enrolment secret are meant for the address
+  // The install command is not redirected, because its pin and enrolment secret are meant for the address
   // that it contains.
   const handleInstall: RequestHandler = (_, response) => {
     // If both servers share one URL, status 503 makes a load balancer try the other server.
@@ -60,8 +60,8 @@ export const createStandby = ({
     }
     const advice =
       state.activeUrl === null
-        ? 'Run the line again in a few seconds.'
-        : `The active server is ${state.activeUrl}. Print a new line with 'skep host add' and run that.`;
+        ? 'Run the install command again in a few seconds.'
+        : `The active server is ${state.activeUrl}. Print a new install command with 'skep host add' and run that.`;
     response
       .writeHead(200, { 'content-type': 'application/octet-stream', 'cache-control': 'no-store' })
       .end(createFailingScript(`Nothing was installed, because this server is on standby. ${advice}`));

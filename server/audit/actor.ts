@@ -3,7 +3,7 @@
 /**
  * PERSON: a signed-in user. ANONYMOUS: a caller without a valid key. AGENT: a host's agent. SYSTEM: the
  * server itself. EXTERNAL: a change made outside Skep. GIT_SOURCE: the sync of a stack that follows git.
- * INSTALL_LINE: an install line that joins or removes one of its hosts.
+ * INSTALL_LINE: an install command that joins or removes one of its hosts.
  */
 type ActorKind =
   | 'API_KEY'

@@ -14,7 +14,7 @@ export const agentUrlListSchema = z
   .transform((urls) => [...new Set(urls.map((url) => new URL(withAgentPath(url)).href))]);
 
 /**
- * Servers can share one list, but a host must download from the server that printed its install line,
+ * Servers can share one list, but a host must download from the server that printed its install command,
  * because that command pins the server's certificate.
  *
  * @returns the URL with the host of the console or of the listener, otherwise the first.

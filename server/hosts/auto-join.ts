@@ -1,4 +1,4 @@
-// The state of the join that an install line makes for a host, and what the host's agent learns of it.
+// The state of the join that an install command makes for a host, and what the host's agent learns of it.
 
 import type { JoinStatus } from '../../protocol/messages.ts';
 import type { AutoJoin, Host, InterruptedJoin } from './host.ts';

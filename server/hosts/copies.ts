@@ -33,7 +33,7 @@ export const formatCopyReset = (original: Host): string => {
 /** Returns the advice for a host in quarantine, whose agent may have been copied with its machine. */
 export const formatAgentCopyReset = (host: Host): string => {
   const machine = host.quarantine?.machine;
-  return `If its machine was copied: on the clone${machine ? `, probably ${machine}` : ''}, stop the agent and empty its state folder, ${formatCopyReset(host)}`;
+  return `If its machine was cloned: on the clone${machine ? `, probably ${machine}` : ''}, stop the agent and empty its state folder, ${formatCopyReset(host)}`;
 };
 
 const maxHostnameLength = 64;

@@ -66,11 +66,11 @@ const isEd25519 = (publicKey: string): boolean => {
   }
 };
 
-// The install script recognizes "install line is full", and waits.
+// The install script recognizes "install command is full", and waits.
 const lineIsFull = (id: string): Failure =>
   new Failure(
     'NOT_FOUND',
-    `the install line is full (enrolment ${id}), so this host waits until Skep removes one of the others`,
+    `the install command is full (enrolment ${id}), so this host waits until Skep removes one of the others`,
   );
 
 export type Enrolments = ReturnType<typeof createEnrolments>;
@@ -112,7 +112,10 @@ export const createEnrolments = ({
     new Failure(
       'NOT_FOUND',
       message,
-      remedy('create a new one with createEnrolment', nextStep('Create a new install line', skep.addHosts())),
+      remedy(
+        'create a new one with createEnrolment',
+        nextStep('Create a new install command', skep.addHosts()),
+      ),
     );
   // The install script recognizes "enrolment secret is".
   const invalidSecret = (cause = 'unknown, used or expired'): Failure =>

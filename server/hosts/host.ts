@@ -70,7 +70,7 @@ type StartedRemoval = {
   availability: NodeSettings['availability'];
 };
 
-/** The join that an install line makes for one of its hosts. */
+/** The join that an install command makes for one of its hosts. */
 export type AutoJoin = {
   /**
    * HELD: the node has joined, but stays drained. SKIPPED: the line changed only the agent. FAILED: Skep has stopped
@@ -137,11 +137,11 @@ export type Host = {
   replaces: readonly FormerHost[];
   /** When it was decommissioned. The registry clears it when the host joins again. */
   retiredAt: Date | null;
-  /** Whether its install line removes it when it vanishes. */
+  /** Whether its install command removes it when it vanishes. */
   isEphemeral: boolean;
   /** When its volumes were last scanned, to the minute. It is stored only for an ephemeral host. */
   volumesReadAt: Date | null;
-  /** Set if its install line joins hosts. */
+  /** Set if its install command joins hosts. */
   autoJoin?: AutoJoin | undefined;
   /** Newest first. */
   renames: readonly HostRename[];

@@ -1,4 +1,4 @@
-// The install lines that also join their hosts to a cluster. Each is a principal, and joins in its own name.
+// The install commands that also join their hosts to a cluster. Each is a principal, and joins in its own name.
 import type { Enrolment as Row } from '../../prisma/generated/client.ts';
 import type { Permission } from '../../shared/permissions.ts';
 import { installLineIdPrefix, type Principal, toActor } from '../access/principals.ts';

@@ -33,7 +33,7 @@ export type Hosts = Awaited<ReturnType<typeof createHosts>>;
 /** A host that is still connected is another machine. Otherwise its agent was probably reinstalled. */
 const engineClaimedHint = (owner: Host): string => {
   const { id, name, status } = owner;
-  const copyHint = `this machine is a copy of ${name}, ${formatCopyReset(owner)}. Then start Docker and the agent`;
+  const copyHint = `this machine is a clone of ${name}, ${formatCopyReset(owner)}. Then start Docker and the agent`;
   return status === 'CONNECTED'
     ? `if ${copyHint}`
     : `if you reinstalled its agent, run ${sh`skep host revoke ${id} && skep host forget ${id}`} to remove the earlier host ${name} and free its name. If ${copyHint}`;

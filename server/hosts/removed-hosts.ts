@@ -33,12 +33,15 @@ const takeEnrolmentUse = async (
 ): Promise<void> => {
   const line = await tx.enrolment.findUnique({ where: { id: enrolmentId } });
   if (!line || line.revokedAt)
-    throw new Failure('UNAUTHENTICATED', 'this host was removed, and its install line is unknown or revoked');
+    throw new Failure(
+      'UNAUTHENTICATED',
+      'this host was removed, and its install command is unknown or revoked',
+    );
   if (line.suspendedAt) throw new Failure('UNAUTHENTICATED', describeSuspension(enrolmentId));
   if (line.hostsLeft < 1)
     throw new Failure(
       'UNAUTHENTICATED',
-      'this host was removed, and waits for a free use of its install line',
+      'this host was removed, and waits for a free use of its install command',
     );
   const hostsLeft = line.hostsLeft - 1;
   await tx.enrolment.update({

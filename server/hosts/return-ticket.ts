@@ -46,7 +46,7 @@ export const toReturnJson = (host: Host, terms: ReturnTerms | null): string | nu
   return JSON.stringify(ticket);
 };
 
-/** Gives the use of an ephemeral host back to its install line. */
+/** Gives the use of an ephemeral host back to its install command. */
 export const releaseEnrolmentUse = async (
   tx: Transaction,
   { isEphemeral, enrolmentId }: Host,

@@ -55,6 +55,6 @@ export const listRevokedHostWarnings = async (
   const remedy = mayNameEnrolments(principals, operation)
     ? sh`Revoke it: skep enrolment revoke ${id}`
     : 'An admin of all clusters can find and revoke it: skep enrolment ls';
-  const message = `the install line that added ${host.name} is still open, so the machine can return with it. ${remedy}`;
+  const message = `the install command that added ${host.name} is still open, so the machine can return with it. ${remedy}`;
   return [{ code: 'OPEN_ENROLMENTS', message, target: host.id }, ...tokenWarnings];
 };

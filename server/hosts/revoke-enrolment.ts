@@ -29,12 +29,12 @@ export const selectEnrolment = (reference: string, matches: readonly Enrolment[]
   if (!first) {
     const isShortPrefix = reference.length < minIdPrefixLength && /^[0-9a-f]+$/.test(reference);
     const note = isShortPrefix ? `; the start of an id needs at least ${minIdPrefixLength} characters` : '';
-    throw new Failure('NOT_FOUND', `no install line ${name}${note}`, remedies.listEnrolments);
+    throw new Failure('NOT_FOUND', `no install command ${name}${note}`, remedies.listEnrolments);
   }
   if (second)
     throw new Failure(
       'AMBIGUOUS_REFERENCE',
-      `${name} matches ${matches.length} install lines: ${formatEnrolments(matches)}`,
+      `${name} matches ${matches.length} install commands: ${formatEnrolments(matches)}`,
       'use the full id',
     );
   return first;
@@ -59,7 +59,7 @@ const listHostWarnings = (id: string, hosts: readonly Host[]): Warning[] => {
   if (active.length > 0)
     warnings.push({
       code: 'HOSTS_REMAIN',
-      message: `the install line added ${plural(active.length, 'host')}, which Skep still accepts: ${formatHosts(active)}. Revoke any that you do not know: skep host revoke HOST`,
+      message: `the install command added ${plural(active.length, 'host')}, which Skep still accepts: ${formatHosts(active)}. Revoke any that you do not know: skep host revoke HOST`,
       target: id,
     });
   return [...warnings, ...listJoinTokenWarnings(id, hosts)];
@@ -87,7 +87,7 @@ export const revokeEnrolmentAction = ({
     writesServerData: true,
     namedTargets: ({ id }) => [{ kind: 'ENROLMENT', name: redactText(id) }],
     resolve: async ({ id: reference }, requester) => {
-      assertAllClusters(scopeOf(requester), 'revoking an install line');
+      assertAllClusters(scopeOf(requester), 'revoking an install command');
       const { id, hostName } = selectEnrolment(reference, await enrolments.findByReference(reference));
       return {
         clusterId: null,
@@ -103,7 +103,7 @@ export const revokeEnrolmentAction = ({
       plan.knownHostIds = hosts.map((host) => host.id);
       const warnings = listHostWarnings(id, hosts);
       if (enrolment?.revokedAt) {
-        const message = `the install line was already revoked at ${enrolment.revokedAt.toISOString()}, so nothing changes`;
+        const message = `the install command was already revoked at ${enrolment.revokedAt.toISOString()}, so nothing changes`;
         warnings.unshift({ code: 'NOTHING_CHANGED', message, target: id });
       }
       return { warnings };
@@ -120,7 +120,7 @@ export const revokeEnrolmentAction = ({
         if (late.length > 0)
           run.warn({
             code: 'HOSTS_REMAIN',
-            message: `just before it was revoked, the install line added ${formatHosts(late)}. Revoke any host that you do not know: skep host revoke HOST`,
+            message: `just before it was revoked, the install command added ${formatHosts(late)}. Revoke any host that you do not know: skep host revoke HOST`,
             target: null,
           });
       }),
@@ -139,8 +139,8 @@ export const createOpenEnrolmentsRule = ({
     const open = creator ? await enrolments.list({ onlyOpen: true, createdById: creator.id }) : [];
     if (!creator || open.length === 0) return {};
     const message = mayNameEnrolments(principals, operation)
-      ? `${creator.name} created ${plural(open.length, 'install line')} that can still add hosts: ${formatEnrolments(open)}. To revoke ${open.length === 1 ? 'it' : 'them'}, run: skep enrolment revoke ${open.map(({ id }) => quoteForShell(id)).join(' ')}`
-      : `${creator.name} created install lines that can still add hosts. Ask an admin of all clusters to check them: skep enrolment ls`;
+      ? `${creator.name} created ${plural(open.length, 'install command')} that can still add hosts: ${formatEnrolments(open)}. To revoke ${open.length === 1 ? 'it' : 'them'}, run: skep enrolment revoke ${open.map(({ id }) => quoteForShell(id)).join(' ')}`
+      : `${creator.name} created install commands that can still add hosts. Ask an admin of all clusters to check them: skep enrolment ls`;
     return { warnings: [{ code: 'OPEN_ENROLMENTS', message, target: creator.id }] };
   },
 });

@@ -27,7 +27,7 @@ const notAllowed = (subject: string): Failure =>
   new Failure(
     'NOT_ALLOWED',
     `${subject} not allow this server to replace its agent`,
-    'update the agent by pasting the line of skep host add on the host; with --allow update it allows this from then on',
+    'update the agent by pasting an install command (skep host add) on the host; with --allow update it allows this from then on',
   );
 
 /**
@@ -61,7 +61,7 @@ const updateAgent = async (
     throw new Failure(
       'HOST_OFFLINE',
       `the agent of ${host.name} did not come back after its update`,
-      'look at its log on the host (journalctl --unit skep-agent), or paste the line of skep host add there',
+      'look at its log on the host (journalctl --unit skep-agent), or paste an install command (skep host add) there',
     );
   return wasReplaced;
 };

@@ -7,7 +7,7 @@ import { skep } from './steps/skep.ts';
 export const remedies = {
   listClusters: remedy('list clusters', nextStep('List clusters', skep.listClusters())),
   listHosts: remedy('list hosts', nextStep('List hosts', skep.listHosts())),
-  listEnrolments: remedy('list enrolments', nextStep('List install lines', skep.listEnrolments())),
+  listEnrolments: remedy('list enrolments', nextStep('List install commands', skep.listEnrolments())),
   listNodes: remedy('list nodes', nextStep('List nodes', skep.listNodes())),
   listNetworks: remedy('list networks', nextStep('List networks', skep.listObjects('network'))),
   listSecrets: remedy('list secrets', nextStep('List secrets', skep.listObjects('secret'))),

@@ -53,7 +53,7 @@ export const openStorage = async ({
   if ((await finishKeyRotation(db, config.dataDir)) !== null)
     log.warn(
       {},
-      'finished an interrupted rotation of the server’s key; paste a new line of skep host add on each host',
+      'finished an interrupted rotation of the server’s key; paste a new install command (skep host add) on each host',
     );
   else if (hasStagedKey(config.dataDir))
     log.warn(

@@ -36,7 +36,7 @@ const embeddedIdPattern = new RegExp(`(?<![\\w-])(?:${idSource})(?![\\w-])`);
 export const isId = (text: string): boolean => idPattern.test(text);
 export const containsId = (text: string): boolean => embeddedIdPattern.test(text);
 
-/** A request for an object that was not found has only its id, and so has an install line without a name. */
+/** A request for an object that was not found has only its id, and so has an install command without a name. */
 const hasName = ({ kind, id, name }: Target): boolean => {
   const looksLikeId = isId(name) || (kind === 'ENROLMENT' && /^[\da-f]{12}$/.test(name));
   return kind !== 'OPERATION' && !(looksLikeId && (id == null || id === name));

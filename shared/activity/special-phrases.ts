@@ -47,7 +47,7 @@ export const acceptDataMove: Phrase = (request) =>
   fillTargets(
     getInputText(request, 'to')
       ? 'accept a copy of the data of {service}'
-      : 'accept the move of {service} away from its data',
+      : 'give up the data that {service} left behind',
     request,
   );
 

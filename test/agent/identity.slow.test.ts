@@ -88,7 +88,7 @@ describe('the same key on two connections', () => {
     await expect(attachAgain(10)).rejects.toThrow('HOST_QUARANTINED');
     expect((await hostOf(key)).quarantine).toMatchObject({
       reason: 'KEY_USED_TWICE',
-      message: expect.stringContaining('copied while running'),
+      message: expect.stringContaining('cloned while running'),
     });
   });
 
@@ -380,7 +380,7 @@ test('a reinstalled agent gets a hint to remove its earlier host, unless that is
 
   await (await connect(earlier)).attach({ engineId: 'engine-1' });
   await until(async () => (await hostOf(earlier)).status === 'CONNECTED', 'the host is connected');
-  expect(await readRemedy()).toMatch(/^if this machine is a copy/);
+  expect(await readRemedy()).toMatch(/^if this machine is a clone/);
 
   for (const mutation of ['revokeHost', 'forgetHost'])
     expect(

@@ -1,4 +1,4 @@
-// The install line downloads Node.js for the host's platform. The tests use a local mock of nodejs.org, whose archives
+// The install command downloads Node.js for the host's platform. The tests use a local mock of nodejs.org, whose archives
 // contain shell scripts instead of ARM binaries.
 import { execFile, execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

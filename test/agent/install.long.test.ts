@@ -1,4 +1,4 @@
-// The one-line install line downloads the agent from the pinned server, enrols the host and starts the
+// The one-line install command downloads the agent from the pinned server, enrols the host and starts the
 // agent.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -68,7 +68,7 @@ describe('a server with a self-signed certificate', () => {
     expect((await skep('host add --allow full,read-only', { env: trusted })).err).toContain('only one of');
   });
 
-  it('that listens only locally: the install line warns about it, and an empty list shows what to do', async () => {
+  it('that listens only locally: the install command warns about it, and an empty list shows what to do', async () => {
     expect((await skep('host add', { env: trusted })).err).toContain('SKEP_HOST=0.0.0.0');
     expect((await skep('host ls', { env: trusted })).err).toBe('Hint: Add a host: skep host add\n');
     expect((await skep('cluster adopt', { env: trusted })).err).toContain('There is no cluster');

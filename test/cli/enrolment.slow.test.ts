@@ -1,4 +1,4 @@
-// `skep enrolment` lists and revokes install lines, and agents print why they are refused.
+// `skep enrolment` lists and revokes install commands, and agents print why they are refused.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -73,11 +73,11 @@ it('says what to do if nothing matches', async () => {
   expect(await skep('enrolment revoke')).toMatchObject({ code: 2 });
   expect(await skep("enrolment revoke ''")).toMatchObject({
     code: 2,
-    err: expect.stringContaining('install line is empty'),
+    err: expect.stringContaining('install command is empty'),
   });
   expect(await skep('enrolment revoke --from-file -', { input: 'hunter2' })).toMatchObject({
     code: 2,
-    err: expect.stringMatching(/Standard input contains no install line/),
+    err: expect.stringMatching(/Standard input contains no install command/),
   });
   expect((await skep('enrolment revoke nosuch')).err).toContain('skep enrolment ls --all');
 });

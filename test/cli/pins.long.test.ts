@@ -134,7 +134,7 @@ describe('a context with a pin', () => {
     });
     expect(await skep('host ls')).toMatchObject({
       code: 6,
-      err: expect.stringContaining(`PIN_MISMATCH: its certificate has the pin ${second.pin}`),
+      err: expect.stringContaining(`PIN_MISMATCH: its certificate has the fingerprint ${second.pin}`),
     });
     expect(front.received()).toBe('');
     expect(await skep('context update main --pin none')).toMatchObject({ code: 0, err: '' });
@@ -186,8 +186,8 @@ describe('a context with a pin', () => {
   it('refuses a pin that is cut off, a missing file, and plain HTTP', async () => {
     const skep = createCliRunner(system.dir, {});
     for (const [options, message] of [
-      [`https://127.0.0.1:1 --pin ${first.pin.slice(0, -5)}`, 'is not a complete pin'],
-      ['https://127.0.0.1:1 --pin nosuch.pem', 'neither a pin nor a readable certificate file'],
+      [`https://127.0.0.1:1 --pin ${first.pin.slice(0, -5)}`, 'is not a complete fingerprint'],
+      ['https://127.0.0.1:1 --pin nosuch.pem', 'neither a fingerprint nor a readable certificate file'],
       [`${system.server.url} --pin ${first.pin}`, 'has no TLS'],
     ] as const)
       expect(await skep(`context create main --server ${options}`)).toMatchObject({

@@ -51,7 +51,7 @@ const readHost = async (): Promise<any> =>
   (await createRequester(() => server.url, server.adminKey)('{ hosts { edges { node { status allow } } } }'))
     .hosts.edges[0]?.node;
 
-/** Runs an install line as on a host without systemd, and waits until its agent has reported what it now allows. */
+/** Runs an install command as on a host without systemd, and waits until its agent has reported what it now allows. */
 const paste = async (line: string): Promise<void> => {
   const allowedBefore = (await readHost())?.allow.length ?? 0;
   await stopAgent();

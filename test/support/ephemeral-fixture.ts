@@ -1,4 +1,4 @@
-// Boots machines with an ephemeral install line, and makes them vanish, return and leave.
+// Boots machines with an ephemeral install command, and makes them vanish, return and leave.
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';

@@ -150,8 +150,8 @@ describe.skipIf(browserSkipReason)(
       await goto('/nodes/add');
       await page.getByText('More options').click();
       await page.getByRole('textbox', { name: /^Name/ }).fill('rack-9');
-      await page.getByRole('button', { name: 'Create install line' }).click();
-      const line = await page.getByLabel('line to run').inputValue();
+      await page.getByRole('button', { name: 'Create install command' }).click();
+      const line = await page.getByLabel('install command').inputValue();
       const enrolment = /SKEP_ENROL=(\S+)/.exec(line)?.[1] ?? '';
       const dir = mkdtempSync(join(tmpdir(), 'skep-console-'));
       const host = await system.machines.addHost();

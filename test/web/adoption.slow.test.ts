@@ -11,7 +11,7 @@ import {
 import { startSystem } from '../support/system.ts';
 import { createUnadoptedSwarm } from '../support/unadopted-swarm.ts';
 
-it.skipIf(browserSkipReason)('leads from the install line to an adopted swarm', async () => {
+it.skipIf(browserSkipReason)('leads from the install command to an adopted swarm', async () => {
   const system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 1 });
   onTestFinished(() => system.stop());
   const worker = await createUnadoptedSwarm(system);
@@ -23,8 +23,8 @@ it.skipIf(browserSkipReason)('leads from the install line to an adopted swarm', 
 
   expect(await page.getByRole('radio', { name: /^Full.*root on these hosts/ }).isChecked()).toBe(true);
   await page.getByRole('radio', { name: /^Read-only/ }).check();
-  await page.getByRole('button', { name: 'Create install line' }).click();
-  expect(await page.getByLabel('line to run').inputValue()).toContain('SKEP_ALLOW=reads,');
+  await page.getByRole('button', { name: 'Create install command' }).click();
+  expect(await page.getByLabel('install command').inputValue()).toContain('SKEP_ALLOW=reads,');
 
   await page.getByRole('button', { name: 'Adopt it' }).click();
   const dialog = page.getByRole('dialog');
@@ -44,10 +44,10 @@ it.skipIf(browserSkipReason)('leads from the install line to an adopted swarm', 
   await page.goto(new URL('/nodes', getConsoleUrl(system)).href);
   // On the fast clock, the line from the form could expire during the test.
   await system.graphql('mutation { createEnrolment(input: { name: "pool", minutes: 1000 }) { secret } }');
-  const line = page.getByRole('table', { name: 'Install lines' }).getByRole('row', { name: /^pool/ });
+  const line = page.getByRole('table', { name: 'Install commands' }).getByRole('row', { name: /^pool/ });
   await line.getByRole('cell', { name: 'first admin' }).waitFor();
   expect(await findViolations(page)).toEqual([]);
-  await line.getByRole('button', { name: 'Revoke the install line pool' }).click();
+  await line.getByRole('button', { name: 'Revoke the install command pool' }).click();
   await dialog.getByRole('button', { name: /^Revoke/ }).click();
   await line.waitFor({ state: 'detached' });
   const { enrolments } = await system.graphql('{ enrolments { hostName state } }');

@@ -28,8 +28,8 @@ it.skipIf(browserSkipReason)('a line joins machines, and a waiting or failed joi
   await page.getByLabel('Minutes until removal').fill('600');
   await page.getByLabel('Valid for').selectOption('1 year');
   await checkLayout();
-  await page.getByRole('button', { name: 'Create install line' }).click();
-  const enrolment = /SKEP_ENROL=(\S+)/.exec(await page.getByLabel('line to run').inputValue())?.[1] ?? '';
+  await page.getByRole('button', { name: 'Create install command' }).click();
+  const enrolment = /SKEP_ENROL=(\S+)/.exec(await page.getByLabel('install command').inputValue())?.[1] ?? '';
   const boot = async (): Promise<string> => {
     const host = await system.machines.addHost();
     const { dir, server, machines } = system;
@@ -55,7 +55,7 @@ it.skipIf(browserSkipReason)('a line joins machines, and a waiting or failed joi
   const getRow = (name: string) => page.getByRole('row').filter({ has: page.getByRole('link', { name }) });
   await getRow(first).getByText('ephemeral').waitFor();
   await getRow(second).getByText('Waiting to join').waitFor();
-  const lines = page.getByRole('table', { name: 'Install lines' });
+  const lines = page.getByRole('table', { name: 'Install commands' });
   await lines.getByText('Joins test, paused, ephemeral (10 h), with pool=web zone=b').waitFor();
   await lines.getByText(/In 36\d days/).waitFor();
   await checkLayout();
@@ -63,7 +63,7 @@ it.skipIf(browserSkipReason)('a line joins machines, and a waiting or failed joi
   await perform('revokeEnrolment', { id: enrolment.slice('skep_enr_'.length, enrolment.indexOf('.')) });
   await getRow(second).getByText('Join failed').waitFor();
   await page.getByRole('link', { name: second }).click();
-  await page.getByText('the install line was revoked').first().waitFor();
+  await page.getByText('the install command was revoked').first().waitFor();
   await checkLayout();
   expect(faults).toEqual([]);
 });
@@ -77,7 +77,7 @@ it.skipIf(browserSkipReason)('confirms an install command that a restore has sus
   await system.server.start();
 
   await goto('/nodes');
-  const lines = page.getByRole('table', { name: 'Install lines' });
+  const lines = page.getByRole('table', { name: 'Install commands' });
   await lines.getByText('Suspended').waitFor();
   expect(await findViolations(page)).toEqual([]);
   await page.setViewportSize({ width: 390, height: 844 });

@@ -112,8 +112,8 @@ describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
       await signInWithNewProfile(running.key);
       await pressPrimary('Add a host');
       await page.getByLabel('Number of machines').fill('3');
-      await pressPrimary('Create install line');
-      const line = await page.getByLabel('line to run').inputValue();
+      await pressPrimary('Create install command');
+      const line = await page.getByLabel('install command').inputValue();
       await Promise.all(hosts.map((host) => pasteOnHost(host, line)));
       await Promise.all(hosts.map(({ hostname }) => server.waitForHost(hostname)));
       // A user who comes back later continues on the overview.

@@ -28,7 +28,7 @@ it.skipIf(browserSkipReason)('shows where the new host comes from, and replaces 
 
   await page.getByRole('button', { name: 'Replace', exact: true }).click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByText(new RegExp(`${address}.* install line [0-9a-f]{12} of first admin`)).waitFor();
+  await dialog.getByText(new RegExp(`${address}.* install command [0-9a-f]{12} of first admin`)).waitFor();
   await dialog.getByText('labels (tier=db)').waitFor();
   await dialog
     .getByText(`${hostname} stays drained, because db would start there without its data`)

@@ -24,7 +24,7 @@ const openPage = (device: InputDevice, name: string): Promise<void> =>
 
 /**
  * Forms a swarm, starting from an empty server.
- * @param paste runs the install line on each host.
+ * @param paste runs the install command on each host.
  */
 export const formSwarm = async (
   device: InputDevice,
@@ -33,8 +33,8 @@ export const formSwarm = async (
   const { page } = device;
   await device.press(page.getByRole('link', { name: 'Add a host' }));
   await device.type(page.getByLabel('Number of machines'), String(hosts));
-  await device.press(page.getByRole('button', { name: 'Create install line' }));
-  await paste(await page.getByLabel('line to run').inputValue());
+  await device.press(page.getByRole('button', { name: 'Create install command' }));
+  await paste(await page.getByLabel('install command').inputValue());
   await page.getByRole('heading', { name: / are here$/ }).waitFor();
   await page.locator('.checks').waitFor();
   await device.press(page.getByRole('button', { name: 'Create a swarm' }));

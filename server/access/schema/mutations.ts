@@ -57,7 +57,7 @@ operationMutation(updateApiKeyMutation, {
 
 operationMutation(revokeApiKeyMutation, {
   description:
-    'Revokes a key and closes its connections at once. Its enrolments stay valid; a warning names those that are open.',
+    'Revokes a key and closes its connections at once. Its install commands stay valid; a warning names those that are open.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
 

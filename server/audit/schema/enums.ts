@@ -11,7 +11,7 @@ export const ActorKindEnum = builder.enumType('ActorKind', {
     EXTERNAL: { description: 'Someone who changed the engine without Skep. Docker does not report who.' },
     ANONYMOUS: { description: 'A caller without a valid key.' },
     GIT_SOURCE: { description: 'The sync of a stack that follows a git repository.' },
-    INSTALL_LINE: { description: 'An install line that joins or removes one of its hosts.' },
+    INSTALL_LINE: { description: 'An install command that joins or removes one of its hosts.' },
   } as const,
 });
 

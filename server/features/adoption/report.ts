@@ -71,7 +71,7 @@ const checkServices = async (
   });
 };
 
-/** One install line serves both the managers that allow too little and the nodes without an agent. */
+/** One install command serves both the managers that allow too little and the nodes without an agent. */
 const suggestInstall = (
   managers: readonly Host[],
   refusing: readonly Host[],
@@ -79,7 +79,7 @@ const suggestInstall = (
 ): NextStep | null => {
   const names = [...refusing.map(({ name }) => name), ...nodesWithoutAgent.map(({ hostname }) => hostname)];
   if (names.length === 0) return null;
-  const text = `Run this command, and paste its line on ${formatSortedNames(names)}`;
+  const text = `Run this command, and paste its output on ${formatSortedNames(names)}`;
   // If restricted hosts are enough for this swarm, the new ones get no more than that.
   return refusing.length > 0 || managers.some(({ report }) => report?.allow.includes(engineControlGrant))
     ? nextStep(`${fullAccessNotice} ${text}`, skep.addHosts({ allow: 'full', hosts: names.length }))

@@ -1,4 +1,4 @@
-// Learns whether the machines of an install line trust a private CA, which the server cannot know in advance.
+// Learns whether the machines of an install command trust a private CA, which the server cannot know in advance.
 import type { LineTrust } from '../../hosts/agents/line-trust.ts';
 import type { JoinLines } from '../../hosts/join-lines.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -16,5 +16,5 @@ export const watchCaTrust = ({ hosts, joinLines, getLineTrust, log }: Deps): voi
     if (issuer === 'PRIVATE_CA' && pin !== line.trust.pin)
       joinLines
         .markCaTrusted(line.id)
-        .catch((err: unknown) => log.warn({ err, enrolment: line.id }, 'an install line was not updated'));
+        .catch((err: unknown) => log.warn({ err, enrolment: line.id }, 'an install command was not updated'));
   });

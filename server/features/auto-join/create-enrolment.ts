@@ -1,4 +1,4 @@
-// The createEnrolment action, which creates an install line. With `join`, the line also joins its hosts.
+// The createEnrolment action, which creates an install command. With `join`, the line also joins its hosts.
 import * as z from 'zod';
 import { wholeCluster } from '../../../shared/grants.ts';
 import type { Permission } from '../../../shared/permissions.ts';
@@ -49,7 +49,7 @@ export const createEnrolmentMutation = defineMutation(
       join: optional(joinSchema),
     })
     .refine(({ minutes, join }) => minutes <= (join ? 366 : 7) * minutesPerDay, {
-      message: 'must be at most a week, or a year for a line that joins its hosts',
+      message: 'must be at most a week, or a year for an install command that joins its hosts',
       path: ['minutes'],
     }),
 );
@@ -75,10 +75,15 @@ export const authorizeSteps = (
   const isEphemeral = join.ephemeralMinutes !== null;
   // A host that is in no cluster is visible only with a grant for all clusters.
   const steps: [isNeeded: boolean, activity: string, cluster: string | null, ...Permission[]][] = [
-    [true, 'a line that joins hosts', null, 'host:join'],
-    [join.labels.length > 0, 'a line that sets labels', join.cluster, 'node:label'],
-    [join.availability !== 'ACTIVE', 'a line that sets the availability', join.cluster, 'node:availability'],
-    [isEphemeral, 'a line that removes its hosts', join.cluster, 'node:remove', 'host:update'],
+    [true, 'an install command that joins hosts', null, 'host:join'],
+    [join.labels.length > 0, 'an install command that sets labels', join.cluster, 'node:label'],
+    [
+      join.availability !== 'ACTIVE',
+      'an install command that sets the availability',
+      join.cluster,
+      'node:availability',
+    ],
+    [isEphemeral, 'an install command that removes its hosts', join.cluster, 'node:remove', 'host:update'],
   ];
   const refused = steps.flatMap(([isNeeded, activity, cluster, ...permissions]) => {
     const missing = permissions.filter(
@@ -88,7 +93,7 @@ export const authorizeSteps = (
   });
   const [first, second] = refused;
   if (!first) return;
-  const activity = subject ?? (second ? 'a line with these settings' : first.activity);
+  const activity = subject ?? (second ? 'an install command with these settings' : first.activity);
   const permissions = refused.flatMap(({ missing }) => missing);
   throw needsPermission(deps, actor, wholeCluster(first.cluster), activity, ...permissions);
 };

@@ -55,7 +55,7 @@ export const decideNextStep = (
   if (wasTakenOut(host, autoJoin))
     return decideOn('SKIPPED', 'NOT_IN_SWARM', 'this host was taken out of its cluster, so it stays out');
   if (autoJoin.state === 'HELD') return decideHeld(deps, line, host, deps.clusters.find(line.clusterId));
-  if (line.revokedAt) return decideOn('FAILED', 'FORBIDDEN', 'the install line was revoked');
+  if (line.revokedAt) return decideOn('FAILED', 'FORBIDDEN', 'the install command was revoked');
   if (!deps.agentConnections.get(host.id) || !host.report) return null;
   const { swarm } = host.report;
   if (!swarm) return decideOn('WAITING', 'ENGINE_UNREACHABLE', 'Docker does not answer the agent yet');

@@ -1,4 +1,4 @@
-// Runs joinHosts for the hosts that wait for their install line, and tries again after a failure. What is left to do is
+// Runs joinHosts for the hosts that wait for their install command, and tries again after a failure. What is left to do is
 // stored with each host, so a restart loses only the delays.
 
 import { isDeepStrictEqual } from 'node:util';

@@ -45,7 +45,7 @@ export const preserveRevocations = async (
       renameSync(`${path}.new`, path);
       writtenCount = ids.size;
     } catch (error) {
-      log.warn({ err: error }, 'the list of revoked install lines could not be written');
+      log.warn({ err: error }, 'the list of revoked install commands could not be written');
     }
   };
   write();

@@ -1,4 +1,4 @@
-// Install lines that join, in GraphQL.
+// Install commands that join, in GraphQL.
 import './schema/enrolment-join.ts';
 import './schema/host-join.ts';
 import './schema/mutations.ts';

@@ -63,7 +63,7 @@ export const warnAboutUnpinnedData = (
               : nextStep(`Add a constraint that keeps ${name} on the nodes with its data`),
           ),
       },
-      `${title}, so Docker could start ${names.length === 1 ? 'it' : 'them'} empty on a node of this line`,
+      `${title}, so Docker could start ${names.length === 1 ? 'it' : 'them'} empty on a node of this install command`,
     ),
   ];
 };

@@ -109,11 +109,11 @@ export const createBlockerFinder = (deps: BlockerDeps, operations: readonly Oper
   return (host: Host, node: NodeObservation | null): Blocker | null => {
     const cluster = clusters.find(joinLines.findByHost(host)?.clusterId ?? '');
     if (!cluster || cluster.dissolvedAt)
-      return { code: 'NOT_FOUND', reason: 'the cluster of its install line is gone' };
+      return { code: 'NOT_FOUND', reason: 'the cluster of its install command is gone' };
     if (hasForeignNode(host))
       return {
         code: 'FORBIDDEN',
-        reason: 'it has joined a swarm without its install line, so only a user can take it out',
+        reason: 'it has joined a swarm without its install command, so only a user can take it out',
       };
     if (isManager(host, node)) return { code: 'NODE_IS_MANAGER', reason: 'it is a manager' };
     if (node && inMaintenance.has(node.id)) return { code: 'BUSY', reason: 'it is part of a maintenance' };

@@ -1,4 +1,4 @@
-// Starts the operations of install lines on their ephemeral hosts in the background, and spaces out their retries.
+// Starts the operations of install commands on their ephemeral hosts in the background, and spaces out their retries.
 
 import type { Clock } from '../../../shared/clock.ts';
 import { computeRetryDelayMs } from '../../../shared/retry-delay.ts';

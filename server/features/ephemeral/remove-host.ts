@@ -1,5 +1,5 @@
 // The action that removes an ephemeral host and its node, because the host has vanished or has asked to leave. Only
-// its install line starts it, so it has no mutation. It takes no lock of the cluster, because a scale-in stops many
+// its install command starts it, so it has no mutation. It takes no lock of the cluster, because a scale-in stops many
 // machines at once, and none of them can wait for its turn.
 
 import * as z from 'zod';

@@ -8,7 +8,7 @@ import type { FleetDocument, NodeEntry } from './document.ts';
 
 export type DeclaredHost = { host: Host; entry: NodeEntry };
 
-/** `skipped` has the hosts of joining install lines that an entry fits only by what their machines can choose. */
+/** `skipped` has the hosts of joining install commands that an entry fits only by what their machines can choose. */
 export type HostSelection = { declared: DeclaredHost[]; skipped: DeclaredHost[] };
 
 /** Whether the text matches a pattern in which `*` stands for any characters. */
@@ -26,7 +26,7 @@ export const matchesPattern = (pattern: string, text: string): boolean => {
   return text.length - last.length >= offset && text.endsWith(last);
 };
 
-/** An install line that joins may leak, and its holder controls the names and engine labels of its hosts. */
+/** An install command that joins may leak, and its holder controls the names and engine labels of its hosts. */
 const hasTrustedName = ({ autoJoin }: Host): boolean => !autoJoin || autoJoin.isNamedByUser === true;
 
 const maySelect = (entry: NodeEntry, host: Host): boolean => {

@@ -59,7 +59,7 @@ export type FleetStep = PlannedStep & { kind: FleetKind; id: string | null; diff
 /** An existing object that the document does not mention. It is left unchanged. */
 export type UndeclaredObject = { kind: FleetKind; id: string; name: string };
 
-/** A host of a joining install line that an entry fits, but may not select. */
+/** A host of a joining install command that an entry fits, but may not select. */
 export type SkippedLineHost = { id: string; name: string };
 
 export type FleetPlan = {

@@ -1,5 +1,5 @@
 // Warns about the declared hosts that an apply leaves as they are, because their machines do not answer, were copied,
-// or came from an install line that joins.
+// or came from an install command that joins.
 
 import { maxSubjects } from '../../../shared/max-subjects.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -17,7 +17,7 @@ const warnAboutCopy = ({ kind, id, name }: Difference): Warning =>
     target: id,
     title: `${name} shares its node with another host`,
     subjects: [{ kind, id, name, detail: 'runs the same tasks as that host' }],
-    nextSteps: [nextStep('See how to take the copy out', skep.listProblems(), stepView('NODE', id))],
+    nextSteps: [nextStep('See how to take the clone out', skep.listProblems(), stepView('NODE', id))],
   });
 
 const warnAboutSkipped = ({ kind, id, name, path }: Difference, hosts: readonly Host[]): Warning => {
@@ -51,7 +51,7 @@ const warnAboutLineHosts = (hosts: readonly SkippedLineHost[]): Warning =>
   withMessage({
     code: 'HOST_SKIPPED',
     target: null,
-    title: `the document skips ${formatNames(hosts.map(({ name }) => name))}, because a machine that joins by an install line can choose its name and engine labels`,
+    title: `the document skips ${formatNames(hosts.map(({ name }) => name))}, because a machine that joins by an install command can choose its name and engine labels`,
     subjects: hosts.slice(0, maxSubjects).map((host) => hostSubject(host, `has the id ${host.id}`)),
     nextSteps: [nextStep('To manage such a host, check it, then give it a `host` entry with its id')],
   });

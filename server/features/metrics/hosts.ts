@@ -32,7 +32,7 @@ export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSo
     ),
     hostGauge(
       'skep_host_connected',
-      '1: the agent is connected. Absent instead of 0 for a retired host.',
+      '1: the agent is connected. Absent instead of 0 for a decommissioned host.',
       (host) => hideIfRetired(host, host.status === 'CONNECTED'),
     ),
     hostGauge(
@@ -42,7 +42,7 @@ export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSo
     ),
     hostGauge(
       'skep_host_ephemeral',
-      '1: its install line removes the host when it vanishes.',
+      '1: its install command removes the host when it vanishes.',
       ({ isEphemeral }) => isEphemeral,
     ),
     hostGauge(
@@ -52,7 +52,7 @@ export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSo
     ),
     hostGauge(
       'skep_host_engine_up',
-      '1: the Docker Engine answers. Absent instead of 0 for a retired host.',
+      '1: the Docker Engine answers. Absent instead of 0 for a decommissioned host.',
       (host) => host.report && hideIfRetired(host, host.report.engine !== null),
     ),
     hostGauge(

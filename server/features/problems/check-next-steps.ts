@@ -61,7 +61,7 @@ const listPromotionCandidates = async ({ db, hosts, cluster }: Context): Promise
   const hasLeft = (id: string): boolean =>
     leftIds.has(id) ||
     (!hosts.findByNode(id) && hosts.listByPastNode(id).some((host) => hasJoinedAnotherNode(host, id)));
-  // Anyone who has read an install line can add such a node, and an ephemeral one may vanish at any time.
+  // Anyone who has read an install command can add such a node, and an ephemeral one may vanish at any time.
   const isFromLine = (id: string): boolean =>
     [...hosts.listByNode(id), ...hosts.listByPastNode(id)].some(
       (host) => host.isEphemeral || getLineNodeId(host) === id,

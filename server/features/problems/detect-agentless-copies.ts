@@ -39,8 +39,8 @@ const toFinding = (cluster: Cluster, node: ObservedNode, host: Host | null, addr
     what: `${machines.join(' and ')} seem to run the same node`,
     since: null,
     cause:
-      'the node’s address keeps alternating between them. If a machine was copied with its swarm state, the node’s tasks run on both',
-    next: nextStep('Find out which machine is the copy, and run on it', 'docker swarm leave'),
+      'the node’s address keeps alternating between them. If a machine was cloned with its swarm state, the node’s tasks run on both',
+    next: nextStep('Find out which machine is the clone, and run on it', 'docker swarm leave'),
     graceMs: 0,
   };
 };

@@ -122,7 +122,7 @@ const detectDrift = (
           next: viewStep(
             retiredNames.length === 0
               ? 'See the differences, then apply the document again'
-              : `Remove the retired ${retiredNames.length === 1 ? 'host' : 'hosts'} ${formatNames(retiredNames)} from the document, then apply it again. See the differences`,
+              : `Remove the decommissioned ${retiredNames.length === 1 ? 'host' : 'hosts'} ${formatNames(retiredNames)} from the document, then apply it again. See the differences`,
             skep.showFleet(),
           ),
           graceMs: 0,

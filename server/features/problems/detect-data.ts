@@ -44,7 +44,7 @@ const suggestReplicaReturn = (
   const restartsAlways = toCachedImpactService(service, tasks).restarts === 'ALWAYS';
   if (!container || !restartsAlways || !matchesAllConstraints(service.constraints, target))
     return nextStep(
-      `Copy the data to the new node, then accept the move. Find it on ${home.hostname}`,
+      `Copy the data to the new node, then give up the old copy. Find the data on ${home.hostname}`,
       home.kind === 'VOLUME' ? sh`docker volume inspect ${home.source}` : sh`ls ${home.source}`,
     );
   const countReplicas = ({ id }: NodeObservation): number =>
@@ -180,7 +180,9 @@ export const detectDataProblems = (
       next: suggestWayBack(cluster, service, homes, tasks, replacedHostIds),
       destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
       alternative: mutationStep(
-        writers ? 'If its tasks can share the volume, accept the move' : 'Accept the move',
+        writers
+          ? 'If its tasks can share the volume, give up the data that was left behind'
+          : 'Accept the move',
         skep.acceptMove(name),
         cluster.id,
       ),

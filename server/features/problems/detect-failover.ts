@@ -24,7 +24,7 @@ export const detectFailoverProblems = (host: Host, agentUrls: readonly string[])
       since: null,
       cause: `its SKEP_AGENT_SERVER lacks ${missing.join(' and ')}, so it may stay disconnected after a takeover`,
       next: viewStep(
-        `Add that in /etc/skep/agent.env on ${name} and restart the agent, or paste a new line there`,
+        `Add that in /etc/skep/agent.env on ${name} and restart the agent, or paste a new install command there`,
         skep.addHosts(),
       ),
       graceMs: 0,

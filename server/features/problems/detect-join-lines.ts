@@ -1,4 +1,4 @@
-// Detects joining install lines that are broken or expire soon. Machines run them unattended, so no user would see the
+// Detects joining install commands that are broken or expire soon. Machines run them unattended, so no user would see the
 // error.
 import { formatTime } from '../../../shared/format-time.ts';
 import type { LineTrust } from '../../hosts/agents/line-trust.ts';
@@ -31,11 +31,11 @@ const toFinding = (
   severity: 'WARNING',
   clusterId: null,
   subject: { kind: 'SERVER', id: `line-${id}`, name: hostName ?? id },
-  what: `the install line ${hostName ?? id} ${state}`,
+  what: `the install command ${hostName ?? id} ${state}`,
   since: null,
   cause,
   next: viewStep(
-    'Create a new line, put it wherever this one is used, then revoke this one',
+    'Create a new install command, put it wherever this one is used, then revoke this one',
     skep.revokeEnrolment(id),
   ),
   graceMs: 0,
@@ -46,10 +46,10 @@ const findBreakage = ({ clusters, getLineTrust }: JoinLineSources, line: JoinLin
   const { pin, issuer } = getLineTrust();
   if (line.trust.pin === null || line.trust.pin === pin) return null;
   if (line.trust.issuer === 'SELF' || issuer === 'SELF')
-    return 'the server’s certificate has a new key, and the line has the pin of the old one';
+    return 'the server’s certificate has a new key, and the install command has the fingerprint of the old one';
   return issuer === 'PUBLIC_CA' || line.isCaTrusted
     ? null
-    : 'the server’s certificate has a new key and is from a private CA, so the line works only on machines that trust this CA. If yours do, this ends when the next one joins';
+    : 'the server’s certificate has a new key and is from a private CA, so the install command works only on machines that trust this CA. If yours do, this ends when the next one joins';
 };
 
 const detectLineProblem = (sources: JoinLineSources, line: JoinLine, now: Date): Finding[] => {
@@ -57,13 +57,21 @@ const detectLineProblem = (sources: JoinLineSources, line: JoinLine, now: Date):
   const remainingMs = expiresAt.getTime() - now.getTime();
   if (revokedAt || line.isUsedUp || remainingMs <= -afterExpiryMs) return [];
   const broken = (cause: string) => [toFinding(line, 'INSTALL_LINE_BROKEN', 'no longer works', cause)];
-  if (line.isEndedByKeyRotation) return broken('it contains the pin of the server’s key, which was rotated');
+  if (line.isEndedByKeyRotation)
+    return broken('it contains the fingerprint of the server’s key, which was rotated');
   const breakage = remainingMs > 0 && findBreakage(sources, line);
   if (breakage) return broken(breakage);
   const lifetimeMs = expiresAt.getTime() - createdAt.getTime();
   if (lifetimeMs <= minLifetimeMs || remainingMs > Math.min(noticeMs, lifetimeMs / 4)) return [];
   const state = `${remainingMs > 0 ? 'expires' : 'expired'} on ${formatTime(expiresAt)}`;
-  return [toFinding(line, 'INSTALL_LINE_EXPIRES', state, 'new machines cannot join with an expired line')];
+  return [
+    toFinding(
+      line,
+      'INSTALL_LINE_EXPIRES',
+      state,
+      'new machines cannot join with an expired install command',
+    ),
+  ];
 };
 
 export const detectJoinLineProblems = (sources: JoinLineSources, now: Date): Finding[] =>

@@ -1,4 +1,4 @@
-// Detects the joins of install lines that keep failing, have left their node drained, or have ended with a warning.
+// Detects the joins of install commands that keep failing, have left their node drained, or have ended with a warning.
 
 import { capitalize } from '../../../shared/wording.ts';
 import { isStillMember, maxQuietFailures } from '../../hosts/auto-join.ts';
@@ -47,7 +47,7 @@ const detectFailedJoin = ({ hosts, clusters }: HoldDeps, host: Host, autoJoin: A
       severity: 'WARNING',
       clusterId: getHostClusterId(host),
       subject: { kind: 'HOST', id: host.id, name: host.name },
-      what: `the install line ${state === 'FAILED' ? 'did not' : 'cannot'} join ${host.name}`,
+      what: `the install command ${state === 'FAILED' ? 'did not' : 'cannot'} join ${host.name}`,
       since: new Date(since),
       cause: cause.message,
       next: state === 'FAILED' ? finish : retry,
@@ -84,7 +84,7 @@ const explainHold = (
     };
   const namesake = cause?.code === 'NAME_TAKEN' ? cluster.nodes.get(heldFor[0] ?? '') : undefined;
   const old = hosts.find(namesake?.hostId ?? '');
-  const explanation = { cause: cause?.message ?? 'its install line has not activated it' };
+  const explanation = { cause: cause?.message ?? 'its install command has not activated it' };
   if (!old || namesake?.status.state !== 'DOWN')
     return {
       ...explanation,

@@ -35,7 +35,7 @@ export const detectCopiedNode = (
       subject: { kind: 'NODE', id: node.id, name: first.report?.hostname ?? first.name },
       what: copied.title,
       since: null,
-      cause: `a machine was copied with its swarm state, so the node’s tasks run on each of them. ${copied.subjects.map(formatSubject).join('; ')}`,
+      cause: `a machine was cloned with its swarm state, so the node’s tasks run on each of them. ${copied.subjects.map(formatSubject).join('; ')}`,
       next,
       ...(alternative && { alternative }),
       graceMs: Math.min(copyGraceMs, connectionGraceMs),

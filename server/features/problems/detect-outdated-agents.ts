@@ -14,7 +14,7 @@ const suggestUpdate = (hosts: readonly Host[]): NextStep => {
   const updatable = listNames(hosts.filter((host) => host.status === 'CONNECTED' && allowsUpdate(host)));
   return updatable.length > 0
     ? mutationStep(`Update ${formatNames(updatable)}`, skep.updateAgents(updatable))
-    : viewStep(`Print an install line, and paste it on ${formatNames(listNames(hosts))}`, skep.addHosts());
+    : viewStep(`Print an install command, and paste it on ${formatNames(listNames(hosts))}`, skep.addHosts());
 };
 
 export const detectOutdatedAgents = (

@@ -36,7 +36,7 @@ const getNextStep = ({ name, url, secrets }: StoredRepository, kind: FetchErrorK
     case 'TIMEOUT':
       return viewStep('Check the git server, or raise SKEP_GIT_SECONDS', show);
     case 'HOST_KEY_CHANGED':
-      return viewStep('Verify the new host keys, then pin them', update({ 'scan-host-keys': true }));
+      return viewStep('Verify the new host keys, then trust them', update({ 'scan-host-keys': true }));
     case 'REF_MISSING':
       return viewStep('Push the branch, or follow another', update({ branch: 'BRANCH' }));
     case 'REDIRECTED':

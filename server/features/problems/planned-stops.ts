@@ -28,8 +28,8 @@ export const suggestContinuing = ({ id, hostname, operation }: AwaitedNode): Nex
     return null;
   return viewStep(
     proceed === 'RESTART'
-      ? `Patch and restart ${hostname}; the maintenance then continues by itself`
-      : `Patch ${hostname}, then continue the maintenance`,
+      ? `Update and restart ${hostname}; the maintenance then continues by itself`
+      : `Update ${hostname}, then continue the maintenance`,
     proceed === 'RESTART' ? skep.showMaintenance() : skep.proceedMaintenance(hostname),
   );
 };

@@ -14,7 +14,7 @@ export const isAtLeast = (severity: Severity, minimum: Severity): boolean =>
   severities.indexOf(severity) <= severities.indexOf(minimum);
 
 export const problemKinds = {
-  QUORUM_LOST: 'The managers have no majority, so the cluster cannot be changed.',
+  QUORUM_LOST: 'The managers have no quorum, so the cluster cannot be changed.',
   CLUSTER_SPLIT: 'Two running swarms have the same id.',
   CLUSTER_UNREACHABLE: 'The cluster cannot be read.',
   AUDIT_UNAVAILABLE: 'The server cannot write its audit log, so it refuses changes.',
@@ -48,20 +48,20 @@ export const problemKinds = {
   NODE_FLAPPING: 'A node goes Down and comes back again and again.',
   NODE_DISCONNECTED: 'The managers do not know the state of a node, or cannot reach another manager.',
   NODE_STALE: 'A host joined again as another node, and its old node is still listed.',
-  NODE_COPIED: 'Several machines run the same node, because one was copied. Its tasks run on each.',
+  NODE_COPIED: 'Several hosts run the same node, because one was cloned. Its tasks run on each.',
   EPHEMERAL_REMOVAL_PAUSED:
-    'Most ephemeral hosts of an install line vanished together with another machine, so Skep keeps them.',
+    'Most ephemeral hosts of an install command vanished together with another machine, so Skep keeps them.',
   HOST_REPLACED: 'A new host has the hostname of one that is gone, and seems to be its replacement.',
   REPLACEMENT_WITHOUT_DATA:
     'A replacement takes no tasks, because a service would start there without its data.',
-  JOIN_FAILED: 'An install line cannot join one of its hosts.',
+  JOIN_FAILED: 'An install command cannot join one of its hosts.',
   JOIN_HELD:
-    'A node that an install line has joined stays drained, so that no service starts there without its data.',
+    'A node that an install command has joined stays drained, so that no service starts there without its data.',
   JOIN_WARNING:
     'An install command has joined a host whose engine is rootless, or that is in the subnet of an overlay network.',
-  INSTALL_LINE_EXPIRES: 'An install line that joins hosts expires soon or has just expired.',
+  INSTALL_LINE_EXPIRES: 'An install command that joins hosts expires soon or has just expired.',
   INSTALL_LINE_BROKEN:
-    'An install line that joins hosts no longer works, for example because a pin has changed.',
+    'An install command that joins hosts no longer works, for example because a fingerprint has changed.',
   INSTALL_LINE_SUSPENDED:
     'After a restore of the server, install commands add no hosts until an admin confirms them.',
   MANAGER_ADDRESS_CHANGED: 'The only manager has a new address, so the other nodes do not reach it.',
@@ -98,7 +98,7 @@ export const problemKinds = {
   SYNC_FAILED: 'A commit of a stack that follows git failed to deploy, or waits for something.',
   SYNC_DRIFT: 'A stack that follows git is gone, or has other services or settings than git says.',
   REBUILD_UNFINISHED: 'A rebuild is running, has stopped halfway, or has left something to do.',
-  OLD_SWARM_RUNNING: 'A machine is back in the swarm that a rebuild has replaced, so services may run twice.',
+  OLD_SWARM_RUNNING: 'A host is back in the swarm that a rebuild has replaced, so services may run twice.',
   ...reminderCodes,
 } as const;
 export type ProblemKind = keyof typeof problemKinds;

@@ -37,7 +37,7 @@ const offerForgetting = ({ clusters, hosts }: Deps, finding: Finding): Finding =
   return {
     ...finding,
     alternative: mutationStep(
-      'If the machine is gone, forget it',
+      'If the host is gone, forget it',
       skep.forgetHost(toHostReference({ id, name }, hosts.list()), id),
     ),
   };
@@ -62,7 +62,7 @@ export const refineOutage = (deps: Deps, outage: Finding): Finding => {
     ...finding,
     cause: `${isHost ? 'it has not' : 'no agent of a manager has'} connected since the server’s key was rotated`,
     next: viewStep(
-      `Print a line with the new key, and paste it on ${isHost ? finding.subject.name : 'each host'}`,
+      `Print an install command with the new key, and paste it on ${isHost ? finding.subject.name : 'each host'}`,
       skep.addHosts(),
     ),
   };

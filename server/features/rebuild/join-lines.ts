@@ -1,4 +1,4 @@
-// Makes the install lines of a lost cluster follow it into the new one, with the nodes of their hosts.
+// Makes the install commands of a lost cluster follow it into the new one, with the nodes of their hosts.
 import { getLineNodeId, updateAutoJoin } from '../../hosts/auto-join.ts';
 import { maxClockSkewMs } from '../../swarm/clusters/line-attempts.ts';
 import type { RebuildContext } from './context.ts';

@@ -41,7 +41,7 @@ const listReplacementSteps = (
   const allow = services.some(({ needsHostAccess }) => needsHostAccess) ? 'full' : null;
   return [
     nextStep(
-      `Install Docker on a machine with the hostname ${node.hostname}, so that it gets the labels and services of the old one. Then run the line that this prints on it`,
+      `Install Docker on a machine with the hostname ${node.hostname}, so that it gets the labels and services of the old one. Then run the install command that this prints on it`,
       chain(...(host ? [skep.forgetHost(toHostReference(host, hosts))] : []), skep.addHosts({ allow }, name)),
     ),
   ];
@@ -83,7 +83,7 @@ const listFinalSteps = (
   const names = formatNames(withLostData, 50);
   return [
     nextStep(
-      `The data of ${names} was on a lost machine. Restore it on a host, and rebuild the cluster in ${newName}. ${effect}`,
+      `The data of ${names} was on a lost host. Restore it on a host, and rebuild the cluster in ${newName}. ${effect}`,
       toCommand({ placements: withLostData.map((service) => ({ service, node: 'HOST' })) }),
     ),
     nextStep(

@@ -100,10 +100,10 @@ export const describeUnmetNeeds = (hosts: readonly Host[], needs: readonly strin
   return `the ${subject} of ${formatNames(hosts)} ${obstacles.join(', or ')}`;
 };
 
-/** The install line adds to what a host allows, and also updates its agent. */
+/** The install command adds to what a host allows, and also updates its agent. */
 const suggestInstallLine = (hosts: readonly Host[], values: readonly string[], lead = ''): NextStep =>
   nextStep(
-    `${lead}run this command and paste its line on ${formatNames(hosts)}`,
+    `${lead}run this command and paste its output on ${formatNames(hosts)}`,
     skep.addHosts({ hosts: hosts.length, allow: values.join(',') || null }),
   );
 

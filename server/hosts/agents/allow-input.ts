@@ -1,9 +1,9 @@
-// Parses the `allow` input of an enrolment, and turns it into the variables of the install line.
+// Parses the `allow` input of an enrolment, and turns it into the variables of the install command.
 import * as z from 'zod';
 import { allowPresetNames, allowPresets, isAllowPreset } from '../../../shared/allow-presets.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 
-/** The permissions that the install line can add to those of an agent. */
+/** The permissions that the install command can add to those of an agent. */
 export const extraAgentPermissions = [
   'services',
   'services:privileged',

@@ -191,7 +191,7 @@ export const createIdentityRule = ({
             {
               reason: 'KEY_USED_TWICE',
               message: isSameBoot
-                ? `two agents with its key keep replacing each other (${machines}); its machine was probably copied while running`
+                ? `two agents with its key keep replacing each other (${machines}); its machine was probably cloned while running`
                 : `two agents use its key at the same time, from machines that started at different times (${machines})`,
               // Of two that keep replacing each other, either can be the last.
               ...(!isSameBoot && { machine }),

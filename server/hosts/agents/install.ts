@@ -1,4 +1,4 @@
-// Serves the downloads of the install line: the install script, the agent, and Node for hosts that lack
+// Serves the downloads of the install command: the install script, the agent, and Node for hosts that lack
 // it.
 
 import { createHash } from 'node:crypto';

@@ -1,4 +1,4 @@
-// How an install line verifies the server that it downloads from.
+// How an install command verifies the server that it downloads from.
 import { X509Certificate } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
 import { computePin } from '../../../shared/certificate-pin.ts';

@@ -21,7 +21,7 @@ type Machine = Pick<RejectedAgent, 'hostname' | 'sourceAddress' | 'engineId'>;
 export type RejectedAgents = ReturnType<typeof createRejectedAgents>;
 
 const remedies: Partial<Record<FailureCode, string>> = {
-  KEY_KNOWN: 'if this machine is a copy, stop its agent, empty its state folder and enrol it again',
+  KEY_KNOWN: 'if this machine is a clone, stop its agent, empty its state folder and enrol it again',
 };
 
 const getRemedy = ({ code, hint }: Failure): string | null | undefined =>

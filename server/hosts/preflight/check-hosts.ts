@@ -50,7 +50,7 @@ const checkRequestedAddress = (
             host.id,
             'ADDRESS_NOT_LOCAL',
             aboutHost(host.name, (subject) => `${subject} does not have the address ${address}`),
-            'if the address is right, for example behind NAT, override this guard with a reason',
+            'if the address is right, for example behind NAT, override this safety check with a reason',
           ),
         ],
   };

@@ -161,7 +161,7 @@ export const HostRef = builder.objectRef<Host>('Host').implement({
       description: 'When it was decommissioned. Null if it never was, or has joined a swarm since.',
     }),
     isEphemeral: t.exposeBoolean('isEphemeral', {
-      description: 'Whether its install line removes it when it vanishes.',
+      description: 'Whether its install command removes it when it vanishes.',
     }),
     replaces: t.expose('replaces', {
       type: [FormerHostRef],

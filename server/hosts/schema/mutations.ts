@@ -11,7 +11,7 @@ import { updateAgentsMutation } from '../update-agents.ts';
 
 operationMutation(revokeEnrolmentMutation, {
   description:
-    'Revokes an enrolment, so that its secret and install line add no more hosts. Those that it added stay. Codes: NOT_FOUND, AMBIGUOUS_REFERENCE, FORBIDDEN (the caller is limited to clusters). Warnings: HOSTS_REMAIN (names these hosts), JOIN_TOKEN_KNOWN (some joined a swarm), NOTHING_CHANGED (already revoked).',
+    'Revokes an enrolment, so that its secret and install command add no more hosts. Those that it added stay. Codes: NOT_FOUND, AMBIGUOUS_REFERENCE, FORBIDDEN (the caller is limited to clusters). Warnings: HOSTS_REMAIN (names these hosts), JOIN_TOKEN_KNOWN (some joined a swarm), NOTHING_CHANGED (already revoked).',
   fields: (t) => ({
     id: t.id({
       required: true,
@@ -27,7 +27,7 @@ operationMutation(renameHostMutation, {
 });
 operationMutation(revokeHostMutation, {
   description:
-    'Disconnects a host’s agent and rejects it from now on. The engine and its swarm membership stay as they are. Warnings: OPEN_ENROLMENTS (the enrolment that added it is still open), JOIN_TOKEN_KNOWN (it joined a swarm).',
+    'Disconnects a host’s agent and rejects it from now on. The engine and its swarm membership stay as they are. Warnings: OPEN_ENROLMENTS (the install command that added it is still open), JOIN_TOKEN_KNOWN (it joined a swarm).',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
 operationMutation(releaseHostMutation, {

@@ -4,7 +4,7 @@ import type { RejectedAgent } from '../agents/rejected-agents.ts';
 
 export const RejectedAgentRef = builder.objectRef<RejectedAgent>('RejectedAgent').implement({
   description:
-    'An agent that was rejected although its secret or key is valid, for example because its machine was copied.',
+    'An agent that was rejected although its secret or key is valid, for example because its machine was cloned.',
   fields: (t) => ({
     hostname: t.exposeString('hostname'),
     sourceAddress: t.exposeString('sourceAddress', { nullable: true }),

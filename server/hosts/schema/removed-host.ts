@@ -8,7 +8,7 @@ const RemovedHostRef = builder.objectRef<RemovedHost>('RemovedHost').implement({
   fields: (t) => ({
     hostId: t.exposeID('id', { description: 'The host keeps this id when it returns.' }),
     name: t.exposeString('name', { description: 'Another host may have this name by now.' }),
-    enrolmentId: t.exposeID('enrolmentId', { description: 'Its install line.' }),
+    enrolmentId: t.exposeID('enrolmentId', { description: 'Its install command.' }),
     hasLeft: t.boolean({
       description: 'True if it asked to leave, false if it vanished.',
       resolve: ({ leftBootId }) => leftBootId !== null,
@@ -16,7 +16,7 @@ const RemovedHostRef = builder.objectRef<RemovedHost>('RemovedHost').implement({
     removedAt: t.expose('removedAt', { type: 'DateTime' }),
     returnsUntil: t.expose('returnsUntil', {
       type: 'DateTime',
-      description: 'Until then, it can return if its install line is not revoked and has a free use.',
+      description: 'Until then, it can return if its install command is not revoked and has a free use.',
     }),
   }),
 });

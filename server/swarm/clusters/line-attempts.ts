@@ -1,4 +1,4 @@
-// Decides whether a node can have come from the join that an install line made for a host.
+// Decides whether a node can have come from the join that an install command made for a host.
 import type { Host } from '../../hosts/host.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { NodeObservation } from './observe/observation.ts';

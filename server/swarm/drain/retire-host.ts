@@ -19,7 +19,7 @@ const warnAboutRejoinedHost = (host: Host): Warning =>
     subjects: [hostSubject(host)],
     nextSteps: [
       nextStep(
-        'To take the machine out, decommission that node too',
+        'To take the host out, decommission that node too',
         skep.decommission(host.report?.swarm?.nodeId ?? host.name, { forget: true }),
       ),
     ],

@@ -39,7 +39,7 @@ export type JoinPlan = Omit<JoinInput, 'hosts' | 'role'> & {
   role: NodeRole;
   /** Set if the input restores settings and names no role. A member may then have either. */
   isAnyRole?: true;
-  /** Set when a join by an install line or of an ephemeral host is validated: the nodes that cannot have come from it. */
+  /** Set when a join by an install command or of an ephemeral host is validated: the nodes that cannot have come from it. */
   knownNodeIds?: string[];
   /** Set by the validation: the data paths from managers to joining hosts that are blocked. */
   blockedPaths?: BlockedPath[];

@@ -88,7 +88,7 @@ export const validateCopies = async (
     if (remaining.length === 0 || isNeededAsManager(node, host, remaining)) {
       const reason = remaining.length === 0 ? 'one host must keep it' : `the managers need ${host.name}`;
       assertNotCopied(deps, node.id, `and ${reason}`);
-      throw new Failure('NODE_COPIED', `node ${node.hostname} is copied, and ${reason}`, remedies.listHosts);
+      throw new Failure('NODE_COPIED', `node ${node.hostname} is cloned, and ${reason}`, remedies.listHosts);
     }
     member.sharesNode = true;
     warnings.push(warnAboutCopy(deps, node, host, remaining));

@@ -1,4 +1,4 @@
-// What joinHosts does differently for an install line. Its host is not trusted, so the line changes only a node that
+// What joinHosts does differently for an install command. Its host is not trusted, so the line changes only a node that
 // appeared in its own join. That node joins drained, and a later attempt finishes what an earlier one began.
 import type { Actor } from '../../audit/actor.ts';
 import { findHost } from '../../hosts/actions.ts';
@@ -56,7 +56,7 @@ const assertMayJoin = ({ joinLines, hosts }: LineJoinDeps, { operation }: Run, h
   const host = findHost(hosts, hostId, null);
   if (host.revokedAt) throw new Failure('HOST_REVOKED', `host ${host.name} was revoked`);
   if (joinLines.findByActor(operation.actor)?.revokedAt !== null)
-    throw new Failure('FORBIDDEN', 'the install line was revoked');
+    throw new Failure('FORBIDDEN', 'the install command was revoked');
 };
 
 const requireNode = ({ clusters }: LineJoinDeps, clusterId: string, nodeId: string): ObservedNode => {
@@ -71,7 +71,7 @@ const isFirstReporter = ({ hosts }: LineJoinDeps, hostId: string, node: Observed
 
 /** Ends the join for good. @throws Failure FORBIDDEN */
 const rejectNode = async ({ hosts }: LineJoinDeps, hostId: string, nodeId: string): Promise<never> => {
-  const message = `the host reports the node ${nodeId}, which did not come from its install line, so Skep leaves that node as it is`;
+  const message = `the host reports the node ${nodeId}, which did not come from its install command, so Skep leaves that node as it is`;
   await updateAutoJoin(hosts, hostId, { state: 'FAILED', cause: { code: 'FORBIDDEN', message } });
   throw new Failure('FORBIDDEN', message);
 };
@@ -193,7 +193,7 @@ export const joinByLine = async (
   // The server was restarted just before this operation ended.
   if (state === 'JOINED' && claimedId) return claimedId;
   if (state !== 'WAITING' && state !== 'HELD')
-    throw new Failure('FORBIDDEN', cause?.message ?? `the install line does not join ${host.name}`);
+    throw new Failure('FORBIDDEN', cause?.message ?? `the install command does not join ${host.name}`);
   assertMayJoin(deps, run, host.id);
   if (claimedId) await steps.waitUntilReady(claimedId);
   const nodeId = claimedId ?? (await claimNode(deps, run, plan, host, steps));

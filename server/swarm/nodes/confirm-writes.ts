@@ -50,8 +50,8 @@ export const confirmWrites = async (
     'NOT_OBSERVED',
     `the managers of ${cluster.name} did not commit a write within ${timeoutMs / 60_000} minutes`,
     remedy(
-      'check that a majority of the managers is reachable: skep node ls',
-      nextStep('Check that a majority of the managers is reachable', skep.listNodes()),
+      'check that a quorum of the managers is reachable: skep node ls',
+      nextStep('Check that a quorum of the managers is reachable', skep.listNodes()),
     ),
   );
 };

@@ -20,7 +20,7 @@ export const warnAboutEphemeralManagers = (
       target: null,
       title: `a scale-in can cost the quorum, because ${names} ${nodes.length === 1 ? 'is' : 'are'} ephemeral`,
       subjects: nodes.slice(0, maxSubjects).map((node) => nodeSubject(node, 'may vanish at any time')),
-      nextSteps: [nextStep('Promote machines that are meant to stay instead')],
+      nextSteps: [nextStep('Promote nodes that are meant to stay instead')],
     }),
   ];
 };

@@ -99,7 +99,7 @@ export const checkManagerAddresses = (
       .map((manager) => {
         const title = `${added.name} has the address of a listed manager, ${manager.managerStatus?.address}`;
         const detail =
-          'would still count towards the majority, and Docker would list it as reachable without its vote';
+          'would still count towards the quorum, and Docker would list it as reachable without its vote';
         return withMessage(
           {
             guard: 'MANAGER_ADDRESS_TAKEN',
@@ -132,7 +132,7 @@ export const warnAboutMissingManagers = (
       code: 'MANAGERS_MISSING',
       target: null,
       title,
-      subjects: missing.map((node) => nodeSubject(node, 'is unreachable, but counts towards the majority')),
+      subjects: missing.map((node) => nodeSubject(node, 'is unreachable, but counts towards the quorum')),
       nextSteps: [
         nextStep(`Bring ${names} back`),
         ...missing.flatMap((manager) => suggestRemoval(hosts, manager, successor)),

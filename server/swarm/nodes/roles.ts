@@ -192,7 +192,7 @@ export const orderPromotions = async (
 const demotionHooks: ObserveHooks = {
   explainDelay: ({ role, managerStatus }, waitedMs) =>
     role === 'WORKER' && managerStatus !== null && waitedMs > deferredAfterMs
-      ? 'Docker delays the demotion until a majority would remain, and checks again every few seconds'
+      ? 'Docker delays the demotion until a quorum would remain, and checks again every few seconds'
       : null,
   explainTimeout: ({ hostname, role, managerStatus }) =>
     role === 'WORKER' && managerStatus !== null

@@ -30,7 +30,7 @@ export const validatePromotion = async (
   const { stranded } = planPromotionOrder(nodes, targets, await joinAddresses());
   const guards: Guard[] = stranded.map(({ node, address }) => ({
     guard: 'JOIN_ADDRESS_GONE',
-    message: `${node.hostname} joined the swarm through ${address}, where no manager is now. Its engine could not reach the raft group, and the node would go Down. Promote the node at that address first, or restart the engine of ${node.hostname} and override this guard`,
+    message: `${node.hostname} joined the swarm through ${address}, where no manager is now. Its engine could not reach the raft group, and the node would go Down. Promote the node at that address first, or restart the engine of ${node.hostname} and override this safety check`,
     title: `${node.hostname} could not reach the other managers, and would go Down`,
     subjects: [nodeSubject(node, `joined the swarm through ${address}, where no manager is now`)],
     nextSteps: [

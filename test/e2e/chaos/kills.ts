@@ -7,7 +7,7 @@ import type { Arena } from './arena.ts';
 import type { Clients } from './clients.ts';
 
 /**
- * Mutations do not reach these failpoints, which belong to migration, joins by install lines, enrolment
+ * Mutations do not reach these failpoints, which belong to migration, joins by install commands, enrolment
  * (test/e2e/restart/enrolment-killed.long.test.ts), syncs (sync-killed.long.test.ts) and alarm delivery
  * (test/server/features/webhooks/killed.long.test.ts).
  */

@@ -192,7 +192,9 @@ describe.skipIf(getSystemdSkipReason() !== null)('docs/add-machines.md, on real 
 
   it('another line that joins fails, because it sets no labels, and a plain one repairs the agent', async () => {
     const other = skep('skep host add --join --label-add pool=db');
-    expect(await startOnHost(other).ended).toMatch(/Not joined: another line added this host.*\nexit 1\n$/);
+    expect(await startOnHost(other).ended).toMatch(
+      /Not joined: another install command added this host.*\nexit 1\n$/,
+    );
     expect(await startOnHost(skep('skep host add')).ended).toMatch(/connected to the server.\nexit 0\n$/);
     await expectWorker(withContainer);
   });

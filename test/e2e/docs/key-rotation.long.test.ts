@@ -1,4 +1,4 @@
-// Follows docs/key-rotation.md over TLS, with one host of the install line and one agent of the last release.
+// Follows docs/key-rotation.md over TLS, with one host of the install command and one agent of the last release.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -113,7 +113,7 @@ it('docs/key-rotation.md', async () => {
       /(?:Start the server|Copy .* all)\./,
     ],
   });
-  const [pin = '', publicKey] = [/TLS pin +(\S+)/, /public key +(\S+)/].map(
+  const [pin = '', publicKey] = [/TLS fingerprint +(\S+)/, /public key +(\S+)/].map(
     (pattern) => pattern.exec(output)?.[1],
   );
   server = await startSecureApp(dir, settings, adminKey);
@@ -126,7 +126,7 @@ it('docs/key-rotation.md', async () => {
 
   const unnamed = pasteOnHost(oldLine.replace(oldPin, pin));
   await until(
-    () => unnamed.read().includes('a new key, which this line does not name'),
+    () => unnamed.read().includes('a new key, which this install command does not name'),
     'the old line fails',
   );
 

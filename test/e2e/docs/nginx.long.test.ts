@@ -112,7 +112,7 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
     expect(JSON.parse(await text(response))).toEqual({ data: { viewer: { role: 'ADMIN' } } });
   });
 
-  it('the install line has the address of the proxy', async () => {
+  it('the install command has the address of the proxy', async () => {
     expect((await skep('host add')).out).toContain(
       `(curl -fsS --retry 8 --retry-connrefused ${origin}/agent/install ||`,
     );

@@ -1,5 +1,5 @@
 // Runs the commands of docs/two-servers.md on two machines. It starts from one self-signed
-// server on SQLite, with hosts added by the install line, and then kills the active server.
+// server on SQLite, with hosts added by the install command, and then kills the active server.
 // The first server also runs the examples of other pages that need an installed server.
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -187,7 +187,7 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
   const line = await type(localise(addAddresses));
   const standbyLine = /\(curl .* sh$/m.exec(line)?.[0].replace(addresses.first, addresses.second);
   expect(await type(`${standbyLine} || echo "exit $?"`)).toBe(
-    `skep: Nothing was installed, because this server is on standby. The active server is https://${addresses.first}:${port}. Print a new line with 'skep host add' and run that.\nexit 1\n`,
+    `skep: Nothing was installed, because this server is on standby. The active server is https://${addresses.first}:${port}. Print a new install command with 'skep host add' and run that.\nexit 1\n`,
   );
   await pasteLine(older, line);
   await pasteLine(newer, line);

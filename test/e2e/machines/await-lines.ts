@@ -1,4 +1,4 @@
-// Waits for what the install lines must do by themselves after a step: remove a host, or activate a held node.
+// Waits for what the install commands must do by themselves after a step: remove a host, or activate a held node.
 import { until } from '../../support/until.ts';
 import { findNode, pollPauseMs } from './engine-state.ts';
 import type { MachineLab } from './lab.ts';

@@ -1,4 +1,4 @@
-// Checks the join that an install line makes for a new or a returning host.
+// Checks the join that an install command makes for a new or a returning host.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentProcess, readLog } from '../../../lab/processes.ts';

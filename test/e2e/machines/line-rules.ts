@@ -1,4 +1,4 @@
-// What an install line must do with its hosts, and what it must leave alone, according to the manual.
+// What an install command must do with its hosts, and what it must leave alone, according to the manual.
 import {
   type EngineState,
   findEngine,

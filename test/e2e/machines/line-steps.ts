@@ -1,4 +1,4 @@
-// The steps of install lines that join: a blank machine boots with one, or one is revoked.
+// The steps of install commands that join: a blank machine boots with one, or one is revoked.
 import { createPerform } from '../../support/perform.ts';
 import type { Random } from '../../support/random.ts';
 import { type StartedAgent, waitForEnrolment, waitForExit } from './agents.ts';

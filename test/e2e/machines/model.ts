@@ -16,7 +16,7 @@ import {
 } from './engine-state.ts';
 import type { BlindMoment, NodeChange, PowerFailure } from './past.ts';
 
-/** An install line that joins its hosts. An ephemeral one removes them after a minute. */
+/** An install command that joins its hosts. An ephemeral one removes them after a minute. */
 export type Line = Pick<NodeSettings, 'labels' | 'availability'> & {
   id: string;
   name: string | null;

@@ -44,7 +44,7 @@ export type Advice = {
 
 const readOnlyPattern = /^(?:skep|docker) (?:problems|\S+ (?:ls|ps|df|inspect|show|advice|what-if))\b/;
 const startPattern = /^(?:ping|docker start skep-agent) /;
-/** It creates an install line, and changes nothing that the model knows. */
+/** It creates an install command, and changes nothing that the model knows. */
 const harmlessPattern = /^skep host add\b/;
 /**
  * These get only a dry run. A maintenance waits for a person, a longer heartbeat slows down every later step, and a

@@ -38,7 +38,7 @@ const toParentRequest = (
   return { ...request, permissions, refusals: [], effect: { nodes: { [node.id]: settings } } };
 };
 
-/** The host of an install line can choose its name, so a document names it by its id. */
+/** The host of an install command can choose its name, so a document names it by its id. */
 const toFleetHost = ({ line, hostId, name }: Machine): string => (line ? hostId : name);
 
 const getValue = (node: SwarmNode, { labelKey }: NodeChange): string | null =>

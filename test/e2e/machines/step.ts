@@ -7,7 +7,7 @@ import type { Request } from './requests.ts';
 /** A step has a script, or at least one of the two other ways to take it. */
 export type Step = {
   description: string;
-  /** A long run prefers to hit the host of an install line once with each kind that names its machine. */
+  /** A long run prefers to hit the host of an install command once with each kind that names its machine. */
   machine?: Machine | undefined;
   request?: Request;
   /** Takes the step with docker, or on the machine itself. */

@@ -1,4 +1,4 @@
-// Runs the install line on real hosts: with systemd over an agent of an earlier release, in a container
+// Runs the install command on real hosts: with systemd over an agent of an earlier release, in a container
 // over a containerized agent, and in a container on a host that has only Docker, a shell and curl.
 import { execFileSync, spawn } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -30,7 +30,7 @@ const [addOne = '', addMany = ''] = readShellBlocks('docs/hosts.md', '# Add host
 const [uninstall = '', uninstallContainer = ''] = readShellBlocks('docs/hosts.md', '## Uninstall');
 const [addUpdate = ''] = readShellBlocks('docs/hosts.md', '## Update agents');
 
-describe.skipIf(getSystemdSkipReason() !== null)('the install line, on real engines 20.10', () => {
+describe.skipIf(getSystemdSkipReason() !== null)('the install command, on real engines 20.10', () => {
   let lab: Lab;
   let hosts: LabHost[];
   let folder: string;

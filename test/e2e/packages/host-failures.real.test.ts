@@ -123,7 +123,9 @@ describe.skipIf(getSystemdSkipReason() !== null)('a host with a disk of its own'
   it('repairs the empty files that a power cut left of an earlier installer', async () => {
     await stopAgent();
     await machine.type(`truncate --size 0 ${installedFiles} /etc/skep/agent.env; systemctl daemon-reload`);
-    expect(await paste(await createInstallCommand())).toMatch(/another line added this host.*\nexit 1\n$/);
+    expect(await paste(await createInstallCommand())).toMatch(
+      /another install command added this host.*\nexit 1\n$/,
+    );
     expect(await paste(installCommand)).toMatch(/This host has joined its cluster.\n$/);
     expect(await machine.type(`find ${installedFiles} -empty`)).toBe('');
     expect(await machine.type('/usr/local/bin/skep-agent --version')).toMatch(/\d+\.\d+\.\d+/);

@@ -1,4 +1,4 @@
-// Runs the install line as a user with sudo on a machine with systemd and without Node. SKEP_BOOT_ROOT
+// Runs the install command as a user with sudo on a machine with systemd and without Node. SKEP_BOOT_ROOT
 // runs it on another distribution (see docs/development/testing.md).
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,7 @@ fi
 echo "127.0.0.1 $(uname -n)" >> /etc/hosts
 `;
 
-describe.skipIf(getSystemdSkipReason() !== null)('the install line with systemd and without Node', () => {
+describe.skipIf(getSystemdSkipReason() !== null)('the install command with systemd and without Node', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-no-node-'));
   let lab: Lab;
   let machine: BootedMachine;

@@ -1,4 +1,4 @@
-// Moves a service between the oldest and the newest engine, with agents that run as the install line runs them: under
+// Moves a service between the oldest and the newest engine, with agents that run as the install command runs them: under
 // systemd's sandbox, and in a container without capabilities.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';

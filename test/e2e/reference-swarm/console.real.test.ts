@@ -90,8 +90,8 @@ describe.skipIf(isSkipped)(`an owner in the console (${enginesLabel})`, () => {
       const { page } = first;
       await page.getByRole('link', { name: 'Add a host' }).click();
       await page.getByLabel('Number of machines').fill('3');
-      await page.getByRole('button', { name: 'Create install line' }).click();
-      await installation.pasteOnHosts(await page.getByLabel('line to run').inputValue());
+      await page.getByRole('button', { name: 'Create install command' }).click();
+      await installation.pasteOnHosts(await page.getByLabel('install command').inputValue());
       await openPage(page, 'Overview');
       await page.getByRole('button', { name: 'Adopt it' }).click();
       await page.getByRole('dialog').getByText('Skep can change every service.').waitFor();

@@ -283,7 +283,7 @@ export const testReleaseData = (
 
   const { enrolment } = release;
   if (enrolment)
-    it('enrols a host with an unused install line', async () => {
+    it('enrols a host with an unused install command', async () => {
       const { host } = await enrolFakeAgent(server.agentUrl, createAgentKey(), enrolment.secret);
       const { enrolments } = await graphql('{ enrolments { id hostsLeft host { id name } } }');
       expect(enrolments).toContainEqual({

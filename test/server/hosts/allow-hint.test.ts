@@ -36,10 +36,10 @@ test.each([
   expect(allowedBy(value)).toEqual(expect.arrayContaining([...allow, ...lacking]));
 });
 
-test('permissions that the install line supports are granted by running it', () => {
+test('permissions that the install command supports are granted by running it', () => {
   const hosts = ['a', 'b'].map((name) => ({ name, report: { allow: allowedBy('default,services') } }));
   expect(buildAllowHint(hosts as never, ['services:privileged'])).toBe(
-    'run this command and paste its line on a, b: skep host add --hosts 2 --allow services:privileged',
+    'run this command and paste its output on a, b: skep host add --hosts 2 --allow services:privileged',
   );
 });
 
@@ -53,7 +53,7 @@ test('one command adds all that is missing, and skips the hosts that lack nothin
     createHost('c', 'reads,exec'),
   ];
   expect(buildAllowHint(hosts, ['CreateService', 'services:privileged', 'RunInTask'])).toBe(
-    'run this command and paste its line on a, c: skep host add --hosts 2 --allow services:privileged,exec',
+    'run this command and paste its output on a, c: skep host add --hosts 2 --allow services:privileged,exec',
   );
 });
 
@@ -84,7 +84,7 @@ test('copying volumes needs the group on each host, and only an update where hos
     expect.objectContaining({
       code: 'NOT_ALLOWED',
       message: 'the agent of a is too old for this, and the agent of b does not allow volumes',
-      hint: 'update the agents: skep host update a\nrun this command and paste its line on b: skep host add --hosts 1 --allow volumes',
+      hint: 'update the agents: skep host update a\nrun this command and paste its output on b: skep host add --hosts 1 --allow volumes',
     }),
   );
 });

@@ -120,7 +120,7 @@ describe('failpoints, on SIMULATED engines', () => {
         );
         await until(
           () => readLog(system.server.logPath).includes('autoJoin.configured'),
-          'the install line has joined its host',
+          'the install command has joined its host',
         );
         await perform('revealJoinToken', { cluster, role: 'WORKER', reason: 'test' });
         await perform('createWebhook', {

@@ -80,7 +80,7 @@ const HostSummary = ({
           <Link href="/nodes/add" onClick={onClose}>
             Add a host
           </Link>{' '}
-          creates the same line. You can also do this after adopting.
+          creates the same command. You can also do this after adopting.
         </p>
       </>
     )}

@@ -48,9 +48,9 @@ export const FleetPlanView = ({ plan }: { plan: FleetPlan }) => {
           <b>{plural(skipped.length, 'difference')} that Skep skips</b>
           <p>
             {skipped.some(({ actual }) => actual !== 'COPIED') &&
-              'Some machines do not answer. Start them, or remove them if they are gone. '}
+              'Some hosts do not answer. Start them, or decommission them if they are gone. '}
             {skipped.some(({ actual }) => actual === 'COPIED') &&
-              'Several machines run the same node. Its problem says how to take the copy out.'}
+              'Several hosts run the same node. Its problem says how to take the clone out.'}
           </p>
           <FleetDifferences differences={skipped} label="Differences that Skep skips" />
         </div>
@@ -59,7 +59,7 @@ export const FleetPlanView = ({ plan }: { plan: FleetPlan }) => {
         <div className="warning">
           <b>{plural(skippedLineHosts.length, 'host')} that Skep skips</b>
           <p>
-            A machine that joins by an install line can choose its name and engine labels. To manage one,
+            A machine that joins by an install command can choose its name and engine labels. To manage one,
             check it, then give it a <code>host</code> entry with its id:{' '}
             {skippedLineHosts.map(({ hostId, name }) => `${name} (${hostId})`).join(', ')}.
           </p>

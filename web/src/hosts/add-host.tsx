@@ -1,4 +1,4 @@
-// The guide for adding hosts: the user pastes an install line, then the hosts appear, are checked and join
+// The guide for adding hosts: the user pastes an install command, then the hosts appear, are checked and join
 // a swarm.
 import '../style/guide.css';
 import { type ReactNode, useState } from 'react';
@@ -82,7 +82,7 @@ const WaitingNotice = ({ command, count }: { command: InstallCommand; count: num
       </State>
     </p>
     <p className="quiet">
-      Nothing after a minute? Read what the line printed. A machine that Skep knows already is under{' '}
+      Nothing after a minute? Read what the command printed. A machine that Skep knows already is under{' '}
       <Link href="/nodes">Nodes</Link>.
     </p>
     <RejectedAgents since={command.createdAt} />
@@ -116,12 +116,12 @@ export default () => {
       text="Any Linux machine with Docker 20.10 or newer."
     >
       <ol className="guide">
-        <Step number={1} title="Run a line on the machine, as root">
+        <Step number={1} title="Run the install command on the machine, as root">
           {command === null ? (
             <InstallCommandForm onCreate={setCommand} />
           ) : (
             <>
-              <CopyField text={command.text} label="line to run" />
+              <CopyField text={command.text} label="install command" />
               <p className="quiet">
                 Works {command.hosts === 1 ? 'once' : `on ${command.hosts} machines`}, and expires in{' '}
                 <TimeSpan at={command.expiresAt} />. It installs the agent, which connects to Skep and opens
@@ -167,7 +167,11 @@ export default () => {
               <JoinButton hosts={freeHosts} />
             ) : (
               <p>
-                {hasJoined ? 'Done.' : isAutomatic ? 'The line does this by itself.' : 'When it is here.'}
+                {hasJoined
+                  ? 'Done.'
+                  : isAutomatic
+                    ? 'The install command does this by itself.'
+                    : 'When it is here.'}
               </p>
             )}
             {cluster && hasJoined && freeHosts.length === 0 && <FirstStackBanner cluster={cluster} />}

@@ -1,4 +1,4 @@
-// Shows the join that an install line makes for a host, while it is not finished or after it has failed.
+// Shows the join that an install command makes for a host, while it is not finished or after it has failed.
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { Banner } from '../ui/notice.tsx';
@@ -43,7 +43,11 @@ export const AutoJoinBanner = ({ host }: { host: HostSummary }) => {
   return (
     state && (
       <Banner is={state[0]} title={state[1]}>
-        {host.autoJoin?.cause ? <AutoJoinCause host={host} /> : 'Its install line joins it to the cluster.'}
+        {host.autoJoin?.cause ? (
+          <AutoJoinCause host={host} />
+        ) : (
+          'Its install command joins it to the cluster.'
+        )}
       </Banner>
     )
   );

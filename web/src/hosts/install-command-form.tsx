@@ -1,4 +1,4 @@
-// A form that creates the install line for new hosts: their number and name, whether they join a cluster,
+// A form that creates the install command for new hosts: their number and name, whether they join a cluster,
 // and what Skep may do on them.
 import '../style/form.css';
 import { useState } from 'react';
@@ -102,8 +102,8 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
         label="Number of machines"
         hint={
           join?.isEphemeral
-            ? 'At a time. A machine that is removed frees its place.'
-            : 'The same line works on all of them.'
+            ? 'At a time. A host that is removed frees its place.'
+            : 'The same command works on all of them.'
         }
         type="number"
         min={1}
@@ -115,7 +115,7 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
       {defaultCluster && (
         <Checkbox
           label={clusters.length > 1 ? 'Join a cluster' : `Join the cluster ${defaultCluster.name}`}
-          text="Each machine becomes a worker by itself. Anyone who has the line can add one, and read the secrets of its tasks."
+          text="Each machine becomes a worker by itself. Anyone who has the command can add one, and read the secrets of its tasks."
           isOn={join !== null}
           onChange={(isOn) => setJoin(isOn ? createLineJoin(defaultCluster.id) : null)}
         />
@@ -144,7 +144,9 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
           ))}
         </div>
       </fieldset>
-      <p className="small quiet">On a host that Skep already knows, the line replaces its current access.</p>
+      <p className="small quiet">
+        On a host that Skep already knows, the command replaces its current access.
+      </p>
       <FoldedFields summary="More options">
         <TextField
           label="Name"
@@ -157,7 +159,7 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
       <ErrorList errors={errors} />
       <div>
         <Button type="submit" variant="main" disabledReason={permissionError} isBusy={isBusy}>
-          Create install line
+          Create install command
         </Button>
       </div>
     </form>

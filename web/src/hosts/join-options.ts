@@ -1,4 +1,4 @@
-// The options that the join dialog and the form for install lines share.
+// The options that the join dialog and the form for install commands share.
 
 export const availabilityChoices = [
   ['ACTIVE', 'Takes tasks'],

@@ -1,4 +1,4 @@
-// The fields of an install line that joins its hosts: cluster, labels, availability, and whether they are ephemeral.
+// The fields of an install command that joins its hosts: cluster, labels, availability, and whether they are ephemeral.
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { Checkbox, Choice, TextField } from '../ui/field.tsx';
 import { SelectField } from '../ui/list-fields.tsx';

@@ -1,4 +1,4 @@
-// Lists the install lines that can still add hosts, with buttons that revoke them, or confirm them after a restore.
+// Lists the install commands that can still add hosts, with buttons that revoke them, or confirm them after a restore.
 import { mayManageEnrolments } from '../../../shared/enrolment-access.ts';
 import { formatTimeSpan } from '../../../shared/time-span.ts';
 import {
@@ -21,7 +21,7 @@ import { TimeSpan, Timestamp } from '../ui/time.tsx';
 type Enrolment = OpenEnrolmentsQuery['enrolments'][number];
 
 const RevokeButton = ({ enrolment: { id, hostName } }: { enrolment: Enrolment }) => {
-  const subject = `the install line ${hostName ?? id}`;
+  const subject = `the install command ${hostName ?? id}`;
   const action = createAction(
     useRequest(),
     RevokeEnrolmentDocument,
@@ -29,7 +29,7 @@ const RevokeButton = ({ enrolment: { id, hostName } }: { enrolment: Enrolment })
     {
       title: 'Revoke',
       subject,
-      meaning: 'The install line adds no more hosts. Those that it added stay connected.',
+      meaning: 'The install command adds no more hosts. Those that it added stay connected.',
     },
   );
   return <ActionButton action={action} label={`Revoke ${subject}`} />;
@@ -120,16 +120,16 @@ export const OpenEnrolments = () => {
   );
   if (hasPermission && !mayList)
     return (
-      <Section title="Install lines">
+      <Section title="Install commands">
         <p>To see and revoke them, you need the permission host:enrol for all clusters.</p>
       </Section>
     );
   const enrolments = data?.enrolments ?? [];
   if (enrolments.length === 0 && errors.length === 0) return null;
   return (
-    <Section title="Install lines" text="Anyone who has one of these can add a host">
+    <Section title="Install commands" text="Anyone who has one of these can add a host">
       <ErrorList errors={errors} onRetry={reload} />
-      <Table label="Install lines" items={enrolments} columns={columns} />
+      <Table label="Install commands" items={enrolments} columns={columns} />
     </Section>
   );
 };

@@ -27,7 +27,7 @@ const consentTexts: ConsentTexts = {
   },
 };
 
-/** Anyone with an install line can choose a hostname, so the reader needs more to recognize the machine. */
+/** Anyone with an install command can choose a hostname, so the reader needs more to recognize the machine. */
 const HostOrigin = ({ host }: { host: HostSummary }) => {
   const pause = usePermission()('host:enrol') !== null;
   const { data } = useLiveQuery(HostOriginsDocument, {}, { topics: [], pause });
@@ -36,7 +36,7 @@ const HostOrigin = ({ host }: { host: HostSummary }) => {
     <p className="small quiet">
       Its address is {getReachableAddresses(host)[0]?.address ?? 'unknown'}.
       {enrolment &&
-        ` It was added with the install line ${enrolment.id}${enrolment.createdBy ? ` of ${enrolment.createdBy.name}` : ''}.`}
+        ` It was added with the install command ${enrolment.id}${enrolment.createdBy ? ` of ${enrolment.createdBy.name}` : ''}.`}
     </p>
   );
 };

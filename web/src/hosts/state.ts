@@ -5,7 +5,7 @@ import type { StateName } from '../ui/state.tsx';
 
 export type HostSummary = HostSummaryFragment;
 
-/** Returns null unless the host's install line is joining it, or could not. */
+/** Returns null unless the host's install command is joining it, or could not. */
 export const getAutoJoinState = ({
   autoJoin,
   status,

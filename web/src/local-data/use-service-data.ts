@@ -6,7 +6,7 @@ import type { ServiceSummary } from '../services/service-actions.ts';
 export type DataPlace = NonNullable<ServiceDataQuery['service']>['data'][number];
 export type DataDialogProps = { service: ServiceSummary; onClose: () => void };
 
-/** Leaves out shared storage and anonymous volumes, which neither a pin nor a move keeps. */
+/** Leaves out shared storage and anonymous volumes, which neither a fingerprint nor a move keeps. */
 export const useServiceData = ({ clusterId, id }: ServiceSummary): readonly DataPlace[] => {
   const { data } = useLiveQuery(ServiceDataDocument, { cluster: clusterId, id }, { topics: [] });
   return data?.service?.data.filter(({ isShared, anonymousPath }) => !isShared && !anonymousPath) ?? [];

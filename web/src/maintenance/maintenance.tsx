@@ -55,7 +55,7 @@ export default () => {
     <Page
       title="Maintenance"
       breadcrumbs={nodesBreadcrumbs}
-      text="Update or restart many machines, a few at a time."
+      text="Update or restart many nodes, a few at a time."
       actions={
         <Button
           variant={running.length === 0 ? 'main' : undefined}

@@ -98,7 +98,7 @@ const AllNodesMenu = () => {
   const items = [
     {
       title: 'Start maintenance',
-      text: 'Update or restart machines, a few at a time',
+      text: 'Update or restart nodes, a few at a time',
       disabledReason: usePermission(wholeCluster(cluster?.id))('maintenance:run') ?? noSwarm,
       onChoose: () =>
         cluster && openDialog((close) => <StartMaintenanceDialog cluster={cluster} onClose={close} />),

@@ -26,9 +26,7 @@ export const FirstStart = () => {
   return (
     <Page
       documentTitle="Overview"
-      title={
-        canCreate ? 'Create your swarm' : hosts.length > 0 ? 'No swarm yet' : 'Connect your first machine'
-      }
+      title={canCreate ? 'Create your swarm' : hosts.length > 0 ? 'No swarm yet' : 'Connect your first host'}
       text="Three steps lead to a running stack."
     >
       <ErrorList errors={errors} onRetry={reload} />
@@ -38,7 +36,7 @@ export const FirstStart = () => {
           <h2>Add hosts</h2>
           <p className="quiet">
             {hosts.length === 0 ? (
-              'Paste one line on each machine. It installs an agent; your tasks are not touched.'
+              'Paste one command on each machine. It installs an agent; your tasks are not touched.'
             ) : (
               <>
                 Added: <Link href="/nodes">{names}</Link>.{' '}

@@ -84,7 +84,7 @@ const MetricSummary = ({
 
 /** The problems on the same page have the cause and the advice. */
 const describeTolerance = (managers: number, tolerates: number): string => {
-  if (tolerates < 0) return 'The cluster takes no changes until a majority is back.';
+  if (tolerates < 0) return 'The cluster takes no changes until its quorum is back.';
   if (tolerates === 0) return `If ${managers === 1 ? 'it' : 'one'} fails, the cluster takes no changes.`;
   return `${tolerates === 1 ? 'One' : tolerates} can fail, and the cluster still takes changes.`;
 };

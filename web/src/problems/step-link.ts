@@ -57,7 +57,7 @@ export const getStepLink = ({ kind, ref }: StepView, { subject, clusterId }: Ste
     },
     NODE_WHAT_IF: { label: 'See what would wait', href: `/nodes/what-if?cluster=${clusterId}&lose=${id}` },
     NODES: { label: 'Choose nodes', href: `/nodes${inCluster}` },
-    ADD_HOST: { label: 'Get install line', href: `/nodes/add${inCluster}`, permission: 'host:enrol' },
+    ADD_HOST: { label: 'Get install command', href: `/nodes/add${inCluster}`, permission: 'host:enrol' },
     MAINTENANCE: { label: 'Show maintenance', href: `/nodes/maintenance${inCluster}` },
     PREFLIGHT: { label: 'Check the ports', href: `/nodes/readiness${inCluster}` },
     CLUSTER_RECOVERY: null,

@@ -7,7 +7,7 @@ import { AvailabilityEnum } from '../../../swarm/nodes/schema/enums.ts';
 import { LabelRef } from '../../../swarm/nodes/schema/node.ts';
 
 const EnrolmentJoinRef = builder.objectRef<JoinLineSettings>('EnrolmentJoin').implement({
-  description: 'How an install line joins its hosts. They always become workers.',
+  description: 'How an install command joins its hosts. They always become workers.',
   fields: (t) => ({
     cluster: t.field({
       type: ClusterRef,

@@ -15,7 +15,7 @@ import { confirmEnrolmentsMutation } from '../confirm-enrolments.ts';
 import { createEnrolmentMutation } from '../create-enrolment.ts';
 
 const EnrolmentJoinInput = builder.inputType('EnrolmentJoinInput', {
-  description: 'How an install line joins its hosts. They always become workers.',
+  description: 'How an install command joins its hosts. They always become workers.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     labels: t.field({
@@ -76,7 +76,7 @@ payloadMutation(createEnrolmentMutation, {
     installCommand: t.string({
       nullable: true,
       description:
-        'Run this line on each host. It installs or updates the agent and enrols the host. It contains the secret.',
+        'Run this command on each host. It installs or updates the agent and enrols the host. It contains the secret.',
       resolve: ({ secret }, _, { agentInstall }) =>
         secret && agentInstall.buildCommand(secret.secret, secret.allow, secret.isJoining),
     }),

@@ -31,7 +31,7 @@ export const FleetDifferenceRef = builder.objectRef<Difference>('FleetDifference
     }),
     isSkipped: t.boolean({
       description:
-        'True if applyFleet leaves it and warns: a host that a pattern matches does not answer, the node of a named host is Down, several hosts report a node (both `status`), or a host of a joining install line has the name in a `host` entry (`namedBy`).',
+        'True if applyFleet leaves it and warns: a host that a pattern matches does not answer, the node of a named host is Down, several hosts report a node (both `status`), or a host of a joining install command has the name in a `host` entry (`namedBy`).',
       resolve: ({ isSkipped = false }) => isSkipped,
     }),
   }),
@@ -105,7 +105,7 @@ export const FleetPlanRef = builder.objectRef<FleetPlan>('FleetPlan').implement(
     skippedLineHosts: t.expose('skippedLineHosts', {
       type: [FleetSkippedHostRef],
       description:
-        'The hosts of joining install lines that an entry would change, but fits only by a name or engine label that the machine can choose. No pattern promotes such a host either.',
+        'The hosts of joining install commands that an entry would change, but fits only by a name or engine label that the machine can choose. No pattern promotes such a host either.',
     }),
     undeclared: t.expose('undeclared', {
       type: [FleetUndeclaredRef],

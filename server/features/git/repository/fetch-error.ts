@@ -12,7 +12,7 @@ export const fetchErrorKinds = {
   TOO_LARGE: 'The commit is larger than SKEP_GIT_MAX_MIB, or has too many files.',
   ACCESS_DENIED: 'The git server refused the credentials, or has no such repository.',
   CERTIFICATE_INVALID: 'The TLS certificate of the git server is not trusted.',
-  HOST_KEY_CHANGED: 'The SSH host key is not one of the pinned keys.',
+  HOST_KEY_CHANGED: 'The SSH host key is not one of the trusted keys.',
   REDIRECTED: 'The git server redirects to another URL.',
   REF_MISSING: 'The branch or tag does not exist.',
   OTHER: 'See the message.',
@@ -66,7 +66,7 @@ export const toPrintable = (text: string, maxLength: number): string =>
 
 /** The first match counts. */
 const knownErrors: readonly (readonly [pattern: RegExp, kind: FetchErrorKind, message: string])[] = [
-  [/Host key verification failed/, 'HOST_KEY_CHANGED', 'the host key is not one of the pinned keys'],
+  [/Host key verification failed/, 'HOST_KEY_CHANGED', 'the host key is not one of the trusted keys'],
   [/No user exists for uid/, 'ACCOUNT_MISSING', 'ssh finds no account for the user id of the Skep server'],
   [
     /Permission denied \(|Public key authentication failed/,

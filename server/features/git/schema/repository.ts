@@ -79,7 +79,7 @@ export const RepositoryRef = builder.objectRef<Repository>('Repository').impleme
     }),
     hostKeys: t.field({
       type: [HostKeyRef],
-      description: 'For SSH: the pinned keys of the git server.',
+      description: 'For SSH: the trusted keys of the git server.',
       resolve: ({ id }, _, { repositories }) =>
         repositories.getStored(id)?.hostKeys.map((key) => ({ key })) ?? [],
     }),
@@ -102,7 +102,7 @@ builder.queryFields((t) => ({
     type: [HostKeyRef],
     ...withPermission(
       'repository:write',
-      'The keys that the SSH server of a URL presents to the Skep server. Verify them before you pin them. Empty for an HTTPS URL, or a cluster that you may not see. FETCH_FAILED.',
+      'The keys that the SSH server of a URL presents to the Skep server. Verify them before you trust them. Empty for an HTTPS URL, or a cluster that you may not see. FETCH_FAILED.',
     ),
     args: { cluster: t.arg.id({ required: true }), url: t.arg.string({ required: true }) },
     resolve: async (_, args, context) => {

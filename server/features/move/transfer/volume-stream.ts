@@ -16,7 +16,7 @@ const getHint = (code: FailureCode, { name }: Host): string | null => {
   if (code === 'DISK_FULL') return `free some space, then try again: skep host prune ${sh`${name}`}`;
   if (code === 'VOLUME_CHANGED') return `stop what writes to the volume on ${name}, then try again`;
   if (code === 'FLUSH_FAILED')
-    return `check that ${name} has the program sync. If its agent runs in a container, run this command and paste its line there: skep host add`;
+    return `check that ${name} has the program sync. If its agent runs in a container, run this command and paste its output there: skep host add`;
   return code === 'COPY_DAMAGED' ? `check the disk and Docker’s log on ${name}, then try again` : null;
 };
 

@@ -22,13 +22,13 @@ const RebuildPlacementInput = builder.inputType('RebuildPlacementInput', {
 
 operationMutation(rebuildClusterMutation, {
   description:
-    'Restores a cluster whose managers are all lost in a new, empty one. Only for owners. It creates the settings, secrets, configs and networks, moves the remaining hosts, which stops their tasks, and creates the services on the hosts that have their data. One-time services are not created, except scheduled ones, with 0 replicas. Each step is an operation of its own. Finally, the new cluster takes over the name, versions, grants, approvals, channels and repositories. The targets list the steps, and the warnings what is not restored. `Cluster.stepsAfterRebuild` lists what is left to do. Run it again to continue. Guard: LOCAL_DATA, for anonymous volumes. Codes: NOT_CONFIRMED, HAS_QUORUM, CLUSTER_NOT_EMPTY; NOT_FOUND for a missing value; LOCAL_DATA for a service that would start without its data; STALE_NETWORK if a host has kept a network of the old swarm.',
+    'Restores a cluster whose managers are all lost in a new, empty one. Only for owners. It creates the settings, secrets, configs and networks, moves the remaining hosts, which stops their tasks, and creates the services on the hosts that have their data. One-time services are not created, except scheduled ones, with 0 replicas. Each step is an operation of its own. Finally, the new cluster takes over the name, versions, grants, approvals, channels and repositories. The targets list the steps, and the warnings what is not restored. `Cluster.stepsAfterRebuild` lists what is left to do. Run it again to continue. Safety check: LOCAL_DATA, for anonymous volumes. Codes: NOT_CONFIRMED, HAS_QUORUM, CLUSTER_NOT_EMPTY; NOT_FOUND for a missing value; LOCAL_DATA for a service that would start without its data; STALE_NETWORK if a host has kept a network of the old swarm.',
   fields: (t) => ({
     cluster: t.id({ required: true, description: 'The lost cluster.' }),
     into: t.id({ required: true, description: 'The new cluster.' }),
     confirm: t.string({ required: true, description: 'The name of the lost cluster, to confirm.' }),
     poweredOff: t.stringList({
-      description: 'The names of the silent machines that are off for good. Any other counts as running.',
+      description: 'The names of the silent hosts that are off for good. Any other counts as running.',
     }),
     secrets: t.field({ type: [RebuildValueInput] }),
     configs: t.field({ type: [RebuildValueInput], description: 'For configs that no stored version has.' }),

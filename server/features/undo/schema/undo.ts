@@ -11,7 +11,7 @@ const getUndoPlan = ({ plan }: Operation): UndoPlan | null => plan as UndoPlan |
 
 payloadMutation(undoOperationMutation, {
   description:
-    'Restores what an operation changed: labels, availability and roles of nodes, the scale and specification of services, deployments, removed services and stacks, and unused networks. Jobs are left alone. Each change is an operation of its own and needs its own permission. Values of environment variables are restored only if the service was not changed since. An undo can be undone. Guards: CHANGED_SINCE, and those of the changes. Codes: NOT_FOUND, NOT_UNDOABLE.',
+    'Restores what an operation changed: labels, availability and roles of nodes, the scale and specification of services, deployments, removed services and stacks, and unused networks. Jobs are left alone. Each change is an operation of its own and needs its own permission. Values of environment variables are restored only if the service was not changed since. An undo can be undone. Safety checks: CHANGED_SINCE, and those of the changes. Codes: NOT_FOUND, NOT_UNDOABLE.',
   fields: (t) => ({ id: t.id({ required: true }) }),
   payload: (t) => ({
     restored: t.stringList({

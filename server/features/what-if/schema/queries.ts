@@ -33,8 +33,7 @@ const LostNodeRef = builder.objectRef<NodeObservation>('LostNode').implement({
 });
 
 const StoredDataRef = builder.objectRef<DataRecord>('StoredData').implement({
-  description:
-    'A volume or bind-mounted folder that holds data on one machine, whether or not a task uses it.',
+  description: 'A volume or bind-mounted folder that holds data on one host, whether or not a task uses it.',
   fields: (t) => ({
     kind: t.exposeString('kind', { description: 'VOLUME or BIND.' }),
     source: t.exposeString('source', { description: 'The volume’s name, or the path on the host.' }),

@@ -1,4 +1,4 @@
-// Finds the join of an install line that made a node, if the host did not report that node while the join ran.
+// Finds the join of an install command that made a node, if the host did not report that node while the join ran.
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { PreparedRead } from '../../../platform/database/prepared-sql.ts';

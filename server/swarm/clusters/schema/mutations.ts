@@ -18,7 +18,7 @@ const unpinnedDescription = 'The warning UNPINNED_DATA lists the services that s
 
 operationMutation(initClusterMutation, {
   description:
-    'Creates a swarm (`docker swarm init`) with the host as its first manager. If the host is already a manager, and its cluster has the settings that the input names, the operation is `unchanged`. Guard: ADDRESS_NOT_LOCAL. Codes: ALREADY_IN_SWARM, HOST_OFFLINE.',
+    'Creates a swarm (`docker swarm init`) with the host as its first manager. If the host is already a manager, and its cluster has the settings that the input names, the operation is `unchanged`. Safety check: ADDRESS_NOT_LOCAL. Codes: ALREADY_IN_SWARM, HOST_OFFLINE.',
   fields: (t) => ({
     host: t.id({ required: true }),
     name: t.string({ description: 'Name of the cluster. Default: derived from its id.' }),

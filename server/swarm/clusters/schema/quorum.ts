@@ -20,7 +20,10 @@ export const QuorumRef = builder.objectRef<QuorumView>('Quorum').implement({
         'Managers that the leader can reach. Without a leader: those that their agents report as up.',
       resolve: ({ quorum }) => quorum.reachable,
     }),
-    needed: t.int({ description: 'Managers needed for a majority.', resolve: ({ quorum }) => quorum.needed }),
+    needed: t.int({
+      description: 'Managers needed for a quorum: more than half of them.',
+      resolve: ({ quorum }) => quorum.needed,
+    }),
     tolerates: t.int({
       description: 'How many more managers the cluster can lose. Negative: quorum is lost.',
       resolve: ({ quorum }) => quorum.tolerates,

@@ -6,7 +6,7 @@ import { drainNodesMutation } from '../drain.ts';
 
 operationMutation(drainNodesMutation, {
   description:
-    'Drains nodes, one at a time, and waits until all their tasks have ended. At the deadline it fails with DRAIN_DEADLINE and names the remaining tasks; the node stays in drain. If you cancel, the current node gets its earlier availability back and the rest are skipped. Warnings: ALREADY_DRAINED, JOB_RUNNING, LOCAL_DATA, REPLACEMENTS_PENDING (names the services whose new tasks do not run yet). Guards: LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP. With `graceful` also the guards LOCAL_DATA and WORKLOAD_INCOMPLETE, the warning NOT_GRACEFUL, and the codes REPLACEMENT_FAILED, UPDATE_PAUSED and NOT_ALLOWED.',
+    'Drains nodes, one at a time, and waits until all their tasks have ended. At the deadline it fails with DRAIN_DEADLINE and names the remaining tasks; the node stays in drain. If you cancel, the current node gets its earlier availability back and the rest are skipped. Warnings: ALREADY_DRAINED, JOB_RUNNING, LOCAL_DATA, REPLACEMENTS_PENDING (names the services whose new tasks do not run yet). Safety checks: LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP. With `graceful` also the safety checks LOCAL_DATA and WORKLOAD_INCOMPLETE, the warning NOT_GRACEFUL, and the codes REPLACEMENT_FAILED, UPDATE_PAUSED and NOT_ALLOWED.',
   fields: (t) => ({
     ...nodesFields(t),
     ...deadlineFields(t),
@@ -19,7 +19,7 @@ operationMutation(drainNodesMutation, {
 });
 operationMutation(decommissionNodesMutation, {
   description:
-    'Removes nodes for good, one at a time, the leader last. A Ready node with an agent: drain, demote, leave, wait for Down, remove. A Ready node without an agent: drain, demote, forced remove; this requires `force`. A Down node: demote, remove. The node’s host is then retired until it joins again. Steps that do not apply are SKIPPED with a reason. If you cancel before the demotion, the node gets its availability back; later, finished steps stay. Takes full ids or exact hostnames, no prefixes. Guards: as for demoteNodes and drainNodes, and WORKLOAD_INCOMPLETE if a service is pinned to a node. It stops before a node leaves if its tasks are not replaced, unless you override WORKLOAD_INCOMPLETE. Codes: NODE_NOT_DOWN, DRAIN_DEADLINE, LAST_MANAGER, WOULD_LOSE_QUORUM. Also requires the permissions node:availability, node:demote and host:leave.',
+    'Removes nodes for good, one at a time, the leader last. A Ready node with an agent: drain, demote, leave, wait for Down, remove. A Ready node without an agent: drain, demote, forced remove; this requires `force`. A Down node: demote, remove. The node’s host is then marked as decommissioned until it joins again. Steps that do not apply are SKIPPED with a reason. If you cancel before the demotion, the node gets its availability back; later, finished steps stay. Takes full ids or exact hostnames, no prefixes. Safety checks: as for demoteNodes and drainNodes, and WORKLOAD_INCOMPLETE if a service is pinned to a node. It stops before a node leaves if its tasks are not replaced, unless you override WORKLOAD_INCOMPLETE. Codes: NODE_NOT_DOWN, DRAIN_DEADLINE, LAST_MANAGER, WOULD_LOSE_QUORUM. Also requires the permissions node:availability, node:demote and host:leave.',
   fields: (t) => ({
     ...nodesFields(t),
     force: t.boolean({

@@ -31,7 +31,7 @@ const JoinHostInput = builder.inputType('JoinHostInput', {
 
 operationMutation(joinHostsMutation, {
   description:
-    'Joins hosts to a swarm (`docker swarm join`). You need no join token. Workers join in parallel, managers one at a time. First, the agents check ports 2377 and 7946 between each host and the managers, as preflight does. A closed or filtered port is the guard PORT_BLOCKED; other findings are warnings. A member gets the labels and is promoted as requested, with the permissions and checks of updateNodeLabels and promoteNodes; an identical repeat needs neither and is `unchanged`. Guards: ADDRESS_NOT_LOCAL, ADDRESS_FAMILY, CLOCK_DIFFERENCE, MANAGER_ADDRESS_TAKEN; LOCAL_DATA for a host that replaceHost holds back. Warnings: ALREADY_MEMBER; MEMBER_DIFFERS (a member keeps its manager role, other labels, availability and addresses); PREVIOUS_NODE (the host’s earlier node had labels or an availability that the new one will not get); MANAGERS_MISSING (a manager joins while another is unreachable); NOT_PROBED (an agent could not check ports); UNFINISHED_JOIN (Docker added nodes that have never connected). Codes: IN_OTHER_SWARM, JOIN_PENDING, HOST_OFFLINE, NODE_NOT_READY (a member is Down), MANAGER_ADDRESS_CHANGED.',
+    'Joins hosts to a swarm (`docker swarm join`). You need no join token. Workers join in parallel, managers one at a time. First, the agents check ports 2377 and 7946 between each host and the managers, as preflight does. A closed or filtered port fails the safety check PORT_BLOCKED; other findings are warnings. A member gets the labels and is promoted as requested, with the permissions and checks of updateNodeLabels and promoteNodes; an identical repeat needs neither and is `unchanged`. Safety checks: ADDRESS_NOT_LOCAL, ADDRESS_FAMILY, CLOCK_DIFFERENCE, MANAGER_ADDRESS_TAKEN; LOCAL_DATA for a host that replaceHost holds back. Warnings: ALREADY_MEMBER; MEMBER_DIFFERS (a member keeps its manager role, other labels, availability and addresses); PREVIOUS_NODE (the host’s earlier node had labels or an availability that the new one will not get); MANAGERS_MISSING (a manager joins while another is unreachable); NOT_PROBED (an agent could not check ports); UNFINISHED_JOIN (Docker added nodes that have never connected). Codes: IN_OTHER_SWARM, JOIN_PENDING, HOST_OFFLINE, NODE_NOT_READY (a member is Down), MANAGER_ADDRESS_CHANGED.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     hosts: t.field({ type: [JoinHostInput], required: true }),
@@ -49,7 +49,7 @@ operationMutation(joinHostsMutation, {
 });
 operationMutation(dissolveClusterMutation, {
   description:
-    'Dissolves a cluster: every host with a connected agent leaves the swarm, workers first, then the managers by force. Does not need quorum. At the end the cluster is DISSOLVED. Members without an agent are named in warnings; if one is not Down, that is the guard MEMBERS_LEFT_BEHIND. Codes: NOT_CONFIRMED.',
+    'Dissolves a cluster: every host with a connected agent leaves the swarm, workers first, then the managers by force. Does not need quorum. At the end the cluster is DISSOLVED. Members without an agent are named in warnings; if one is not Down, that fails the safety check MEMBERS_LEFT_BEHIND. Codes: NOT_CONFIRMED.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     confirm: t.string({ required: true, description: 'The cluster’s name, to confirm.' }),
@@ -57,7 +57,7 @@ operationMutation(dissolveClusterMutation, {
 });
 operationMutation(recoverClusterMutation, {
   description:
-    'Recovers a cluster that has lost quorum (`docker swarm init --force-new-cluster`). The host becomes the only manager and keeps the cluster’s id, tokens and labels. The other managers stay listed but no longer work; `quorum.advice` gives the next step for each. Guard: MAJORITY_RECOVERABLE. Codes: HAS_QUORUM, NO_LEADER (an election may be running), AUTOLOCK_ON, NOT_CONFIRMED, NOT_MANAGER, HOST_OFFLINE.',
+    'Recovers a cluster that has lost quorum (`docker swarm init --force-new-cluster`). The host becomes the only manager and keeps the cluster’s id, tokens and labels. The other managers stay listed but no longer work; `quorum.advice` gives the next step for each. Safety check: MAJORITY_RECOVERABLE. Codes: HAS_QUORUM, NO_LEADER (an election may be running), AUTOLOCK_ON, NOT_CONFIRMED, NOT_MANAGER, HOST_OFFLINE.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     host: t.id({ required: true, description: 'The manager whose state the cluster keeps.' }),
@@ -69,7 +69,7 @@ operationMutation(recoverClusterMutation, {
 });
 operationMutation(leaveSwarmMutation, {
   description:
-    'Makes hosts leave their swarm (`docker swarm leave`). Managers are demoted first. Waits until the host is in no swarm and its node is Down (about 15 seconds). If another host reports the same node, only the engine leaves, and the node stays as it is. Guards: as for demoteNodes and setNodeAvailability. Use `force` if the cluster cannot help: it does not list the host, has no quorum, is split or dissolved, or the host was a manager before recoverCluster. `force` also requires the permission cluster:force. Codes with `force`: FORCE_NEEDLESS; LAST_MANAGER for the last host that has the cluster’s state.',
+    'Makes hosts leave their swarm (`docker swarm leave`). Managers are demoted first. Waits until the host is in no swarm and its node is Down (about 15 seconds). If another host reports the same node, only the engine leaves, and the node stays as it is. Safety checks: as for demoteNodes and setNodeAvailability. Use `force` if the cluster cannot help: it does not list the host, has no quorum, is split or dissolved, or the host was a manager before recoverCluster. `force` also requires the permission cluster:force. Codes with `force`: FORCE_NEEDLESS; LAST_MANAGER for the last host that has the cluster’s state.',
   fields: (t) => ({
     hosts: t.idList({ required: true, description: 'All must be in the same cluster.' }),
     force: t.boolean({ description: 'Leave without the cluster’s help. Default false.' }),

@@ -16,7 +16,7 @@ const NetworkSubnetInput = builder.inputType('NetworkSubnetInput', {
 
 operationMutation(createNetworkMutation, {
   description:
-    'Creates an overlay network and waits until the swarm has assigned its subnets. Guard: KERNEL_LACKS_ESP. Warnings: KERNEL_ESP_UNKNOWN (encryption may not work on every host), KERNEL_LACKS_VXLAN, SUBNET_OF_HOSTS (hosts have addresses in the subnet), IPV6_SUBNET_FAILS (Docker 28 and later do not allocate it), MTU_LOW (its packets are too large for some hosts). Codes: NAME_TAKEN, SUBNET_TAKEN.',
+    'Creates an overlay network and waits until the swarm has assigned its subnets. Safety check: KERNEL_LACKS_ESP. Warnings: KERNEL_ESP_UNKNOWN (encryption may not work on every host), KERNEL_LACKS_VXLAN, SUBNET_OF_HOSTS (hosts have addresses in the subnet), IPV6_SUBNET_FAILS (Docker 28 and later do not allocate it), MTU_LOW (its packets are too large for some hosts). Codes: NAME_TAKEN, SUBNET_TAKEN.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     name: t.string({

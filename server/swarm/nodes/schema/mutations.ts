@@ -8,17 +8,17 @@ import { LabelInput, nodesFields } from './inputs.ts';
 
 operationMutation(promoteNodesMutation, {
   description:
-    'Promotes workers to managers, one at a time. Waits until each is reachable in the raft group and its own engine confirms it. After a demotion, waits until 15 seconds have passed. Guards: MANAGER_ADDRESS_TAKEN, JOIN_ADDRESS_GONE (only engines before 25.0.6 and 26.1.4). Warning: MANAGERS_MISSING (another manager is unreachable). Codes: NODE_NOT_READY, NO_LEADER; PROMOTION_STUCK if the engine cannot reach the raft group.',
+    'Promotes workers to managers, one at a time. Waits until each is reachable in the raft group and its own engine confirms it. After a demotion, waits until 15 seconds have passed. Safety checks: MANAGER_ADDRESS_TAKEN, JOIN_ADDRESS_GONE (only engines before 25.0.6 and 26.1.4). Warning: MANAGERS_MISSING (another manager is unreachable). Codes: NODE_NOT_READY, NO_LEADER; PROMOTION_STUCK if the engine cannot reach the raft group.',
   fields: nodesFields,
 });
 operationMutation(demoteNodesMutation, {
   description:
-    'Demotes managers to workers, one at a time: unreachable ones first, the leader last. Repeats the safety checks before each. Waits until each has left the raft group and its own engine confirms it, and until a reachable one has a worker’s certificate, usually within 30 seconds. Guards: NO_FAULT_TOLERANCE, UNREACHABLE_MANAGER. Codes: LAST_MANAGER, WOULD_LOSE_QUORUM, NO_LEADER, NO_OTHER_AGENT; DEMOTION_PUT_OFF if the managers do not demote it in time.',
+    'Demotes managers to workers, one at a time: unreachable ones first, the leader last. Repeats the safety checks before each. Waits until each has left the raft group and its own engine confirms it, and until a reachable one has a worker’s certificate, usually within 30 seconds. Safety checks: NO_FAULT_TOLERANCE, UNREACHABLE_MANAGER. Codes: LAST_MANAGER, WOULD_LOSE_QUORUM, NO_LEADER, NO_OTHER_AGENT; DEMOTION_PUT_OFF if the managers do not demote it in time.',
   fields: nodesFields,
 });
 operationMutation(setNodeAvailabilityMutation, {
   description:
-    'Sets the availability of nodes: ACTIVE, PAUSE or DRAIN. Does not wait for tasks to move; drainNodes does. Guards: LOCAL_DATA for a node that replaceHost holds back; LAST_ACTIVE_NODE; for DRAIN also CONCURRENT_DRAIN and HOSTS_SKEP.',
+    'Sets the availability of nodes: ACTIVE, PAUSE or DRAIN. Does not wait for tasks to move; drainNodes does. Safety checks: LOCAL_DATA for a node that replaceHost holds back; LAST_ACTIVE_NODE; for DRAIN also CONCURRENT_DRAIN and HOSTS_SKEP.',
   fields: (t) => ({ ...nodesFields(t), availability: t.field({ type: AvailabilityEnum, required: true }) }),
 });
 operationMutation(updateNodeLabelsMutation, {

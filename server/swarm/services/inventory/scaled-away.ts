@@ -1,4 +1,4 @@
-// Names the data of replicas that were scaled away, which neither a pin nor a move includes.
+// Names the data of replicas that were scaled away, which neither a fingerprint nor a move includes.
 import type { Warning } from '../../../operations/operation.ts';
 import { formatNames } from '../../../platform/format-names.ts';
 import { formatLocalData } from '../../nodes/impact/local-data.ts';

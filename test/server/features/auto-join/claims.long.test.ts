@@ -83,7 +83,7 @@ it('does not change a node that appeared after the failed join of the host that 
   const { ID: nodeId, Spec } = await until(async () => (await fixture.listNodes(other))[0], 'it is a node');
   await report({ localState: 'ACTIVE', nodeId });
   await waitForProblem(system, 'JOIN_FAILED', ({ cause }) =>
-    cause.includes('did not come from its install line'),
+    cause.includes('did not come from its install command'),
   );
   expect((await engine.get(`/nodes/${nodeId}`)).Spec).toEqual(Spec);
 });

@@ -1,4 +1,4 @@
-// A swarm with one manager, and blank machines that start their agents with an install line.
+// A swarm with one manager, and blank machines that start their agents with an install command.
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';

@@ -1,4 +1,4 @@
-// A fleet document changes the host of an install line only if a user has chosen that host.
+// A fleet document changes the host of an install command only if a user has chosen that host.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,4 @@
-// An install line with `join` makes its hosts labelled workers, and acts on no other node.
+// An install command with `join` makes its hosts labelled workers, and acts on no other node.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import {
@@ -102,7 +102,7 @@ it('does not change a node that a host only says it has become', async () => {
   await agent.request('complete', { command: command.id, outcome: 'DONE', result: { nodeId } });
 
   expect((await fixture.problems.waitFor('JOIN_FAILED')).cause).toContain(
-    'did not come from its install line',
+    'did not come from its install command',
   );
   expect((await engine.get(`/nodes/${nodeId}`)).Spec).toEqual(Spec);
   await perform('revokeHost', { id: key.host });
@@ -159,6 +159,6 @@ it('waits for a manager’s agent, and joins no host once the line is revoked', 
   await waitForStatus(agent, /^waiting ./);
   await perform('revokeEnrolment', { id: line.id });
   await manager.agent.start();
-  await waitForStatus(agent, /^failed the install line was revoked/);
+  await waitForStatus(agent, /^failed the install command was revoked/);
   expect(await listNodes(host)).toEqual([]);
 });

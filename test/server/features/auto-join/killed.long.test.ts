@@ -87,6 +87,6 @@ it.each([
   await until(() => countHits() > before, `the server is at ${failpoint}`);
   await fixture.perform('revokeEnrolment', { id: line.id });
   writeFileSync(failpoints, '');
-  await fixture.waitForStatus(agent, /^failed the install line was revoked/);
+  await fixture.waitForStatus(agent, /^failed the install command was revoked/);
   expect(await fixture.listNodes(host)).toMatchObject(nodes);
 });

@@ -1,4 +1,4 @@
-// Skep does not choose the nodes of an install line when it advises a promotion.
+// Skep does not choose the nodes of an install command when it advises a promotion.
 import { expect, it, onTestFinished } from 'vitest';
 import { createService } from '../../../support/services.ts';
 import { waitForProblem } from '../../../support/wait-for-problem.ts';

@@ -1,4 +1,4 @@
-// Install lines that join, on machines and servers that are not in the usual state.
+// Install commands that join, on machines and servers that are not in the usual state.
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// Three blank machines paste the same install line at once, on real engines.
+// Three blank machines paste the same install command at once, on real engines.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ import { createService, listTasks } from '../../../support/services.ts';
 import { until } from '../../../support/until.ts';
 import { poolLabels } from './fixture.ts';
 
-describe.skipIf(findRealEngineBlocker() !== null)('an install line on real engines 20.10', () => {
+describe.skipIf(findRealEngineBlocker() !== null)('an install command on real engines 20.10', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-line-'));
   let lab: Lab;
   let manager: LabHost;
@@ -109,7 +109,7 @@ describe.skipIf(findRealEngineBlocker() !== null)('an install line on real engin
     const hostId = await server.waitForHost(host.hostname);
     await resetToBareHost(host);
     expect(await paste(host, `export SKEP_WAIT_SECONDS=20; ${line}`)).toMatch(
-      /because the install line is full. The agent keeps trying.*\nexit 1\n$/,
+      /because the install command is full. The agent keeps trying.*\nexit 1\n$/,
     );
 
     const statusFile = `${hostDataDir}/agent/connection-status`;
@@ -144,7 +144,7 @@ describe.skipIf(findRealEngineBlocker() !== null)('an install line on real engin
     await server.perform('revokeEnrolment', { id: 'restored' });
     // The second run finds the id that the agent has stored.
     for (const _run of [1, 2]) {
-      expect(await paste(host, command)).toMatch(/this install line was revoked.*\nexit 1\n$/);
+      expect(await paste(host, command)).toMatch(/this install command was revoked.*\nexit 1\n$/);
       expect(await runScriptOn(host, `cat ${hostDataDir}/agent/enrolment`)).toBe('');
     }
   }, 200_000);

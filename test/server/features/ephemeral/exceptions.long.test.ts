@@ -216,7 +216,7 @@ describe('the exceptions for ephemeral hosts', () => {
     await fixture.waitForRefusal(second, 'the host is unknown or revoked');
     await fixture.perform('revokeEnrolment', { id });
     await first.agent.start();
-    await fixture.waitForRefusal(first, 'its install line is unknown or revoked');
+    await fixture.waitForRefusal(first, 'its install command is unknown or revoked');
     expect((await system.graphql('{ hosts { totalCount } }')).hosts.totalCount).toBe(1);
   });
 

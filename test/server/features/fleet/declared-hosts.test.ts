@@ -86,7 +86,7 @@ describe('declared hosts', () => {
   });
 });
 
-describe('the host of an install line that joins', () => {
+describe('the host of an install command that joins', () => {
   const resolve = (entry: object, autoJoin: object, ...others: Host[]) => {
     const nodes = [
       { host: 'alpha', role: 'manager' },

@@ -24,7 +24,7 @@ export const rotateKey = async (dir: string): Promise<{ text: string; publicKey:
 
 export const readKeyFile = (dir: string): string => readFileSync(join(dir, 'data/server-key.pem'), 'utf8');
 
-/** Does what the manual describes for an agent that the install line does not manage. */
+/** Does what the manual describes for an agent that the install command does not manage. */
 export const trustKey = async (agent: AgentProcess, serverKey: string): Promise<void> => {
   await agent.stop();
   const file = join(agent.stateDir, 'membership.json');

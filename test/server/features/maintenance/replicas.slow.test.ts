@@ -40,7 +40,7 @@ describe(`replicas with data in a maintenance, on ${enginesLabel}`, () => {
           isPlanned: true,
           what: `${name} ${what} the maintenance of ${hostname}`,
           cause: expect.not.stringMatching(/node\.(ID|labels)/),
-          nextStep: { text: `Patch ${hostname}, then continue the maintenance` },
+          nextStep: { text: `Update ${hostname}, then continue the maintenance` },
         });
     await createPerform(lab.system.server.url, lab.system.server.adminKey)('proceedMaintenance', {
       operation: id,

@@ -1,4 +1,4 @@
-// The problems of install lines that join.
+// The problems of install commands that join.
 import { expect, it } from 'vitest';
 import {
   detectJoinLineProblems,

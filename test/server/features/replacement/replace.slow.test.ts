@@ -122,7 +122,9 @@ describe('replaceHost, on simulated engines', () => {
     const kinds = (await system.graphql('{ problems { kind } }')).problems.map(({ kind }: any) => kind);
     expect(kinds).toContain('REPLACEMENT_WITHOUT_DATA');
     expect(kinds).not.toContain('HOST_REPLACED');
-    expect(err).toMatch(new RegExp(`m4-2 at ${findMember('m4').host.address}, .* install line [0-9a-f]{12}`));
+    expect(err).toMatch(
+      new RegExp(`m4-2 at ${findMember('m4').host.address}, .* install command [0-9a-f]{12}`),
+    );
     expect(err).toContain('m4 stays drained, because db would start there without its data');
     const nodes = await listNodes('m4');
     expect(nodes).toMatchObject([

@@ -230,7 +230,7 @@ describe(`the identity of a machine (${enginesLabel})`, () => {
     const removal = await problems.waitForAlternative('NODE_DOWN', nameOf(dead));
     expect(await problems.runStep(removal)).toMatchObject({ code: 0 });
     // The document of the previous test still names the host.
-    const text = expect.stringContaining(`Remove the retired host ${nameOf(dead)} from the document`);
+    const text = expect.stringContaining(`Remove the decommissioned host ${nameOf(dead)} from the document`);
     await until(async () => {
       expect(await problems.list()).toMatchObject([{ kind: 'FLEET_DRIFT', nextStep: { text } }]);
       expect(
