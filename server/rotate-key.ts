@@ -108,7 +108,7 @@ const formatReport = (
     pin && sh`If skep connects with a fingerprint: skep context update NAME --pin ${pin}`,
     'Agents refuse the server until you paste a new install command on each host: skep host add',
     'Make a new backup. Older ones restore the old key.',
-    'If a backup leaked, change the passwords and tokens in it: see docs/key-rotation.md.',
+    'If a backup leaked, change the passwords and tokens in it: see docs/troubleshooting/leaks.md.',
   ].filter(Boolean);
   return [
     counts

@@ -2,7 +2,7 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run the install line of Skep
+    - name: Run the install command of Skep
       ansible.builtin.command:
         cmd: sh
         stdin: "{{ lookup('file', 'line.sh') }} && touch /var/lib/skep-agent/line-succeeded"

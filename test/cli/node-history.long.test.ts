@@ -95,7 +95,7 @@ it.each([
   });
 });
 
-it('docs/node-history.md', async () => {
+it('docs/nodes/audit.md', async () => {
   const interrupt = async (index: number, field: 'outages' | 'observationGaps'): Promise<void> => {
     const { host } = at(system.members, index);
     await host.kill9();
@@ -103,7 +103,10 @@ it('docs/node-history.md', async () => {
     await host.start();
     await waitForPeriod(field, true);
   };
-  await checkConsoleExamples('docs/node-history.md', createManualShell(system), {
+  const shell = createManualShell(system);
+  await checkConsoleExamples('docs/nodes/audit.md', shell, { section: '## See who changed a node' });
+  await checkConsoleExamples('docs/nodes/audit.md', shell, {
+    section: '## See when a node was down',
     before: {
       'skep node history web-2 --outages': () => interrupt(1, 'outages'),
       'skep node history web-2 --since': () => interrupt(0, 'observationGaps'),

@@ -7,7 +7,7 @@ import type { Query } from './database.ts';
 type Row = Record<string, unknown> & { seq: number; at: string; hash: string; previousHash: string };
 
 /**
- * Implements the hash as docs/audit-log.md describes it, independently of the server, so that a mistake in
+ * Implements the hash as server/audit/README.md describes it, independently of the server, so that a mistake in
  * the server's code is detected.
  */
 const hashRecord = ({ hash: _, ...row }: Row): string => {

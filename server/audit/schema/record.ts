@@ -184,7 +184,7 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
     operationId: t.exposeID('operationId', { nullable: true }),
     previousHash: t.exposeString('previousHash'),
     hash: t.exposeString('hash', {
-      description: 'SHA-256, hex, over all other columns. See docs/audit-log.md.',
+      description: 'SHA-256, hex, over all other columns. See server/audit/README.md.',
     }),
   }),
 });

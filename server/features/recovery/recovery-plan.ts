@@ -34,7 +34,7 @@ export type RecoveryPlan = {
 };
 export type RecoveryDeps = LastKnownDeps & { hosts: Hosts; dataTracker: DataTracker };
 
-/** docs/recovery.md has the same commands. */
+/** docs/troubleshooting/lost-quorum.md has the same commands. */
 const restoreCommand = [
   'systemctl stop docker.socket docker',
   'mv --backup=numbered -T /var/lib/docker/swarm /var/lib/docker/swarm.old',

@@ -28,7 +28,7 @@ it('docs/cli.md', async () => {
   expect(await prepare(shell, 'skep node ls')).not.toContain('Drain');
 });
 
-it('docs/problems.md, docs/audit-log.md and docs/backup.md', async () => {
+it('docs/problems.md and docs/backup.md', async () => {
   const { system, shell } = await startManualSwarm();
   await prepare(
     shell,
@@ -44,9 +44,6 @@ it('docs/problems.md, docs/audit-log.md and docs/backup.md', async () => {
     'db has no task',
   );
   await checkConsoleExamples('docs/problems.md', shell);
-  await checkConsoleExamples('docs/audit-log.md', shell, {
-    varying: [/\d+ (?:records|signed heads|heads?)/, /^\d+(?= +<time>)/],
-  });
   const paths = { '/backup/': join(system.dir, 'copies/'), '/var/lib/skep': join(system.dir, 'data') };
   await checkConsoleExamples('docs/backup.md', withReplacements(shell, paths), {
     varying: [/\d{8}T\d{6}Z/, /Skep [\d.]+/, /record \d+/, /\d+ in \d+ tables/, /\d+ bytes/],

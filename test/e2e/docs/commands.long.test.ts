@@ -89,8 +89,8 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     expect(await typed(`cd skep\n${box.replace('npm run build\n', '')}\n${check}`)).toContain('function');
   });
 
-  it('docs/audit-log.md: the audit log is exported and verified', async () => {
-    const [box = ''] = readShellBlocks('docs/audit-log.md', '## Export the log');
+  it('docs/nodes/audit.md: the audit log is exported and verified', async () => {
+    const [box = ''] = readShellBlocks('docs/nodes/audit.md', '## Export the audit log');
     const data = join(system.dir, 'data');
     const newest = async () =>
       (await system.graphql('{ verifyAudit { head { seq } } }')).verifyAudit.head.seq;

@@ -1,4 +1,4 @@
-// docs/fleet.md, on SIMULATED engines: the examples from the first to the last, then a change without Skep.
+// docs/nodes/fleet.md, on SIMULATED engines: the examples from the first to the last, then a change without Skep.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
@@ -11,7 +11,7 @@ import { transports } from '../../support/transports.ts';
 import { until } from '../../support/until.ts';
 import type { Subscriber } from '../../support/ws-subscriber.ts';
 
-describe('docs/fleet.md, on SIMULATED engines', () => {
+describe('docs/nodes/fleet.md, on SIMULATED engines', () => {
   let system: System;
   let reader: ManualShell;
   let drift: Subscriber;
@@ -36,7 +36,7 @@ describe('docs/fleet.md, on SIMULATED engines', () => {
   });
 
   it('prints what the page shows', async () => {
-    await checkConsoleExamples('docs/fleet.md', reader, {
+    await checkConsoleExamples('docs/nodes/fleet.md', reader, {
       before: {
         'skep fleet show': async () => {
           await setDisk('hdd');
@@ -64,7 +64,9 @@ describe('docs/fleet.md, on SIMULATED engines', () => {
 
   it('reports drift from an external change, and its end', async () => {
     const { clusters } = await system.graphql('{ clusters { id } }');
-    drift = at(transports, 0).listen(system, snippet('docs/fleet.md', 'Drift'), { cluster: clusters[0].id });
+    drift = at(transports, 0).listen(system, snippet('docs/nodes/fleet.md', 'Drift'), {
+      cluster: clusters[0].id,
+    });
     const difference = { kind: 'NODE', name: 'web-2', path: 'labels.disk' };
     await setDisk('hdd');
     const [appeared] = (await drift.next((item) => item.appeared.length > 0, 'drift is reported')).appeared;

@@ -28,9 +28,10 @@ const waitForTurn = async (system: System, hostname: string): Promise<void> => {
   await until(async () => (await listDrained(system)).join() === hostname, `only ${hostname} is drained`);
 };
 
-it('docs/maintenance.md and docs/engine-upgrades.md', async () => {
+it('docs/nodes/maintenance.md: patches and upgrades', async () => {
   const { system, shell } = await startManualSwarm();
-  await checkConsoleExamples('docs/maintenance.md', shell, {
+  await checkConsoleExamples('docs/nodes/maintenance.md', shell, {
+    section: '## Patch and reboot nodes in turn',
     varying: openStates,
     before: { 'skep maintenance show': () => waitForTurn(system, 'web-2') },
   });
@@ -40,28 +41,35 @@ it('docs/maintenance.md and docs/engine-upgrades.md', async () => {
   expect(await listDrained(system)).toEqual([]);
 
   // test/e2e/reference-swarm/engine-upgrade.long.real.test.ts runs these commands to the end, with real upgrades.
-  await checkConsoleExamples('docs/engine-upgrades.md', shell, {
+  await checkConsoleExamples('docs/nodes/maintenance.md', shell, {
+    section: '## Upgrade Docker Engine',
     varying: openStates,
     before: { 'skep maintenance proceed': () => waitForTurn(system, 'web-1') },
   });
 });
 
-it('docs/graceful-drains.md and docs/rebalance.md', async () => {
+it('docs/nodes/maintenance.md: a graceful drain and a rebalance', async () => {
   const { system, shell } = await startManualSwarm();
   await prepare(shell, 'skep service create --name web --replicas 3 --health-cmd true nginx:1.27-alpine');
-  await checkConsoleExamples('docs/graceful-drains.md', shell);
+  await checkConsoleExamples('docs/nodes/maintenance.md', shell, { section: '## Drain without downtime' });
   expect(await listDrained(system)).toEqual([]);
-  await checkConsoleExamples('docs/rebalance.md', shell, { varying: [/web-[12]: [12]/] });
+  expect(await prepare(shell, 'skep cluster rebalance --dry-run')).toMatch(
+    /EXTRA_REPLICA.*Nothing was changed/s,
+  );
+  await checkConsoleExamples('docs/nodes/maintenance.md', shell, {
+    section: '## Rebalance tasks',
+    varying: [/web-[12]: [12]/],
+  });
 });
 
 // test/e2e/mesh/load-balancer.long.real.test.ts runs this maintenance to the end, with real traffic.
-it('docs/load-balancers.md', async () => {
+it('docs/nodes/load-balancers.md', async () => {
   const { system, shell } = await startManualSwarm();
   await prepare(shell, 'skep node promote web-2 web-3');
   // Either follower may come first.
   const waitForFirstNode = async () =>
     waitForTurn(system, await until(async () => (await listDrained(system))[0], 'a node is drained'));
-  await checkConsoleExamples('docs/load-balancers.md', shell, {
+  await checkConsoleExamples('docs/nodes/load-balancers.md', shell, {
     varying: [...openStates, /web-[23]/],
     before: { 'skep maintenance show': waitForFirstNode },
   });

@@ -4,7 +4,7 @@ import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
-import { prepare, startManualSwarm, startManualSystem } from '../../support/manual-shell.ts';
+import { prepare, startManualSystem } from '../../support/manual-shell.ts';
 import type { System } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -13,11 +13,8 @@ const listRoles = async (system: System): Promise<string[]> => {
   return nodes.edges.map(({ node }: { node: { role: string } }) => node.role).sort();
 };
 
-it('docs/swarm.md, docs/playbooks.md and docs/preflight.md', async () => {
+it('docs/swarm.md', async () => {
   const { system, shell } = await startManualSystem();
-  const [preflight = ''] = readShellBlocks('docs/preflight.md', '## Check hosts before they join');
-  // The ports of simulated engines cannot be tested.
-  expect(await shell.paste(preflight)).toMatchObject({ code: 7 });
   await checkConsoleExamples('docs/swarm.md', shell, {
     before: {
       'skep node demote': async () =>
@@ -25,7 +22,6 @@ it('docs/swarm.md, docs/playbooks.md and docs/preflight.md', async () => {
     },
   });
   expect(await listRoles(system)).toEqual(['MANAGER', 'WORKER', 'WORKER']);
-  await checkConsoleExamples('docs/playbooks.md', shell);
 });
 
 it('docs/adopt.md and the README', async () => {
@@ -53,28 +49,4 @@ it('docs/adopt.md and the README', async () => {
   expect(await prepare(shell, readShellBlocks('README.md', '## Connect your swarm').join(''))).toContain(
     'SKEP_ALLOW=',
   );
-});
-
-it('docs/nodes.md and docs/swarm-keys.md', async () => {
-  const { system, shell } = await startManualSwarm();
-  const createWeb = () => prepare(shell, 'skep service create --name web --replicas 3 nginx:1.27-alpine');
-  const expectRemoved = async () => expect(await listRoles(system)).toEqual(['MANAGER', 'WORKER']);
-  await checkConsoleExamples('docs/nodes.md', shell, {
-    before: { 'skep cluster what-if': createWeb, 'skep swarm join': expectRemoved },
-  });
-  const history = await prepare(
-    shell,
-    'skep node history web-3 --kind Joined,removed --kind left --format json',
-  );
-  expect(JSON.parse(history).map(({ kind }: { kind: string }) => kind)).toEqual([
-    'JOINED',
-    'LEFT',
-    'REMOVED',
-    'JOINED',
-  ]);
-  await checkConsoleExamples('docs/swarm-keys.md', shell);
-  const { clusters } = await system.graphql(
-    '{ clusters { settings { autolock certificateExpirySeconds } } }',
-  );
-  expect(clusters).toEqual([{ settings: { autolock: true, certificateExpirySeconds: 2_592_000 } }]);
 });

@@ -17,7 +17,7 @@ import { readSnippets } from '../../support/snippets.ts';
 import { until } from '../../support/until.ts';
 import { type MeasureTraffic, startHaproxy } from './haproxy.ts';
 
-const page = 'docs/load-balancers.md';
+const page = 'docs/nodes/load-balancers.md';
 const timeoutMs = 900_000;
 /** The settle time in the manual's command. */
 const settleMs = 10_000;
@@ -101,7 +101,7 @@ describe.skipIf(engines.kind !== 'real')('three managers behind HAProxy', { time
 
   /** Reboots each host as soon as the maintenance waits for that. */
   const rollWithSkep = async (): Promise<void> => {
-    const started = await skep(readArguments('# Load balancers'));
+    const started = await skep(readArguments('## Reboot the nodes'));
     const { operations } = await graphql('{ operations(first: 1) { edges { node { id } } } }');
     const rebooted = new Set<string>();
     const operation = await until(
@@ -161,7 +161,7 @@ describe.skipIf(engines.kind !== 'real')('three managers behind HAProxy', { time
 
   it('a preflight finds a node whose routing mesh is dead', async () => {
     const preflight = async (): Promise<string> =>
-      (await skep(readArguments('## The check of published ports'))).out;
+      (await skep(readArguments('## Check the published ports'))).out;
     expect(await preflight()).not.toContain('PUBLISHED_PORT_UNREACHABLE');
     const setForwarding = async (value: 0 | 1): Promise<void> => {
       await hosts[1].exec(

@@ -10,7 +10,8 @@ operationMutation(applyFleetMutation, {
   fields: (t) => ({
     document: t.string({
       required: true,
-      description: 'YAML or JSON, see docs/fleet.md. Must not contain secrets: Skep stores and shows it.',
+      description:
+        'YAML or JSON, see docs/nodes/fleet.md. Must not contain secrets: Skep stores and shows it.',
     }),
     stacks: t.field({ type: [FleetStackInput], description: 'Files of each stack in the document.' }),
   }),

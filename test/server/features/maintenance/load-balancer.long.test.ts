@@ -106,7 +106,7 @@ describe.skipIf(engines.kind === 'real')('maintenance behind a load balancer', (
       `maintenance roll ${lab.ids[1]} ${lab.ids[2]} --hook lb --return-hook lb --settle 4s`,
     );
     expect(code, out + err).toBe(0);
-    const documented = readSnippets('docs/maintenance.md').find(({ text }) => text.startsWith('POST '));
+    const documented = readSnippets('docs/nodes/maintenance.md').find(({ text }) => text.startsWith('POST '));
     const documentedBody = JSON.parse(documented?.text.split('\n\n')[1] ?? '', (_, value) =>
       value === '…' || value === 'web-3' ? expect.any(String) : value,
     );

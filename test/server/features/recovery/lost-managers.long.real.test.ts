@@ -24,7 +24,10 @@ import { type Member, type System, startSystem } from '../../../support/system.t
 import { until } from '../../../support/until.ts';
 import { listProblems, waitForProblem, waitForProblemToEnd } from '../../../support/wait-for-problem.ts';
 
-const [backUp = '', restore = ''] = readShellBlocks('docs/recovery.md', '## All managers are lost');
+const [backUp = '', restore = ''] = readShellBlocks(
+  'docs/troubleshooting/lost-quorum.md',
+  '## Back up and restore a manager',
+);
 
 /** Lab hosts have no systemd, so the lab stops and starts their engines. */
 const runAsRoot = async (host: LabHost, lines: string): Promise<void> => {

@@ -123,26 +123,26 @@ describe(`an unlock key that its creator may not read (${enginesLabel})`, () => 
     await lockManager();
     await restartServer();
 
-    expect(await skep('swarm unlock-key -q', asAdmin)).toMatchObject({ code: 5, out: '' });
+    expect(await skep('swarm stored-key -q', asAdmin)).toMatchObject({ code: 5, out: '' });
     const refused = await skep(`swarm unlock --host ${manager.host.hostname}`);
     expect(listJournaledCommands([manager]).map(({ kind }) => kind)).not.toContain('UnlockSwarm');
     const problem = await waitForProblem(system, 'MANAGER_LOCKED');
-    const shown = await skep('swarm unlock-key -q');
+    const shown = await skep('swarm stored-key -q');
     expect(shown).toEqual({
       code: 0,
       out: `${key}\n`,
       err: expect.stringMatching(/cannot know whether it was changed after 20.*UNLOCK_KEY_NOT_CONFIRMED/),
     });
 
-    const command = 'skep swarm unlock-key --cluster test';
+    const command = 'skep swarm stored-key --cluster test';
     expect(enabled).toMatchObject({ code: 0, err: expect.stringContaining('Skep stores it encrypted') });
     expect(refused.err).toContain('UNLOCK_KEY_NEEDED');
     expect(refused.err).toContain(command);
     expect(problem.nextStep.command).toBe(command);
     expect((await skep('cluster advice test')).out).toContain(command);
     expect((await admin('rotateJoinToken', { cluster, role: 'WORKER' })).failure.hint).toContain(command);
-    const steps = at(readShellBlocks('docs/swarm-keys.md', '### If you may not read the key'), 0);
-    await prepare(createManualShell(system), `${steps}\nrm unlock-key`);
+    const steps = at(readShellBlocks('docs/nodes/tokens.md', '## Unlock a manager'), 0);
+    await prepare(createManualShell(system), `${steps}\nrm stored-key`);
     await waitUntilWritable();
   });
 

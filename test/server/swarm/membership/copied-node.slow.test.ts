@@ -203,7 +203,9 @@ describe('a node that two hosts report', () => {
 
   it('ends when the copy leaves, as the manual shows, and the original keeps the node', async () => {
     const settings = await readSwarmSettings(getManagerApi());
-    await checkConsoleExamples('docs/copies.md', createManualShell(system));
+    await checkConsoleExamples('docs/troubleshooting/symptoms.md', createManualShell(system), {
+      section: '## A machine was cloned',
+    });
     await expectOnlyCopyLeft(settings);
     await problems.waitForNone();
     expect(await isHealthy()).toBe(true);

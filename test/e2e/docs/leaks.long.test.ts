@@ -1,4 +1,4 @@
-// Follows docs/key-rotation.md over TLS, with one host of the install command and one agent of the last release.
+// Follows docs/troubleshooting/leaks.md over TLS, with one host of the install command and one agent of the last release.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -18,7 +18,7 @@ import { until } from '../../support/until.ts';
 
 const refusal = 'not the one that this agent trusts';
 
-it('docs/key-rotation.md', async () => {
+it('docs/troubleshooting/leaks.md', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const settings = { SKEP_TLS: 'self-signed', SKEP_PORT: String(await reservePort()) };
   let server = await startSecureApp(dir, settings);
@@ -104,14 +104,8 @@ it('docs/key-rotation.md', async () => {
   await until(() => readFileSync(headsFile, 'utf8').includes('\n'), 'the agent has stored a head');
 
   await app.close();
-  await checkConsoleExamples('docs/key-rotation.md', shell, {
-    varying: [
-      /MCow[\w-]+/,
-      /sha256\/\/\S+/,
-      /\d+ (?:values|ended)/,
-      /rotation-\d+/,
-      /(?:Start the server|Copy .* all)\./,
-    ],
+  await checkConsoleExamples('docs/troubleshooting/leaks.md', shell, {
+    varying: [/MCow[\w-]+/, /sha256\/\/\S+/],
   });
   const [pin = '', publicKey] = [/TLS fingerprint +(\S+)/, /public key +(\S+)/].map(
     (pattern) => pattern.exec(output)?.[1],
@@ -135,7 +129,7 @@ it('docs/key-rotation.md', async () => {
   appendFileSync(headsFile, `${JSON.stringify({ ...JSON.parse(stored), seq: 1_000_000 })}\n`);
 
   const [printLine = '', writeKey = ''] = readShellBlocks(
-    'docs/key-rotation.md',
+    'docs/troubleshooting/leaks.md',
     '## Give each host the new key',
   );
   const secondRun = pasteOnHost(findLine(await prepare(shell, `PIN=${pin}\n${printLine}`)));

@@ -1,4 +1,4 @@
-// docs/rebuild.md, on simulated engines.
+// Rebuilds a cluster as the manual shows, on simulated engines.
 import { expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
@@ -25,7 +25,7 @@ volumes:
   data:
 `;
 
-it('docs/rebuild.md', async () => {
+it('docs/troubleshooting/lost-quorum.md', async () => {
   const { system, shell } = await startManualSwarm();
   shell.save('stack.yml', stackFile);
   shell.save('token.txt', 'token');
@@ -43,7 +43,9 @@ it('docs/rebuild.md', async () => {
   await host.powerOff();
   await waitForProblem(system, 'CLUSTER_UNREACHABLE');
 
-  await checkConsoleExamples('docs/rebuild.md', shell);
+  await checkConsoleExamples('docs/troubleshooting/lost-quorum.md', shell, {
+    section: '## Rebuild the cluster',
+  });
   expect(await prepare(shell, 'skep cluster ls')).toMatch(/production-lost/);
 
   const { nextStep } = await waitForProblem(

@@ -1,4 +1,4 @@
-// Runs the examples of docs/add-machines.md on real engines: the playbook with Debian's Ansible on a host with systemd,
+// Runs the examples of docs/nodes/autoscaling.md on real engines: the playbook with Debian's Ansible on a host with systemd,
 // and the commands of the cloud-init file on a host whose agent runs in a container. cloud-init itself only validates
 // the file. The spot notice is never run, because it contacts a cloud's metadata address.
 import { execFileSync } from 'node:child_process';
@@ -27,13 +27,13 @@ import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const readExample = (name: string): string => readFileSync(join(root, 'docs/examples', name), 'utf8');
-const [createLine = ''] = readShellBlocks('docs/add-machines.md', '# Add machines automatically');
-const [removeIdentity = ''] = readShellBlocks(
-  'docs/add-machines.md',
-  '## Build an image without an identity',
+const [createLine = ''] = readShellBlocks(
+  'docs/nodes/autoscaling.md',
+  '## Create an install command that joins',
 );
+const [removeIdentity = ''] = readShellBlocks('docs/nodes/autoscaling.md', '## Build a machine image');
 
-describe.skipIf(getSystemdSkipReason() !== null)('docs/add-machines.md, on real engines 20.10', () => {
+describe.skipIf(getSystemdSkipReason() !== null)('docs/nodes/autoscaling.md, on real engines 20.10', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-machines-'));
   const tools = join(getLabFolder(), 'tools/provisioning');
   let lab: Lab;

@@ -1,4 +1,4 @@
-// docs/recovery.md: a cluster that lost its majority continues with one manager. On SIMULATED engines.
+// A cluster that lost its quorum continues with one manager, as the manual shows. On SIMULATED engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { waitForClusterState } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
@@ -23,7 +23,7 @@ describe('recovery as documented, on SIMULATED engines', () => {
   afterAll(() => system?.stop());
 
   it('is refused until a majority is permanently lost', async () => {
-    const { text } = at(readSnippets('docs/recovery.md'), 0);
+    const { text } = at(readSnippets('docs/troubleshooting/lost-quorum.md'), 0);
     const [advice = '', recover = ''] = parseConsoleBlock(text).map(({ command }) => command);
     const refused = async (code: string) => {
       const output = await reader.paste(recover);
@@ -51,7 +51,10 @@ describe('recovery as documented, on SIMULATED engines', () => {
       async () => /(?:web-\d \(neither its agent.*){2}/.test((await reader.paste(advice)).output),
       'the advice names both',
     );
-    await checkConsoleExamples('docs/recovery.md', reader, { varying: [/web-[23]/] });
+    await checkConsoleExamples('docs/troubleshooting/lost-quorum.md', reader, {
+      section: '## Continue with one manager',
+      varying: [/web-[23]/],
+    });
     const observed = await waitForClusterState(system.graphql, cluster, 'AT_RISK');
     expect(observed).toMatchObject({ id: cluster, quorum: { managers: 1, reachable: 1 } });
     const next = await reader.paste(advice);
