@@ -1,4 +1,5 @@
-// Follows the nodes with Apollo Client: SKEP_URL=https://skep.example.org/graphql SKEP_KEY=… node apollo.mjs
+// Follows the nodes with Apollo Client: SKEP_URL=… SKEP_KEY=… node apollo.mjs
+// For a self-signed server, also set NODE_EXTRA_CA_CERTS to its certificate.
 import { ApolloClient, ApolloLink, gql, HttpLink, InMemoryCache } from '@apollo/client';
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
 import { createApolloCacheConfig } from '@skep/client/config';
@@ -39,15 +40,15 @@ const client = new ApolloClient({
 
 const listNodes = gql`
   query ListNodes {
-    nodes(first: 1000) { eventCursor edges { node { id hostname availability status { state } } } }
+    nodes(first: 1000) { eventCursor edges { node { id hostname availability health { state } } } }
   }
 `;
 const watchNodes = gql`
   subscription WatchNodes($after: String) {
-    nodeChanged(after: $after, fields: [STATUS, AVAILABILITY]) {
+    nodeChanged(after: $after, fields: [HEALTH, AVAILABILITY]) {
       cursor
       changes { path old new }
-      currentNode { id hostname availability status { state } }
+      currentNode { id hostname availability health { state } }
     }
   }
 `;
@@ -56,7 +57,7 @@ let cursor = null;
 
 const loadNodes = async () => {
   const { data } = await client.query({ query: listNodes, fetchPolicy: 'network-only' });
-  for (const { node } of data.nodes.edges) console.log(node.hostname, node.status.state, node.availability);
+  for (const { node } of data.nodes.edges) console.log(node.hostname, node.health.state, node.availability);
   cursor = data.nodes.eventCursor;
 };
 

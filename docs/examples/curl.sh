@@ -1,16 +1,18 @@
-# A query, two mutations and a subscription: SKEP_URL=… SKEP_KEY=… bash curl.sh <node>
+# Lists the nodes, labels one, previews its drain, and follows changes: SKEP_URL=… SKEP_KEY=… bash curl.sh <node>
+# For a self-signed server, also set CURL_CA_BUNDLE to its certificate, or SKEP_SERVER_PIN to its fingerprint.
 set -euo pipefail
 node=$1
 
 # The key is not an argument, because every user of this machine can read those.
 skep() {
-  curl -sSN "$SKEP_URL" -H @<(printf 'authorization: Bearer %s\n' "$SKEP_KEY") \
+  curl -sSN "$SKEP_URL" ${SKEP_SERVER_PIN:+--insecure --pinnedpubkey "$SKEP_SERVER_PIN"} \
+    -H @<(printf 'authorization: Bearer %s\n' "$SKEP_KEY") \
     -H 'content-type: application/json' -H "accept: ${2:-application/json}" -d "$1" && echo
 }
 
 # The current position, so that the subscription below shows everything after it.
 cursor=$(skep '{ "query": "{ eventCursor }" }' | sed 's/.*"eventCursor":"\([^"]*\)".*/\1/')
-skep '{ "query": "{ nodes(first: 100) { edges { node { hostname role status { state } } } } }" }'
+skep '{ "query": "{ nodes(first: 100) { edges { node { hostname role health { state } } } } }" }'
 
 # Safe to send again: the same idempotency key does the change once.
 skep '{ "query": "mutation ($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { id state failure { code message hint } } }",
@@ -18,7 +20,7 @@ skep '{ "query": "mutation ($input: UpdateNodeLabelsInput!) { updateNodeLabels(i
     "reason": "an example", "idempotencyKey": "curl-'"$(date +%s)"'" } } }'
 
 # A refused change is not an error: the operation has the state REFUSED and says why. A dry run changes nothing.
-skep '{ "query": "mutation ($input: DemoteNodesInput!) { demoteNodes(input: $input) { state failure { code message hint } } }",
+skep '{ "query": "mutation ($input: DrainNodesInput!) { drainNodes(input: $input) { state warnings { code message } failure { code message hint } } }",
   "variables": { "input": { "nodes": ["'"$node"'"], "dryRun": true } } }'
 
 # Until Ctrl-C. CURSOR_TOO_OLD arrives as data with "errors".

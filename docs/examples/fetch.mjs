@@ -1,4 +1,5 @@
-// Runs a query, two mutations and a subscription with fetch: SKEP_URL=… SKEP_KEY=… node fetch.mjs <node>
+// Lists the nodes, labels one, previews its drain, and follows changes: SKEP_URL=… SKEP_KEY=… node fetch.mjs <node>
+// For a self-signed server, also set NODE_EXTRA_CA_CERTS to its certificate.
 const { SKEP_URL, SKEP_KEY } = process.env;
 const [node] = process.argv.slice(2);
 
@@ -20,11 +21,11 @@ const request = async (query, variables) =>
 
 const { eventCursor } = await request('{ eventCursor }');
 const { nodes } = await request(
-  '{ nodes(first: 100) { edges { node { hostname role status { state } } } } }',
+  '{ nodes(first: 100) { edges { node { hostname role health { state } } } } }',
 );
 console.log(nodes.edges.map((edge) => edge.node));
 
-const fields = 'id state failure { code message hint }';
+const fields = 'id state warnings { code message } failure { code message hint }';
 const { updateNodeLabels } = await request(
   `mutation ($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { ${fields} } }`,
   {
@@ -41,11 +42,11 @@ console.log(updateNodeLabels);
 
 // A refused change is not an error: the operation has the state REFUSED and includes the reason. A dry run
 // changes nothing.
-const { demoteNodes } = await request(
-  `mutation ($input: DemoteNodesInput!) { demoteNodes(input: $input) { ${fields} } }`,
+const { drainNodes } = await request(
+  `mutation ($input: DrainNodesInput!) { drainNodes(input: $input) { ${fields} } }`,
   { input: { nodes: [node], dryRun: true } },
 );
-console.log(demoteNodes);
+console.log(drainNodes);
 
 /** Yields the events after a cursor. After a disconnect, call it again with the cursor of the last event. */
 async function* watchNodeChanges(after) {

@@ -1,4 +1,5 @@
-# A query, two mutations and a subscription, with Python's standard library: SKEP_URL=... SKEP_KEY=... python3 skep.py <node>
+# Lists the nodes, labels one, previews its drain, and follows changes: SKEP_URL=... SKEP_KEY=... python3 skep.py <node>
+# For a self-signed server, also set SSL_CERT_FILE to its certificate.
 import http.client
 import json
 import os
@@ -22,38 +23,38 @@ class SkepError(Exception):
         self.code = error.get("extensions", {}).get("code", "INTERNAL")
 
 
-def body_of(query, variables):
+def encode_body(query, variables):
     return json.dumps({"query": query, "variables": variables}).encode()
 
 
-def data_of(answer):
-    if answer.get("errors"):
-        raise SkepError(answer["errors"][0])
-    return answer["data"]
+def unwrap_result(response):
+    if response.get("errors"):
+        raise SkepError(response["errors"][0])
+    return response["data"]
 
 
-def ask(query, **variables):
-    request = urllib.request.Request(URL, body_of(query, variables), {"accept": "application/json"})
+def send_request(query, **variables):
+    request = urllib.request.Request(URL, encode_body(query, variables), {"accept": "application/json"})
     # A redirect must not get the key: urllib forwards all other headers.
     for name, value in HEADERS.items():
         request.add_unredirected_header(name, value)
     try:
-        with urllib.request.urlopen(request, timeout=180) as answer:
-            return data_of(json.load(answer))
+        with urllib.request.urlopen(request, timeout=180) as response:
+            return unwrap_result(json.load(response))
     except urllib.error.HTTPError as refused:
         # 401 and 429 have a JSON body too.
-        return data_of(json.load(refused))
+        return unwrap_result(json.load(refused))
 
 
 def wait(operation):
     """A mutation returns after waitSeconds at the latest. This waits until its operation has ended."""
     while operation["state"] in ("QUEUED", "RUNNING", "CANCELLING", "UNKNOWN"):
         time.sleep(1)
-        operation = ask("query ($id: ID!) { operation(id: $id) { %s } }" % FIELDS, id=operation["id"])["operation"]
+        operation = send_request("query ($id: ID!) { operation(id: $id) { %s } }" % FIELDS, id=operation["id"])["operation"]
     return operation
 
 
-def changes(after):
+def watch_node_changes(after):
     """The events after a cursor. After a disconnect it continues with the last cursor."""
     query = "subscription ($after: String) { nodeChanged(after: $after) { cursor kind node { hostname } changes { path old new } } }"
     address = urllib.parse.urlsplit(URL)
@@ -63,11 +64,11 @@ def changes(after):
         connection = connect(address.netloc, timeout=60)
         try:
             headers = {**HEADERS, "accept": "text/event-stream"}
-            connection.request("POST", address.path, body_of(query, {"after": after}), headers)
+            connection.request("POST", address.path, encode_body(query, {"after": after}), headers)
             for line in connection.getresponse():
                 if line.startswith(b"data: {"):
                     # CURSOR_TOO_OLD arrives here too: query your data again, and subscribe after its cursor.
-                    event = data_of(json.loads(line[6:]))["nodeChanged"]
+                    event = unwrap_result(json.loads(line[6:]))["nodeChanged"]
                     after = event["cursor"]
                     yield event
         except (OSError, http.client.HTTPException):
@@ -77,11 +78,11 @@ def changes(after):
         time.sleep(1)
 
 
-FIELDS = "id state failure { code message hint }"
+FIELDS = "id state warnings { code message } failure { code message hint }"
 node = sys.argv[1]
 
-cursor = ask("{ eventCursor }")["eventCursor"]
-for edge in ask("{ nodes(first: 100) { edges { node { hostname role status { state } } } } }")["nodes"]["edges"]:
+cursor = send_request("{ eventCursor }")["eventCursor"]
+for edge in send_request("{ nodes(first: 100) { edges { node { hostname role health { state } } } } }")["nodes"]["edges"]:
     print(edge["node"])
 
 labels = {
@@ -93,11 +94,11 @@ labels = {
     "waitSeconds": 0,
 }
 document = "mutation ($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { %s } }" % FIELDS
-print(wait(ask(document, input=labels)["updateNodeLabels"]))
+print(wait(send_request(document, input=labels)["updateNodeLabels"]))
 
 # A refused change is not an error: the operation has the state REFUSED and says why. A dry run changes nothing.
-document = "mutation ($input: DemoteNodesInput!) { demoteNodes(input: $input) { %s } }" % FIELDS
-print(ask(document, input={"nodes": [node], "dryRun": True})["demoteNodes"])
+document = "mutation ($input: DrainNodesInput!) { drainNodes(input: $input) { %s } }" % FIELDS
+print(send_request(document, input={"nodes": [node], "dryRun": True})["drainNodes"])
 
-for event in changes(cursor):
+for event in watch_node_changes(cursor):
     print(json.dumps(event), flush=True)

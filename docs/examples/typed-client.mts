@@ -1,4 +1,4 @@
-// A query, two mutations and a subscription, with the typed client: SKEP_URL=… SKEP_KEY=… node typed-client.mts <node>
+// Lists the nodes, labels one, previews its drain, and follows changes.
 import { createSkepClient, SkepError } from '@skep/client';
 import * as documents from '@skep/client/documents';
 
@@ -7,7 +7,7 @@ const [node = ''] = process.argv.slice(2);
 const client = createSkepClient({ url: SKEP_URL, key: SKEP_KEY });
 
 const { nodes } = await client.request(documents.nodes, { first: 100 });
-for (const { node: each } of nodes.edges) console.log(each.hostname, each.role, each.status.state);
+for (const { node: each } of nodes.edges) console.log(each.hostname, each.role, each.health.state);
 
 // Waits until the operation has ended. The client adds an idempotency key.
 const { updateNodeLabels } = await client.perform(documents.updateNodeLabels, {
@@ -16,7 +16,9 @@ const { updateNodeLabels } = await client.perform(documents.updateNodeLabels, {
 console.log(updateNodeLabels.action, updateNodeLabels.state);
 
 try {
-  await client.perform(documents.demoteNodes, { input: { nodes: [node], dryRun: true } });
+  const input = { nodes: [node], dryRun: true };
+  const { drainNodes } = await client.perform(documents.drainNodes, { input });
+  console.log(drainNodes.warnings);
 } catch (error) {
   if (!(error instanceof SkepError)) throw error;
   console.log(error.code, error.message, error.hint);

@@ -1,5 +1,5 @@
-// Runs a query, two mutations and a subscription with urql and graphql-ws:
-// SKEP_URL=… SKEP_KEY=… node urql.mjs <node>
+// Lists the nodes, labels one, previews its drain, and follows changes: SKEP_URL=… SKEP_KEY=… node urql.mjs <node>
+// For a self-signed server, also set NODE_EXTRA_CA_CERTS to its certificate.
 import { Client, fetchExchange, subscriptionExchange } from '@urql/core';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
@@ -41,12 +41,12 @@ const client = new Client({
 });
 
 const { data, error } = await client.query(
-  '{ eventCursor nodes(first: 100) { edges { node { hostname role } } } }',
+  '{ eventCursor nodes(first: 100) { edges { node { hostname role health { state } } } } }',
 );
 if (error) throw error;
 console.log(data.nodes.edges.map((edge) => edge.node));
 
-const fields = 'id state failure { code message hint }';
+const fields = 'id state warnings { code message } failure { code message hint }';
 const labelled = await client.mutation(
   `mutation ($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { ${fields} } }`,
   {
@@ -58,15 +58,17 @@ const labelled = await client.mutation(
     },
   },
 );
-console.log(labelled.error?.graphQLErrors[0].extensions.code ?? labelled.data.updateNodeLabels);
+if (labelled.error) throw labelled.error;
+console.log(labelled.data.updateNodeLabels);
 
 // A refused change is not an error: the operation has the state REFUSED and includes the reason. A dry run
 // changes nothing.
 const dryRunResult = await client.mutation(
-  `mutation ($input: DemoteNodesInput!) { demoteNodes(input: $input) { ${fields} } }`,
+  `mutation ($input: DrainNodesInput!) { drainNodes(input: $input) { ${fields} } }`,
   { input: { nodes: [node], dryRun: true } },
 );
-console.log(dryRunResult.data.demoteNodes);
+if (dryRunResult.error) throw dryRunResult.error;
+console.log(dryRunResult.data.drainNodes);
 
 client
   .subscription(

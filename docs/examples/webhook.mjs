@@ -22,7 +22,7 @@ createServer(async (request, response) => {
   const id = request.headers['webhook-id'];
   if (!processedIds.has(id)) {
     const { type, data } = JSON.parse(body);
-    console.log(type, data.cluster?.name, data.node?.hostname);
+    console.log(type, data.cluster?.name, data.text ?? data.node?.hostname);
     processedIds.add(id);
   }
   response.writeHead(204).end();

@@ -22,7 +22,7 @@ type Field = GraphQLField<unknown, unknown>;
 type InputValue = GraphQLArgument | GraphQLInputField;
 type LinkType = (type: GraphQLType) => string;
 
-/** The input of a mutation has these fields, which docs/api.md explains once. */
+/** The input of a mutation has these fields, which docs/api/basics.md explains once. */
 const commonInputFields = ['dryRun', 'idempotencyKey', 'override', 'reason', 'waitSeconds'];
 
 const describe = ({ description, deprecationReason }: Field | InputValue | GraphQLEnumValue): string =>
@@ -83,7 +83,7 @@ const formatMembers = (type: GraphQLNamedType, linkType: LinkType): string => {
   );
   return joinBlocks([
     formatInputs('field', listed, linkType),
-    isMutationInput ? 'It has the [inputs of every mutation](../../api.md#mutations).' : '',
+    isMutationInput ? 'It has the [inputs of every mutation](../../api/basics.md#mutations).' : '',
   ]);
 };
 
@@ -133,7 +133,7 @@ export const renderApiReference = (schema: GraphQLSchema): Pages => {
   const groups = [...groupRootFields(schema)];
   return {
     'api.md': formatPage('API reference', [
-      'Every query, mutation and subscription, by subject. [GraphQL API](../api.md) shows how to call them.',
+      'Every query, mutation and subscription, by subject. [GraphQL API basics](../api/basics.md) shows how to call them.',
       ...groups.map(([subject, fields]) => formatIndexEntry(subject, fields)),
     ]),
     ...Object.fromEntries(

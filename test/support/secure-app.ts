@@ -7,7 +7,13 @@ import type { App } from '../../server/app.ts';
 import { startInProcessServer } from './in-process.ts';
 
 /** POSTs a document over TLS. Rejects if the certificate cannot be verified. */
-export const securePost = (url: string, ca: string, key: string, query: string): Promise<GraphQLResponse> =>
+export const securePost = (
+  url: string,
+  ca: string,
+  key: string,
+  query: string,
+  variables: Record<string, unknown> = {},
+): Promise<GraphQLResponse> =>
   new Promise((resolve, reject) => {
     const outgoing = request(
       url,
@@ -24,7 +30,7 @@ export const securePost = (url: string, ca: string, key: string, query: string):
         response.on('end', () => resolve(JSON.parse(text) as GraphQLResponse));
       },
     );
-    outgoing.on('error', reject).end(JSON.stringify({ query }));
+    outgoing.on('error', reject).end(JSON.stringify({ query, variables }));
   });
 
 export type SecureApp = {

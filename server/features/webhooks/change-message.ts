@@ -1,4 +1,4 @@
-// Builds the signed JSON that reports a change. Its format is documented in docs/change-webhooks.md.
+// Builds the signed JSON that reports a change. Its format is documented in docs/api/webhooks.md.
 import { formatActor } from '../../../shared/activity/describe-record.ts';
 import { toSingleLine } from '../../../shared/printable.ts';
 import { redact } from '../../../shared/redact.ts';

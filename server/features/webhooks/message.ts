@@ -1,4 +1,4 @@
-// Builds the signed JSON that a receiver gets. Its format is documented in docs/webhooks.md; a breaking
+// Builds the signed JSON that a receiver gets. Its format is documented in docs/api/webhooks.md; a breaking
 // change increments `messageVersion`.
 import type { AlarmKind } from './alarms.ts';
 

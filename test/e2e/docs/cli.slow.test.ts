@@ -50,13 +50,11 @@ it('docs/problems.md and docs/backup.md', async () => {
   });
 });
 
-it('docs/notifications.md, docs/metrics.md, docs/webhooks.md and docs/change-webhooks.md', async () => {
+it('docs/notifications.md and docs/metrics.md', async () => {
   const { shell } = await startManualSystem({ hosts: 1 });
   const receiver = await startReceiver();
   onTestFinished(() => receiver.close());
   shell.save('slack.url', receiver.url);
   await checkConsoleExamples('docs/notifications.md', shell);
   await checkConsoleExamples('docs/metrics.md', shell);
-  await checkConsoleExamples('docs/webhooks.md', shell);
-  await checkConsoleExamples('docs/change-webhooks.md', shell);
 });

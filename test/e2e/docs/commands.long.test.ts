@@ -79,8 +79,8 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     return output();
   };
 
-  it('docs/api.md: the client in a separate project', async () => {
-    const [box = ''] = readShellBlocks('docs/api.md', '## TypeScript client');
+  it('docs/api/clients.md: the client in a separate project', async () => {
+    const [box = ''] = readShellBlocks('docs/api/clients.md', '## TypeScript client');
     expect(box).toContain('npm run build\n');
     mkdirSync(join(folder, 'my-project'));
     writeFileSync(join(folder, 'my-project/package.json'), '{ "name": "mine", "private": true }');

@@ -175,7 +175,7 @@ describe('mutations and secrets', () => {
       expect(data ?? null).toBeNull();
     }
     const response = await send(server, { body: JSON.stringify({ query: make }) });
-    const documented = readSnippets('docs/api.md').find(({ language }) => language === 'json');
+    const documented = readSnippets('docs/api/basics.md').findLast(({ language }) => language === 'json');
     const [{ extensions }] = JSON.parse(documented?.text ?? '').errors;
     expect(JSON.parse(response.text).errors).toMatchObject([
       { extensions: { ...extensions, retryAfter: expect.any(Number) } },

@@ -52,7 +52,7 @@ export const WebhookDeliveryRef = builder.objectRef<Delivery>('WebhookDelivery')
       description: 'Null for the delivery of a notification channel.',
       resolve: ({ webhookId }, _, { webhooks }) => webhooks.findAlarmWebhook(webhookId),
     }),
-    type: t.exposeString('type', { description: '`node.down`, `node.up` …; docs/webhooks.md has them.' }),
+    type: t.exposeString('type', { description: '`node.down`, `node.up` …; docs/api/webhooks.md has them.' }),
     state: t.expose('state', { type: WebhookDeliveryStateEnum }),
     body: t.exposeString('body', {
       description:

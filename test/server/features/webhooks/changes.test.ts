@@ -69,7 +69,7 @@ describe('webhooks for changes, on simulated engines', () => {
       summary: expect.stringMatching(/^paused /),
     });
     expect(data.text).toBe(`${data.change.actor.name} ${data.change.summary}`);
-    const example = readSnippets('docs/change-webhooks.md').find(({ language }) => language === 'json');
+    const example = readSnippets('docs/api/webhooks.md').findLast(({ language }) => language === 'json');
     const shown = JSON.parse(example?.text ?? '').data;
     expect([shown, shown.change].map(Object.keys)).toEqual([data, data.change].map(Object.keys));
   });

@@ -1,4 +1,4 @@
-// Webhooks in docs/webhooks.md: the example receivers run against real deliveries; alarms and message are those of the code.
+// Webhooks in docs/api/webhooks.md: the example receivers run against real deliveries; alarms and message are those of the code.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
@@ -22,7 +22,7 @@ import { until } from '../../../support/until.ts';
 
 const read = (path: string): string =>
   readFileSync(fileURLToPath(new URL(`../../../../docs/${path}`, import.meta.url)), 'utf8');
-const page = read('webhooks.md');
+const page = read('api/webhooks.md');
 
 it('the page lists the alarms; otherwise run: npm run docs', async () => {
   const rows = alarmKinds.map((kind) => {
@@ -30,23 +30,25 @@ it('the page lists the alarms; otherwise run: npm run docs', async () => {
     return `| \`${kind}\` | ${means} | \`${begins}\`${ends === null ? '' : `, \`${ends}\``} |\n`;
   });
   const table = `| alarm | meaning | messages |\n| --- | --- | --- |\n${rows.join('')}`;
-  await expect(replaceTable(read('webhooks.md'), 'alarms', table)).toMatchFileSnapshot(
-    '../../../../docs/webhooks.md',
+  await expect(replaceTable(read('api/webhooks.md'), 'alarms', table)).toMatchFileSnapshot(
+    '../../../../docs/api/webhooks.md',
   );
 });
 
-it('the page about changes lists them; otherwise run: npm run docs', async () => {
+it('the page lists the changes; otherwise run: npm run docs', async () => {
   const rows = changeKinds.map(
     (kind) => `| \`${kind}\` | ${changeMessages[kind].means} | \`${changeMessages[kind].type}\` |\n`,
   );
   const table = `| change | meaning | message |\n| --- | --- | --- |\n${rows.join('')}`;
-  await expect(replaceTable(read('change-webhooks.md'), 'changes', table)).toMatchFileSnapshot(
-    '../../../../docs/change-webhooks.md',
+  await expect(replaceTable(read('api/webhooks.md'), 'changes', table)).toMatchFileSnapshot(
+    '../../../../docs/api/webhooks.md',
   );
 });
 
 it('the page has the defaults of the settings', () => {
-  expect(page).toContain('5 seconds, 5 minutes, half an hour, 2, 5, 10 and 10 hours');
+  expect(read('../server/features/webhooks/README.md')).toContain(
+    '5 seconds, 5 minutes, half an hour, 2, 5, 10 and 10 hours',
+  );
   expect(page).toContain('must last 30 seconds');
   expect(page).toContain('within 15 seconds');
   expect(page).toContain('for 5 days');
@@ -191,7 +193,8 @@ describe('receivers, on no engines', () => {
   );
 
   it('the message has the fields that the page shows, in their order', async () => {
-    const message = readSnippets('docs/webhooks.md').find(({ language }) => language === 'json')?.text ?? '';
+    const message =
+      readSnippets('docs/api/webhooks.md').find(({ language }) => language === 'json')?.text ?? '';
     const { webhooks } = await system.graphql('{ webhooks { deliveries { edges { node { body } } } } }');
     const { body } = webhooks.flatMap(({ deliveries }: any) => deliveries.edges)[0].node;
     const [shown, real] = [JSON.parse(message), JSON.parse(body)];

@@ -2,13 +2,11 @@
 // test/e2e/health has the table of faults. The tests run in order.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { checkConsoleExamples } from '../../../support/console-examples.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines } from '../../../support/engines.ts';
 import { createManualShell } from '../../../support/manual-shell.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createAdminCli } from '../../../support/skep.ts';
-import { snippet } from '../../../support/snippets.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { listProblems, waitForProblem } from '../../../support/wait-for-problem.ts';
@@ -95,15 +93,23 @@ it('sends no event for a node without an agent, or for a short restart of an age
   await waitForState(member(3), 'HEALTHY');
 });
 
-it('docs/node-health.md', async () => {
-  const events = follow(snippet('docs/node-health.md', 'WatchHealth'));
+it('names a stopped engine in the event, in skep node ls and in skep problems', async () => {
+  const events = follow('subscription { nodeChanged(fields: [HEALTH]) { node { health { summary } } } }');
   await member(3).host.stop();
   await waitForProblem(system, 'NODE_DOWN');
   await events.next(
     ({ node }) => node.health.summary === 'web-4 is down: its engine does not respond.',
     'it is down',
   );
-  await checkConsoleExamples('docs/node-health.md', createManualShell(system));
+  const shell = createManualShell(system);
+  expect(await shell.paste('skep node ls')).toEqual({
+    code: 0,
+    output: expect.stringMatching(/web-4 +Down .*^Warning: web-4 is down: its engine does not respond\.$/ms),
+  });
+  expect(await shell.paste('skep problems')).toEqual({
+    code: 7,
+    output: expect.stringMatching(/web-4 is down .*Restart Docker on web-4:\s+systemctl restart docker/s),
+  });
 });
 
 it('keeps the health across a restart of the server, and sends the change that happened meanwhile', async () => {

@@ -1,0 +1,75 @@
+// Runs docs/api/nodes.md against a self-signed server, with the keys that the page names.
+import { expect, it, onTestFinished } from 'vitest';
+import { at } from '../../support/at.ts';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
+import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
+import { createResponseChecker } from '../../support/graphql-examples.ts';
+import { prepare } from '../../support/manual-shell.ts';
+import { startSecureManual } from '../../support/secure-manual.ts';
+import { snippet } from '../../support/snippets.ts';
+import { subscribe } from '../../support/ws-subscriber.ts';
+
+it('docs/api/nodes.md', async () => {
+  const { system, shell, connect } = await startSecureManual(4);
+  onTestFinished(() => system.stop());
+  await prepare(
+    shell,
+    `skep swarm init --host web-1 --name production --protect-data
+    skep swarm join --host web-2 --host web-3
+    skep node update --label-add spare=yes web-2
+    ${at(findCommands(at(readShellBlocks('docs/api/basics.md', '## Connect'), 0), 'skep key create'), 0)}`,
+  );
+  await checkConsoleExamples('docs/api/nodes.md', shell);
+  const operatorKey = (await prepare(shell, 'cat my-app.key')).trim();
+  const operator = system.as(operatorKey);
+  const admin = system.as((await prepare(shell, 'cat fleet.key')).trim());
+  const { run, check } = createResponseChecker('docs/api/nodes.md');
+  const since = system.now().toISOString();
+
+  const list = snippet('docs/api/nodes.md', 'ListNodes');
+  const { nodes: firstPage } = await run(operator, list);
+  const { nodes: lastPage } = await operator(list, { after: firstPage.pageInfo.endCursor });
+  expect(lastPage.pageInfo.hasNextPage).toBe(false);
+  const follow = snippet('docs/api/nodes.md', 'FollowNodes');
+  const events = subscribe(connect(operatorKey), follow, { after: firstPage.eventCursor });
+
+  await run(operator, snippet('docs/api/nodes.md', 'Label'));
+  await run(operator, snippet('docs/api/nodes.md', 'Promote'));
+  await run(admin, snippet('docs/api/nodes.md', 'Join'));
+  await prepare(
+    shell,
+    `skep service create --name shop_db --constraint node.role==worker --mount source=shop_data,target=/data postgres:17-alpine
+    skep service update --constraint-rm node.role==worker shop_db`,
+  );
+  const drain = snippet('docs/api/nodes.md', 'Drain');
+  await run(operator, drain);
+  const overridden = await operator(drain.replace('reason:', 'override: [PROTECTED_DATA], reason:'));
+  expect(overridden.drainNodes.state).toBe('SUCCEEDED');
+  await prepare(shell, 'skep service rm shop_db');
+  await run(admin, snippet('docs/api/nodes.md', 'Rotate'));
+  await run(admin, snippet('docs/api/nodes.md', 'Reveal'));
+  await run(operator, snippet('docs/api/nodes.md', 'WhoDidIt'), { since });
+  await run(operator, snippet('docs/api/nodes.md', 'WhoChanged'), { node: 'web-4' });
+  await run(operator, snippet('docs/api/nodes.md', 'WhoRotated'), { since });
+  await run(admin, snippet('docs/api/nodes.md', 'Leave'));
+  await prepare(shell, 'skep node rm web-4');
+  await events.next(({ kind }) => kind === 'REMOVED', 'web-4 is removed');
+
+  await at(system.members, 2).host.kill9();
+  const isDown = ({ currentNode }: Record<string, any>): boolean =>
+    currentNode?.hostname === 'web-3' && currentNode.health.state === 'DOWN';
+  check(follow, { nodeChanged: await events.next(isDown, 'web-3 is down', 60_000) });
+
+  // A dashboard that applies the events as the page says ends with the server's list.
+  const rows = new Map<string, object>(
+    [...firstPage.edges, ...lastPage.edges].map(({ node: { id, ...row } }) => [id, row]),
+  );
+  for (const { node, currentNode } of events.received)
+    if (currentNode) rows.set(node.id, currentNode);
+    else rows.delete(node.id);
+  expect([...rows.values()]).toMatchObject([
+    { hostname: 'web-1', role: 'MANAGER' },
+    { hostname: 'web-2', role: 'MANAGER' },
+    { hostname: 'web-3', role: 'MANAGER', health: { state: 'DOWN' } },
+  ]);
+});
