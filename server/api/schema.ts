@@ -42,7 +42,8 @@ import { builder } from '../graphql/builder.ts';
 import { escapeMessages } from './escape-messages.ts';
 import { acceptNames } from './references.ts';
 import { scopeRootFields } from './root-scope.ts';
+import { addOverview } from './schema-overview.ts';
 
 export const schema: GraphQLSchema = escapeMessages(
-  acceptNames(scopeRootFields(builder.toSchema({ sortSchema: false }))),
+  acceptNames(scopeRootFields(addOverview(builder.toSchema({ sortSchema: false })))),
 );

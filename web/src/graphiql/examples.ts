@@ -1,12 +1,31 @@
-// The tabs that GraphiQL opens with. They need no variables, so each runs as it is.
+// The tabs that GraphiQL opens with. They need no variables, and change nothing as they are.
 
 export const examples: readonly string[] = [
-  `# Lists the nodes. The book icon on the left opens the reference.
+  `# Lists the nodes.
+# The book icon opens the reference.
 query ListNodes {
   nodes {
     edges {
-      node { id hostname role availability status { state } }
+      node {
+        id hostname role availability
+        health { state }
+      }
     }
+  }
+}
+`,
+  `# Replace web-1 with one of your nodes.
+# Remove dryRun to really drain it.
+mutation DrainNode {
+  drainNodes(input: {
+    nodes: ["web-1"]
+    reason: "new disks"
+    dryRun: true
+  }) {
+    state
+    summary
+    warnings { code message }
+    failure { code message hint }
   }
 }
 `,

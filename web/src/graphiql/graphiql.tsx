@@ -2,8 +2,10 @@
 import 'graphiql/style.css';
 import '../style/graphiql.css';
 import { GraphiQL } from 'graphiql';
+import { useClusterHref } from '../frame/cluster.ts';
 import { useTheme } from '../frame/theme.ts';
 import { hasBrowserStorageOwner } from '../session/browser-storage.ts';
+import { LinkButton } from '../ui/button.tsx';
 import { Page } from '../ui/page.tsx';
 import { examples } from './examples.ts';
 import { fetcher } from './fetcher.ts';
@@ -31,6 +33,7 @@ export default () => (
   <Page
     title="API"
     text="Explore the GraphQL API. Operations run with your permissions, and mutations are real."
+    actions={<LinkButton href={useClusterHref()('/')}>Back to the console</LinkButton>}
   >
     <div className="api-explorer">
       <GraphiQL
