@@ -70,6 +70,14 @@ const describeForeignResponse = (url: URL, status: number): string => {
     : `${url} is not a Skep server`;
 };
 
+/** A browser reports a refused origin, an untrusted certificate and a server that is down in the same way. */
+const describeBrowserCauses = (url: URL): string => {
+  const origin = (globalThis as { location?: { origin: string } }).location?.origin;
+  if (origin === undefined || origin === url.origin) return '';
+  const certificate = url.protocol === 'https:' ? ' that this browser trusts its certificate,' : '';
+  return `. Check that the server is running,${certificate} and that SKEP_REDIRECT_URLS or SKEP_ALLOWED_ORIGINS allows the origin ${origin} (CORS)`;
+};
+
 /** @throws SkepError, SkepUnreachable, or the signal's reason */
 export const createSend =
   ({
@@ -111,7 +119,7 @@ export const createSend =
         }
         if (remainingAddresses === 0 || !isNotConnected(cause)) {
           addresses.markFailed(url);
-          throw new SkepUnreachable(`${url} does not answer`, { cause });
+          throw new SkepUnreachable(`${url} does not answer${describeBrowserCauses(url)}`, { cause });
         }
       }
       addresses.markFailed(url);

@@ -1,6 +1,8 @@
 // Decides which web pages may use the API: the console, and origins that exactly match an allowed one.
 // https://fetch.spec.whatwg.org/#http-cors-protocol
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { toSingleLine } from '../../shared/printable.ts';
+import type { Log } from '../platform/log.ts';
 
 export type OriginPolicy = {
   /**
@@ -41,31 +43,66 @@ const createSameOriginCheck =
     );
   };
 
+const maxLoggedOrigins = 10;
+const maxOriginLength = 200;
+const logWindowMs = 3_600_000;
+
+/**
+ * A browser hides from a page why its request failed, so the log explains it. Anyone can send any origin, so each is
+ * logged once an hour, and only the first few.
+ */
+const createRefusalLog = (log: Log): ((origin: string) => void) => {
+  const logged = new Set<string>();
+  let windowEndsAt = 0;
+  return (header) => {
+    if (performance.now() >= windowEndsAt) {
+      logged.clear();
+      windowEndsAt = performance.now() + logWindowMs;
+    }
+    const origin = toSingleLine(header.slice(0, maxOriginLength));
+    if (logged.has(origin) || logged.size >= maxLoggedOrigins) return;
+    logged.add(origin);
+    log.warn(
+      { origin },
+      `refused a web page of the origin ${origin} (CORS). If the page is yours, add its URL to SKEP_REDIRECT_URLS, or its origin to SKEP_ALLOWED_ORIGINS, and restart the server`,
+    );
+  };
+};
+
 /** Other origins can never use cookies, so their code has to send a token or an API key. */
 export const createOriginPolicy = (
   allowed: readonly string[],
   consoleOrigin: ConsoleOrigin,
-  isSameOrigin = createSameOriginCheck(consoleOrigin),
-): OriginPolicy => ({
-  isSameOrigin,
-  mayConnect: (request) => {
-    const { origin } = request.headers;
-    return origin === undefined || allowed.includes(origin) || isSameOrigin(request);
-  },
-  handleCors: ({ method, headers: { origin } }, response) => {
-    if (allowed.length > 0) response.setHeader('vary', 'Origin');
-    const isAllowed = origin !== undefined && allowed.includes(origin);
-    if (isAllowed) {
-      response.setHeader('access-control-allow-origin', origin);
-      response.setHeader('access-control-expose-headers', 'Retry-After');
-    }
-    if (method !== 'OPTIONS') return false;
-    if (isAllowed) {
-      response.setHeader('access-control-allow-methods', 'POST');
-      response.setHeader('access-control-allow-headers', 'Authorization, Content-Type');
-      response.setHeader('access-control-max-age', preflightMaxAgeSeconds);
-      response.writeHead(204).end();
-    } else response.writeHead(405, { allow: 'POST' }).end();
-    return true;
-  },
-});
+  log: Log,
+): OriginPolicy => {
+  const isSameOrigin = createSameOriginCheck(consoleOrigin);
+  const logRefusal = createRefusalLog(log);
+  return {
+    isSameOrigin,
+    mayConnect: (request) => {
+      const { origin } = request.headers;
+      if (origin === undefined || allowed.includes(origin) || isSameOrigin(request)) return true;
+      logRefusal(origin);
+      return false;
+    },
+    handleCors: ({ method, headers: { origin } }, response) => {
+      if (allowed.length > 0) response.setHeader('vary', 'Origin');
+      const isAllowed = origin !== undefined && allowed.includes(origin);
+      if (isAllowed) {
+        response.setHeader('access-control-allow-origin', origin);
+        response.setHeader('access-control-expose-headers', 'Retry-After');
+      }
+      if (method !== 'OPTIONS') return false;
+      if (isAllowed) {
+        response.setHeader('access-control-allow-methods', 'POST');
+        response.setHeader('access-control-allow-headers', 'Authorization, Content-Type');
+        response.setHeader('access-control-max-age', preflightMaxAgeSeconds);
+        response.writeHead(204).end();
+      } else {
+        if (origin !== undefined) logRefusal(origin);
+        response.writeHead(405, { allow: 'POST' }).end();
+      }
+      return true;
+    },
+  };
+};

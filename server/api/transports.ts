@@ -53,10 +53,14 @@ export const createTransports = ({
   const secure = config.tls !== null || config.behindProxy;
   const cookie = createSessionCookie(secure);
   const frontendOrigins = config.redirectUrls.map((url) => new URL(url).origin);
-  const origins = createOriginPolicy([...config.allowedOrigins, ...frontendOrigins], {
-    secure,
-    origin: config.consoleUrl && new URL(config.consoleUrl).origin,
-  });
+  const origins = createOriginPolicy(
+    [...config.allowedOrigins, ...frontendOrigins],
+    {
+      secure,
+      origin: config.consoleUrl && new URL(config.consoleUrl).origin,
+    },
+    log,
+  );
   const transportDeps = {
     deps,
     readCredentials: createCredentialsReader(cookie, origins),

@@ -91,4 +91,14 @@ describe.skipIf(browserSkipReason !== null)('the package in a browser', () => {
     expect(await readEvents()).toEqual([{ up: true }, 'first', { up: false }, { up: true }, 'second']);
     expect(faults).toEqual([]);
   });
+
+  it('names the origin of a page that the server does not allow', async () => {
+    // For a browser, localhost and 127.0.0.1 are different origins.
+    const origin = new URL(page.url()).origin.replace('127.0.0.1', 'localhost');
+    await page.goto(`${origin}/client.js`);
+    const message = await page.evaluate(`import('/client.js')
+      .then(({ createSkepClient }) => createSkepClient({ url: '${system.server.url}', key: 'any' }).request('{ eventCursor }'))
+      .catch((error) => error.message)`);
+    expect(message).toContain(`SKEP_ALLOWED_ORIGINS allows the origin ${origin} (CORS)`);
+  });
 });

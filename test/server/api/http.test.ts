@@ -243,6 +243,22 @@ describe('pages of other origins', () => {
     expect(cors(response.headers)).toEqual([]);
   });
 
+  it('the log names a refused origin once, and only ten of them', async () => {
+    const readRefusals = (): string[] => readFileSync(server.logPath, 'utf8').match(/^.*\(CORS\).*$/gm) ?? [];
+    for (const origin of [console1, 'https://forgotten.example', 'https://forgotten.example'])
+      await preflight(origin);
+    for (let n = 0; n < 20; n += 1) await preflight(`https://site-${n}.example`);
+    // The log is complete once the server has stopped.
+    await server.stop();
+    const refusals = readRefusals();
+    await server.start();
+    expect(refusals).toHaveLength(10);
+    expect(refusals.filter((line) => line.includes('https://forgotten.example'))).toEqual([
+      expect.stringMatching(/SKEP_REDIRECT_URLS.*SKEP_ALLOWED_ORIGINS/),
+    ]);
+    expect(refusals.filter((line) => line.includes(`"${console1}"`))).toEqual([]);
+  });
+
   it('a listed origin may read, without credentials', async () => {
     const preflightResponse = await preflight(console1);
     expect(preflightResponse.status).toBe(204);
@@ -261,6 +277,21 @@ describe('pages of other origins', () => {
 
 it('the log has no stack trace from any of this', () => {
   expect(readFileSync(server.logPath, 'utf8')).not.toMatch(/"level":"(error|fatal)"/);
+});
+
+it('the served schema has a description, and lists the core first', async () => {
+  const roots = ['queryType', 'mutationType', 'subscriptionType'];
+  const query = `{ __schema { description ${roots.map((root) => `${root} { fields { name } }`).join(' ')} } }`;
+  const { __schema: schema } = JSON.parse((await send(server, { body: json({ query }) })).text).data;
+  const [queries, mutations, subscriptions] = roots.map((root) =>
+    schema[root].fields.map(({ name }: any) => name).join(' '),
+  );
+  expect(schema.description).toMatch(/^Skep manages the nodes/);
+  expect(queries).toMatch(/^nodes node clusters cluster nodeHistory auditLog accounts /);
+  expect(mutations).toMatch(
+    /^joinHosts revealJoinToken rotateJoinToken updateNodeLabels promoteNodes demoteNodes drainNodes /,
+  );
+  expect(subscriptions).toMatch(/^nodeChanged auditRecorded /);
 });
 
 describe('an alias named then', () => {

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type ServerProcess, startServer } from '../../../lab/processes.ts';
+import { readLog, type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { until } from '../../support/until.ts';
 import { openSocket, type RawSocket, send } from './raw.ts';
@@ -216,6 +216,7 @@ describe('who may open one', () => {
     'http://127.0.0.1',
   ])('not a page of %s', async (origin) => {
     expect(await open({ origin }).closed).toMatchObject({ http: 403 });
+    await until(() => readLog(server.logPath).includes(`the origin ${origin} (CORS)`), 'the log names it');
   });
 });
 
