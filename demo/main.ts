@@ -2,14 +2,17 @@
 // everything running until Ctrl-C.
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
+import { startDashboard } from '../lab/dashboard.ts';
 import { createLifetime, type Lifetime } from '../lab/lifetime.ts';
+import { reservePort } from '../lab/processes.ts';
 import { stopOnSignals } from '../lab/stop-on-signals.ts';
+import { createDemoAccount } from './account.ts';
 import { claimDemo } from './claim.ts';
 import { createDemoCommands, writeSkepScript } from './commands.ts';
 import { type DemoOptions, parseDemoOptions, usage } from './options.ts';
 import { choosePort } from './port.ts';
 import { runScenario } from './scenario.ts';
-import { type DemoSystem, startDemoSystem } from './system.ts';
+import { type DemoSystem, exitWithParentEnv, startDemoSystem } from './system.ts';
 
 const checkout = resolve(import.meta.dirname, '..');
 const dataDir = resolve(process.env.SKEP_DEMO_DATA || join(checkout, 'data'));
@@ -47,7 +50,9 @@ const printNextSteps = async (
   dir: string,
   cluster: string | null,
   cursor: string,
+  dashboardUrl: string,
 ): Promise<void> => {
+  const { name, password } = await createDemoAccount(system.request);
   const { createSignInLink } = await system.request(
     'mutation { createSignInLink(input: { reason: "the demo invites" }) { link } }',
   );
@@ -60,6 +65,7 @@ const printNextSteps = async (
   const lines = [
     cluster === null ? 'Ready.' : '\nReady.',
     `GraphiQL: ${system.url}; curl examples: ${toDisplayPath(examplesPath)}`,
+    `Example dashboard: ${dashboardUrl} (name: ${name}, password: ${password})`,
     'Console (the link works once, for five minutes):',
     `  ${createSignInLink.link}`,
     cluster === null
@@ -85,19 +91,26 @@ const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
     () => rmSync(demoJsonPath, { force: true }),
   );
   const port = await choosePort(options.port, claim.removedLeftovers ? 3_000 : 0, print);
+  const dashboardPort = await reservePort();
+  const dashboardUrl = `http://localhost:${dashboardPort}/`;
   const system = await startDemoSystem({
     dir,
     count: options.hosts,
     port,
+    dashboardUrl,
     lifetime,
     registerFolder: claim.registerFolder,
     print,
   });
+  await lifetime.manage(
+    () => startDashboard({ serverUrl: system.console, port: dashboardPort, env: exitWithParentEnv }),
+    ({ stop }) => stop(),
+  );
   writeDemoJson(system);
   print(`running until Ctrl-C; admin key: ${toDisplayPath(demoJsonPath)}; logs: ${toDisplayPath(dir)}\n`);
   const { eventCursor } = await system.request('{ eventCursor }');
   const cluster = options.idle ? null : await runScenario(system, print);
-  await printNextSteps(system, dir, cluster, eventCursor);
+  await printNextSteps(system, dir, cluster, eventCursor, dashboardUrl);
 };
 
 const main = async (): Promise<void> => {

@@ -24,6 +24,10 @@ export type DemoSystem = {
 };
 
 const exitWithParentUrl = new URL('../lab/end-with-parent.mjs', import.meta.url).href;
+/** Makes a child process exit even if the demo is killed. */
+export const exitWithParentEnv = {
+  NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${exitWithParentUrl}`,
+};
 
 /** Sends SIGTERM, then SIGKILL if the process is still running after five seconds. */
 const stopProcess = async (child: { stop(): Promise<void>; kill9(): Promise<void> }): Promise<void> => {
@@ -80,12 +84,14 @@ const waitForReport = async (
 /**
  * Starts all components. Each one stops when the lifetime ends.
  * @param dir the folder for data and logs.
+ * @param dashboardUrl the URL to which the server may redirect after a sign-in.
  * @param registerFolder called with the folder that was created outside the checkout.
  */
 export const startDemoSystem = async ({
   dir,
   count,
   port,
+  dashboardUrl,
   lifetime,
   registerFolder,
   print,
@@ -93,6 +99,7 @@ export const startDemoSystem = async ({
   dir: string;
   count: number;
   port: number;
+  dashboardUrl: string;
   lifetime: Lifetime;
   registerFolder: (folder: string) => void;
   print: (line: string) => void;
@@ -104,11 +111,13 @@ export const startDemoSystem = async ({
   print('server and agents: starting …');
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   const socket = join(socketFolder, 'server.sock');
-  const exitWithParentEnv = {
-    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${exitWithParentUrl}`,
-  };
   const server = await lifetime.manage(
-    () => startServer({ dir, port, env: { ...exitWithParentEnv, SKEP_SOCKET: socket } }),
+    () =>
+      startServer({
+        dir,
+        port,
+        env: { ...exitWithParentEnv, SKEP_SOCKET: socket, SKEP_REDIRECT_URLS: dashboardUrl },
+      }),
     stopProcess,
   );
   // The server prints the key only on the first start with a new database, so --keep reads it from this file.

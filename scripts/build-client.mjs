@@ -1,6 +1,7 @@
-// Builds the client package in dist/client: ES modules that depend only on ws, their types, and schema.graphql.
+// Builds the client package in dist/client: ES modules that depend only on ws, their types, schema.graphql
+// and the example dashboard.
 import { execFile } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -58,6 +59,13 @@ const buildTypes = async () => {
   rmSync(temporary, { recursive: true });
 };
 
+/** The folder has its own copy of the client, so that it runs wherever it is copied to. */
+const copyDashboard = () => {
+  const folder = join(outputFolder, 'dashboard');
+  cpSync('docs/examples/dashboard', folder, { recursive: true });
+  copyFileSync(join(outputFolder, 'client.js'), join(folder, 'client.js'));
+};
+
 /** `generateDocuments` must have run first. */
 export const buildClient = async () => {
   const { metafile } = await build({
@@ -78,6 +86,7 @@ export const buildClient = async () => {
   });
   writeFilesAtomically(createLicenseFiles(outputFolder, [metafile]));
   await buildTypes();
+  copyDashboard();
   writeFileSync(join(outputFolder, 'documents.d.ts'), "export * from './generated/documents.js';\n");
   copyFileSync('schema.graphql', join(outputFolder, 'schema.graphql'));
   writeFileSync(join(outputFolder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);

@@ -13,6 +13,7 @@ const buildInputs = [
   'shared',
   'stack-file',
   'client',
+  'docs/examples/dashboard',
   'cli',
   'schema.graphql',
   'web/index.html',

@@ -158,7 +158,7 @@ const environment = z.object({
       (list) => list.every(isOrigin),
       'use origins such as https://console.example, separated by commas',
     ),
-  /** Exact redirect URLs of [frontends that sign people in](frontend-sign-in.md), separated by commas. Their origins may call the API. */
+  /** Exact redirect URLs of [frontends that sign people in](../api/frontend.md), separated by commas. Their origins may call the API. */
   SKEP_REDIRECT_URLS: z
     .string()
     .default('')

@@ -20,6 +20,27 @@ const asUser = async (command: string): Promise<Record<string, any>> => {
   return JSON.parse(stdout);
 };
 
+const isClosed = (url: string): Promise<boolean> =>
+  fetch(url).then(
+    () => false,
+    () => true,
+  );
+
+/** Checks the printed link and account, and that the server allows the dashboard's origin. */
+const signInToDashboard = async (demo: Demo): Promise<void> => {
+  const { url, name, password } = demo.dashboard();
+  const { origin } = new URL(url);
+  expect(await (await fetch(`${url}config.js`)).text()).toContain(demo.json().console);
+  const preflight = await fetch(demo.json().url, { method: 'OPTIONS', headers: { origin } });
+  expect(preflight.headers.get('access-control-allow-origin')).toBe(origin);
+  const session = await fetch(`${demo.json().console}/session`, {
+    method: 'POST',
+    headers: { origin: demo.json().console, 'content-type': 'application/json' },
+    body: JSON.stringify({ name, password }),
+  });
+  expect(session.status).toBe(200);
+};
+
 let data: string;
 let running: Demo[] = [];
 
@@ -119,6 +140,9 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     expect(await signIn(printed)).toBe(401);
     expect(readFileSync(join(data, 'demo.json'), 'utf8')).not.toContain('ticket');
 
+    const dashboard = demo.dashboard();
+    await signInToDashboard(demo);
+
     const commands = demo.commands();
     const { data: another } = await asUser(commands.link);
     expect(await signIn(another.createSignInLink.link)).toBe(200);
@@ -176,6 +200,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
       async () => (await stillRunning({ ...killed, processes: children })).length === 0,
       'the server and the agents end after the demo was killed',
     );
+    await until(() => isClosed(dashboard.url), 'the dashboard ends too');
   });
 
   it('cleans up at start, writes demo.json, stops before forming a swarm with --idle, and leaves nothing after SIGINT', {
@@ -226,6 +251,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     expect(await stillRunning(traces)).toEqual([]);
     expect(leftOnDisk(traces)).toEqual([]);
     expect(existsSync(join(data, 'demo.json'))).toBe(false);
+    expect(await isClosed(demo.dashboard().url)).toBe(true);
   });
 });
 
@@ -287,6 +313,7 @@ describe('npm run demo on simulated engines (SKEP_ENGINES=simulated)', () => {
     const second = start(['--idle', '--hosts', '1', '--keep'], simulated);
     await second.ready();
     expect(second.json().adminKey).toBe(adminKey);
+    await signInToDashboard(second);
     const graphql = createRequester(() => second.json().url, adminKey);
     expect((await graphql('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
   });

@@ -23,6 +23,8 @@ export type Demo = {
   ready(): Promise<void>;
   /** Returns the commands that the demo wrote to curl.txt. */
   commands(): { query: string; mutation: string; subscription: string; link: string };
+  /** Returns the printed link and account of the example dashboard. */
+  dashboard(): { url: string; name: string; password: string };
   /** Runs a line in a shell that has the printed `skep` alias. @returns its standard output */
   run(line: string): Promise<string>;
   /** Returns the processes of the server and the agents. */
@@ -77,6 +79,11 @@ export const startDemo = (dataDir: string, args: readonly string[], env: NodeJS.
         .split('\n')
         .filter((line) => line.startsWith('curl'));
       return { query, mutation, subscription, link };
+    },
+    dashboard: () => {
+      const [, url = '', name = '', password = ''] =
+        /^Example dashboard: (\S+) \(name: (\S+), password: (\S+)\)$/m.exec(output) ?? [];
+      return { url, name, password };
     },
     run: async (line) => {
       const alias = /^ +(alias skep=.*)$/m.exec(output)?.[1] ?? '';

@@ -1,5 +1,5 @@
-// A colleague signs in to the manual's frontend on another site and with `skep login`, in a real browser. The server
-// has the README's self-signed certificate.
+// A colleague signs in to a frontend that uses a standard OAuth library and with `skep login`, in a real browser.
+// The server has the README's self-signed certificate.
 import { once } from 'node:events';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
@@ -17,7 +17,6 @@ import { clientSecret, writeOidcSettings } from '../support/oidc-fixture.ts';
 import { startProvider } from '../support/oidc-provider.ts';
 import { securePost } from '../support/secure-app.ts';
 import { type CliRunner, type CliRunResult, createCliRunner } from '../support/skep.ts';
-import { readSnippets } from '../support/snippets.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -58,8 +57,7 @@ describe.skipIf(browserSkipReason !== null)('a colleague', () => {
     (await openBrowserSession(browser, { ignoreHTTPSErrors: true })).page;
 
   beforeAll(async () => {
-    const script =
-      readSnippets('docs/frontend-sign-in.md').find(({ language }) => language === 'js')?.text ?? '';
+    const script = readFileSync(new URL('../fixtures/oauth-frontend.txt', import.meta.url), 'utf8');
     const html = `<script type="importmap">${JSON.stringify({ imports })}</script><script type="module" src="/page.js"></script>`;
     const files: Record<string, () => string | Buffer> = {
       '/': () => html,

@@ -1,6 +1,6 @@
 // Checks the documentation: snippets run or validate, lists match the code, and links and paths resolve.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSchema, Kind, parse, validate } from 'graphql';
@@ -15,7 +15,8 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const filesIn = (folder: string, extension: string): string[] =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith(extension) && !path.includes('generated'))
-    .map((path) => join(folder, path));
+    .map((path) => join(folder, path))
+    .filter((path) => statSync(join(root, path)).isFile());
 const documents = [
   'README.md',
   'CONTRIBUTING.md',

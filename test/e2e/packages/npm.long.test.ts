@@ -1,14 +1,15 @@
 // Packs the npm packages, installs them into an empty directory with npm, and runs them.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startPostgres } from '../../../lab/postgres.ts';
-import { startServer } from '../../../lab/processes.ts';
+import { reservePort, startServer } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
-import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../../support/browser.ts';
+import { browserSkipReason, openBrowser, openBrowserSession } from '../../support/browser.ts';
+import { readShellBlocks } from '../../support/doc-commands.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -111,6 +112,19 @@ describe('each package', () => {
     expect(unit).toBe(readFileSync(join(root, `packages/systemd/${name}.service`), 'utf8'));
   });
 
+  it('@skep/client has the example dashboard, which starts as the manual says', async () => {
+    const [block = ''] = readShellBlocks('docs/api/frontend.md', '## Run the example');
+    const port = await reservePort();
+    const script = `${block.trim().replace('dist/npm', packed).replace('node ', 'exec node ')} ${port}`;
+    const child = spawn('sh', ['-ec', script], { cwd: folder, stdio: 'ignore' });
+    onTestFinished(() => void child.kill());
+    const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
+    expect(await (await until(() => get('/'), 'it listens')).text()).toContain('<title>Swarm nodes</title>');
+    expect(await (await get('/config.js')).text()).toContain('"https://skep.example.org:4000"');
+    expect(await (await get('/client.js')).text()).toContain('createSkepClient');
+    expect((await get('/missing.js')).status).toBe(404);
+  });
+
   it.each(['skep-server', '@skep/client'])('%s has the schema', (name) => {
     const schema = readFileSync(join(whereIs(name), 'node_modules', name, 'schema.graphql'), 'utf8');
     expect(schema).toBe(readFileSync(join(root, 'schema.graphql'), 'utf8'));
@@ -168,7 +182,9 @@ describe('server and agents that npm installed, on SIMULATED engines', () => {
       });
     });
     // A browser that opens the address of the API is asked to sign in, and then sees GraphiQL.
-    await signIn(page, system.server.url, system.server.adminKey);
+    await page.goto(system.server.url);
+    await page.getByLabel('API key').fill(system.server.adminKey);
+    await page.getByLabel('API key').press('Enter');
     const result = page.getByRole('region', { name: 'Result Window' });
     const runExample = async (name: string): Promise<void> => {
       await page.locator('.graphiql-tab-button', { hasText: name }).click();
@@ -178,6 +194,9 @@ describe('server and agents that npm installed, on SIMULATED engines', () => {
     const { hostname } = at(system.members, 1).host;
     await runExample('ListNodes');
     await result.getByText(hostname).waitFor();
+
+    await runExample('DrainNode');
+    await result.getByText('NOT_FOUND').waitFor();
 
     await runExample('WatchNodes');
     await until(() => isSubscribed, 'the subscription is sent');
@@ -189,6 +208,9 @@ describe('server and agents that npm installed, on SIMULATED engines', () => {
     await result.getByText('new disk').waitFor();
     await page.getByRole('button', { name: 'Show Documentation Explorer' }).click();
     await page.getByRole('link', { name: 'Subscription', exact: true }).waitFor();
+    await page.getByText('Skep manages the nodes').waitFor();
+    await page.getByRole('link', { name: 'Back to the console' }).click();
+    await page.getByRole('navigation', { name: 'Pages' }).waitFor();
     expect([...hosts]).toEqual([new URL(system.server.url).host]);
     expect(faults).toEqual([]);
     expect(

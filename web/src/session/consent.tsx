@@ -1,4 +1,4 @@
-// The page on which a person signs in and confirms an OAuth client (docs/frontend-sign-in.md).
+// The page on which a person signs in and confirms an OAuth client (docs/api/frontend.md).
 import { type ReactNode, useCallback, useEffect, useState } from 'react';
 import { type ConsentPrompt, type ConsentResult, cliClientId, oauthPaths } from '../../../shared/oauth.ts';
 import { Button } from '../ui/button.tsx';
