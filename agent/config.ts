@@ -41,7 +41,7 @@ const settingsShape = z.object({
   SKEP_AGENT_ENROLMENT: z.optional(z.string()),
   /** File with the enrolment secret; `-` reads standard input. */
   SKEP_AGENT_ENROLMENT_FILE: z.optional(z.string()),
-  /** [What the host allows](hosts.md#what-a-host-allows): `default`, which also reads services, or some of `reads`, `secrets`, `membership`, `nodes`, `recovery`, `spec`, `networks`, `swarm-secrets`, `probes`, `logs`, `disk`. Not in `default`: `services`, `services:privileged`, `services:engine`, `exec`, `update`, `volumes`. */
+  /** [What the host allows](../start/connect.md#what-a-host-allows): `default`, which also reads services, or some of `reads`, `secrets`, `membership`, `nodes`, `recovery`, `spec`, `networks`, `swarm-secrets`, `probes`, `logs`, `disk`. Not in `default`: `services`, `services:privileged`, `services:engine`, `exec`, `update`, `volumes`. */
   SKEP_AGENT_ALLOW: z._default(z.string(), 'default'),
   /** More addresses of the host, such as behind NAT: `203.0.113.5,10.0.0.5/24`. */
   SKEP_AGENT_ADDRESSES: z._default(z.string(), ''),

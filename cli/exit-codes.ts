@@ -1,6 +1,6 @@
 // The exit codes of `skep`, which let scripts distinguish results without parsing the output.
 
-/** Each exit code and its meaning. `skep help exit-codes` and docs/cli.md show this list. */
+/** Each exit code and its meaning. `skep help exit-codes` and docs/start/cli-and-console.md show this list. */
 export const exitCodes = {
   succeeded: { code: 0, meaning: 'Done and checked.' },
   failed: { code: 1, meaning: 'Failed, cancelled, partly done or not found.' },

@@ -137,7 +137,7 @@ export const startDemoSystem = async ({
     // An existing folder with this name belongs to a different machine of an earlier demo.
     rmSync(join(dir, `agent-${host.hostname}`), { recursive: true, force: true });
     const enrolment: string = createEnrolment.secret;
-    const env = { ...exitWithParentEnv, SKEP_AGENT_ALLOW: 'default,services,logs,exec' };
+    const env = { ...exitWithParentEnv, SKEP_AGENT_ALLOW: 'default,services,volumes,logs,exec' };
     return startAgent({ dir, host, server: `ws+unix:${socket}:/agent`, enrolment, env });
   };
   const hosts = await Promise.all(

@@ -1,4 +1,4 @@
-// `npm run screenshots` captures the images of README.md and docs/console.md from a simulated production
+// `npm run screenshots` captures the images of README.md and docs/start/cli-and-console.md from a simulated production
 // cluster. `npm run screenshots -- FOLDER [PATTERN]` instead saves every page whose name matches, with long names,
 // in light and dark, at 1360 and 390 pixels. It fails if a page scrolls sideways.
 

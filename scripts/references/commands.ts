@@ -71,7 +71,7 @@ export const renderCommandReference = (program: Command): Pages => {
   const commands = listChildren(program);
   return {
     'commands.md': formatPage('Command reference', [
-      'Every command of `skep`, with its options and examples. [Command line](../cli.md) shows how to connect.',
+      'Every command of `skep`, with its options and examples. [Command line](../start/cli-and-console.md) shows how to connect.',
       formatTable(
         ['command', 'purpose'],
         commands.map((command) => [

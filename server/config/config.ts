@@ -117,7 +117,7 @@ const environment = z.object({
   SKEP_BACKUP_RECIPIENT: recipientListSchema.optional(),
   /** Address for agents, `wss://…/agent`; default: its own or the proxy’s. For two servers, list both with a comma; each takes the one with the host of its `SKEP_CONSOLE_URL`, or the first. */
   SKEP_AGENT_URL: agentUrlListSchema.optional(),
-  /** [Mirror of nodejs.org/dist](hosts.md#nodejs-on-a-host) for hosts that download Node; needs `SKEP_NODE_CHECKSUMS`. */
+  /** [Mirror of nodejs.org/dist](../start/connect.md#nodejs-on-a-host) for hosts that download Node; needs `SKEP_NODE_CHECKSUMS`. */
   SKEP_NODE_MIRROR: z
     .string()
     .refine((url) => parseOutboundUrl(url) !== null, 'use https://…, without a user in the address')

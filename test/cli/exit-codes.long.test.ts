@@ -237,9 +237,12 @@ describe('exit codes, on SIMULATED engines', () => {
     expect(await skep('fleet plan -', { input })).toMatchObject({ code: 7, err: '' });
   });
 
-  it('are all listed by skep help exit-codes and in docs/cli.md', async () => {
+  it('are all listed by skep help exit-codes and in docs/start/cli-and-console.md', async () => {
     const { out } = await skep('help exit-codes');
-    const document = readFileSync(fileURLToPath(new URL('../../docs/cli.md', import.meta.url)), 'utf8');
+    const document = readFileSync(
+      fileURLToPath(new URL('../../docs/start/cli-and-console.md', import.meta.url)),
+      'utf8',
+    );
     for (const [name, { code, meaning }] of Object.entries(exitCodes)) {
       expect(out).toMatch(new RegExp(`^${code} +${name} +`, 'm'));
       expect(out).toContain(meaning);

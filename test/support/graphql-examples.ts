@@ -7,7 +7,7 @@ import { at } from './at.ts';
 import { matchesOutput } from './console-block.ts';
 import { readSnippets } from './snippets.ts';
 
-const maxLineLength = 110;
+const maxLineLength = 100;
 
 const formatInline = (value: unknown): string =>
   JSON.stringify(value, null, 1)
@@ -25,8 +25,14 @@ const formatJson = (value: unknown, indent = ''): string => {
     return `[\n${value.map((item) => inner + formatJson(item, inner)).join(',\n')}\n${indent}]`;
   const entries = Object.entries(value);
   if (entries.length === 1) return `{ "${at(entries, 0)[0]}": ${formatJson(at(entries, 0)[1], indent)} }`;
-  const fields = entries.map(([name, field]) => `${inner}"${name}": ${formatJson(field, inner)}`);
-  return `{\n${fields.join(',\n')}\n${indent}}`;
+  const lines: string[] = [];
+  for (const [name, field] of entries) {
+    const text = `"${name}": ${formatJson(field, inner)}`;
+    const joined = `${lines.at(-1)}, ${text}`;
+    if (lines.length > 0 && joined.length <= maxLineLength) lines[lines.length - 1] = joined;
+    else lines.push(inner + text);
+  }
+  return `{\n${lines.join(',\n')}\n${indent}}`;
 };
 
 /** Cursors and join commands differ between runs, and mean nothing to a reader. */

@@ -5,7 +5,7 @@ import { getOperationAST, Kind, OperationTypeNode, parse } from 'graphql';
 
 export type Snippet = { path: string; line: number; language: string; text: string };
 
-/** @param path relative to the repository root, such as `docs/swarm.md`. */
+/** @param path relative to the repository root, such as `docs/api/nodes.md`. */
 export const readSnippets = (path: string): Snippet[] => {
   const text = readFileSync(fileURLToPath(new URL(`../../${path}`, import.meta.url)), 'utf8');
   return [...text.matchAll(/^```(\w*)\n(.*?)^```$/gms)].map(({ 1: language = '', 2: code = '', index }) => ({

@@ -238,7 +238,7 @@ describe.skipIf(browserSkipReason !== null)('a colleague', () => {
     ]);
   });
 
-  it('follows docs/login.md, and the logout ends the session', async () => {
+  it('follows docs/start/cli-and-console.md, and the logout ends the session', async () => {
     const skep = createCliRunner(system.dir, {});
     copyFileSync(certificateFile, join(skep.env.HOME ?? '', 'tls-certificate.pem'));
     const countSessions = async (): Promise<number> => (await asAdmin('{ sessions { id } }')).sessions.length;
@@ -254,7 +254,15 @@ describe.skipIf(browserSkipReason !== null)('a colleague', () => {
       { paste, save: (name, text) => writeFileSync(join(skep.env.HOME ?? '', name), text) },
       { 'https://skep.example.org:4000': serverUrl, 'context skep.example.org': 'context 127.0.0.1' },
     );
-    await checkConsoleExamples('docs/login.md', shell);
+    await checkConsoleExamples('docs/start/cli-and-console.md', shell, { section: '## Log in' });
+    expect(await shell.paste('skep logout')).toEqual({
+      code: 0,
+      output: 'Logged out of the context skep.example.org. Log in again: skep login\n',
+    });
+    expect(await shell.paste('skep node ls')).toEqual({
+      code: 5,
+      output: 'Error: You are not logged in.\nHint: Run: skep login\nCode: NO_KEY\n',
+    });
     expect(await countSessions()).toBe(sessionsBefore);
   });
 

@@ -28,8 +28,10 @@ describe('access as documented, on no engines', () => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it('docs/console.md and docs/sign-in.md: a link signs in once, until its session is revoked', async () => {
-    const { createSignInLink } = await graphql(snippet('docs/console.md', 'SignIn'));
+  it('docs/sign-in.md: a link signs in once, until its session is revoked', async () => {
+    const { createSignInLink } = await graphql(
+      'mutation { createSignInLink(input: {}) { link expiresAt operation { state failure { message } } } }',
+    );
     expect(createSignInLink.operation).toEqual({ state: 'SUCCEEDED', failure: null });
     const link = new URL(createSignInLink.link);
     expect(link.origin).toBe(getOrigin(server));

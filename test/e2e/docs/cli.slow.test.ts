@@ -1,9 +1,8 @@
 // Runs the pages about the command line, monitoring and backups on simulated engines, and compares their output.
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { it, onTestFinished } from 'vitest';
 import { startReceiver } from '../../server/features/webhooks/receiver.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
-import type { ManualShell } from '../../support/manual-shell.ts';
 import {
   prepare,
   startManualSwarm,
@@ -12,21 +11,6 @@ import {
 } from '../../support/manual-shell.ts';
 import { until } from '../../support/until.ts';
 import { listProblems } from '../../support/wait-for-problem.ts';
-
-it('docs/cli.md', async () => {
-  const { system, shell } = await startManualSwarm();
-  await prepare(shell, 'skep service create --name web --replicas 3 nginx:1.27-alpine');
-  await prepare(shell, '(umask 077 && echo "$SKEP_KEY" > admin.key)');
-  const withoutKey: ManualShell = {
-    ...shell,
-    paste: (command) => shell.paste(`unset SKEP_KEY SKEP_SERVER\n${command}`),
-  };
-  await checkConsoleExamples(
-    'docs/cli.md',
-    withReplacements(withoutKey, { 'https://skep.example.org:4000': new URL(system.server.url).origin }),
-  );
-  expect(await prepare(shell, 'skep node ls')).not.toContain('Drain');
-});
 
 it('docs/problems.md and docs/backup.md', async () => {
   const { system, shell } = await startManualSwarm();

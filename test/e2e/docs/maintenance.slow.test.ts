@@ -75,7 +75,7 @@ it('docs/nodes/load-balancers.md', async () => {
   });
 });
 
-it('docs/impact.md, docs/data.md and docs/data-protection.md', async () => {
+it('docs/data.md and docs/data-protection.md', async () => {
   const { shell } = await startManualSwarm();
   // The database starts on web-2, because web-3 is paused.
   await prepare(
@@ -84,7 +84,6 @@ it('docs/impact.md, docs/data.md and docs/data-protection.md', async () => {
 skep service create --name shop_db --constraint node.role==worker --mount source=shop_db_data,target=/data postgres:17-alpine
 skep node update --availability active web-3`,
   );
-  await checkConsoleExamples('docs/impact.md', shell);
   await prepare(shell, 'skep service scale shop_db=0');
   await checkConsoleExamples('docs/data.md', shell);
   await prepare(

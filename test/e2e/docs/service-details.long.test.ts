@@ -1,14 +1,11 @@
 // Runs the pages about details of services and their hosts on simulated engines, and compares their output.
 
 import { rmSync } from 'node:fs';
-import { stripVTControlCharacters } from 'node:util';
-import { expect, it, onTestFinished } from 'vitest';
+import { it, onTestFinished } from 'vitest';
 import { createHostRoot, gib } from '../../server/features/usage/host-root.ts';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
-import { createCliRunner } from '../../support/skep.ts';
-import { answerIfAsked, runInTerminal } from '../../support/terminal.ts';
 import { until } from '../../support/until.ts';
 
 it('docs/service-kinds.md, docs/logs.md, docs/volumes.md and docs/images.md', async () => {
@@ -48,25 +45,10 @@ it('docs/service-kinds.md, docs/logs.md, docs/volumes.md and docs/images.md', as
   await checkConsoleExamples('docs/images.md', shell);
 });
 
-it('docs/host-access.md and docs/confirmations.md', async () => {
-  const { system, shell } = await startManualSwarm();
+it('docs/host-access.md', async () => {
+  const { shell } = await startManualSwarm();
   await prepare(shell, 'skep key create pipeline --grant operator --output pipeline.key');
   await checkConsoleExamples('docs/host-access.md', shell);
-
-  await prepare(
-    shell,
-    'skep service create --name shop_db --mount source=shop_data,target=/var/lib/postgresql/data postgres:17.1-alpine',
-  );
-  // `skep` asks only on a terminal, and only if it uses a context.
-  const skep = createCliRunner(system.dir, {});
-  const { url, adminKey } = system.server;
-  expect(await skep(`context create main --server ${url}`, { input: adminKey })).toMatchObject({ code: 0 });
-  const paste = async (command: string) => {
-    const terminal = runInTerminal(skep, command.replaceAll(/^skep | #.*/g, ''));
-    const { code, output } = await answerIfAsked(terminal, 'n\r');
-    return { code, output: stripVTControlCharacters(output).replaceAll('\r', '') };
-  };
-  await checkConsoleExamples('docs/confirmations.md', { ...shell, paste }, { varying: [/web-\d/] });
 });
 
 it('docs/monitoring.md', async () => {

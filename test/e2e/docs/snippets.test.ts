@@ -113,7 +113,7 @@ describe('snippets', () => {
     'docs/development/testing.md ## The life of machines',
     'docs/development/testing.md ## The life of a volume',
     // packages/systemd.long.real.test.ts packs elsewhere.
-    'docs/install.md # Install',
+    'docs/start/install.md ## Build the packages',
     'README.md ## Try it',
   ];
   const headingOf = ({ path, line }: Snippet): string =>

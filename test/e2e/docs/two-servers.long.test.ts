@@ -91,7 +91,7 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
     mkdirSync(join(dir, name, 'data'), { recursive: true });
     writeFileSync(join(dir, name, 'listen'), `SKEP_HOST=${address}\nSKEP_PORT=${port}\n`);
   }
-  const [, installServer = ''] = readShellBlocks('docs/install.md', '## Server with systemd');
+  const [, installServer = ''] = readShellBlocks('docs/start/install.md', '## Server with systemd');
   const settings = installServer.match(/^SKEP_.*\n/gm)?.join('') ?? '';
   expect(settings).toContain('SKEP_TLS=self-signed');
   writeFileSync(join(dir, 'first/server.env'), localise(settings));
@@ -152,8 +152,7 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
   const [key] = /skep_key_\w{8}_[\w-]{43}/.exec(log) ?? [];
   const [connect] = /skep context create .*/.exec(log) ?? [];
   expect(await type(`echo ${key} | ${connect}`)).toBe('main\n');
-  await checkConsoleExamples('docs/install.md', manualShell);
-  await checkConsoleExamples('docs/hosts.md', manualShell);
+  await checkConsoleExamples('docs/start/install.md', manualShell);
   await checkConsoleExamples('docs/tls.md', manualShell);
   await checkConsoleExamples('docs/operating.md', manualShell);
   const password = /(?<=sessions have ended\.\n).+/;

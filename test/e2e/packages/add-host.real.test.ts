@@ -26,9 +26,12 @@ import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-const [addOne = '', addMany = ''] = readShellBlocks('docs/hosts.md', '# Add hosts');
-const [uninstall = '', uninstallContainer = ''] = readShellBlocks('docs/hosts.md', '## Uninstall');
-const [addUpdate = ''] = readShellBlocks('docs/hosts.md', '## Update agents');
+const [addOne = '', addMany = ''] = readShellBlocks('docs/start/connect.md', '## Add hosts');
+const [uninstall = '', uninstallContainer = ''] = readShellBlocks(
+  'docs/start/connect.md',
+  '## Uninstall an agent',
+);
+const [addUpdate = ''] = readShellBlocks('docs/start/connect.md', '## Update agents');
 
 describe.skipIf(getSystemdSkipReason() !== null)('the install command, on real engines 20.10', () => {
   let lab: Lab;

@@ -15,17 +15,17 @@ import {
 } from '../../support/lab-server-client.ts';
 
 const [startServer = '', ...moreOfInstalling] = readShellBlocks(
-  'docs/install.md',
+  'docs/start/install.md',
   '## Server in a container',
 );
-const [, startAgent = ''] = readShellBlocks('docs/hosts.md', '## Agents without the line');
+const [, startAgent = ''] = readShellBlocks('docs/start/connect.md', '## Install an agent manually');
 const isBuild = (line: string): boolean => line.startsWith('docker build');
 const linesOf = (box: string, predicate: (line: string) => boolean): string =>
   box.split('\n').filter(predicate).join('\n');
 const withoutBuild = (box: string): string => linesOf(box, (line) => !isBuild(line));
 const [backup = '', restore = '', ...moreOfOperating] = readShellBlocks('docs/backup.md', '## In containers');
 const [startService = '', ...moreOfServices] = readShellBlocks(
-  'docs/install.md',
+  'docs/start/install.md',
   '## The server as a service of its own swarm',
 );
 

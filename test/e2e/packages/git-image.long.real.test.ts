@@ -17,7 +17,7 @@ import {
 import { prepareMinimalDebian } from '../../support/minimal-debian.ts';
 import { until } from '../../support/until.ts';
 
-const [startServer = ''] = readShellBlocks('docs/install.md', '## Server in a container');
+const [startServer = ''] = readShellBlocks('docs/start/install.md', '## Server in a container');
 /** Prints the name and the state of each process of the container, except itself. */
 const listProcessesScript = `for stat in /proc/[0-9]*/stat; do
   read -r pid name state rest < $stat && [ $pid != $$ ] && echo $name $state

@@ -20,7 +20,10 @@ import { until } from '../../support/until.ts';
 import { waitForProblem } from '../../support/wait-for-problem.ts';
 
 const pack = fileURLToPath(new URL('../../../scripts/pack.mjs', import.meta.url));
-const [, startServer = '', readJournal = ''] = readShellBlocks('docs/install.md', '## Server with systemd');
+const [, startServer = '', readJournal = ''] = readShellBlocks(
+  'docs/start/install.md',
+  '## Server with systemd',
+);
 const packageFolder = '/usr/local/lib/node_modules/skep-server';
 const unit = '/etc/systemd/system/skep-server.service';
 /** The units up to 0.3.0 lack these settings. */

@@ -35,7 +35,7 @@ const readme = readShellBlocks('README.md', '## Install it').join('');
 const [installPackages = ''] = findCommands(readme, 'npm install');
 const [startServer = ''] = findCommands(readme, 'SKEP_HOST=');
 const [installFromGit = ''] =
-  /npm install [^`]* git\+https:\/\/…/.exec(readFileSync(join(root, 'docs/install.md'), 'utf8')) ?? [];
+  /npm install [^`]* git\+https:\/\/…/.exec(readFileSync(join(root, 'docs/start/install.md'), 'utf8')) ?? [];
 
 /** Commits the working tree to a new repository, so that uncommitted changes are tested too. @returns its URL */
 const publishRepository = async (folder: string): Promise<string> => {

@@ -1,4 +1,4 @@
-// Runs Skep on the swarm that it manages, with the commands of docs/install.md: the server as a service
+// Runs Skep on the swarm that it manages, with the commands of docs/start/install.md: the server as a service
 // pinned to a labelled node, and an agent in a plain container on each host. Only the prerequisites are set
 // up manually: a swarm of two, the label and the images.
 import { randomUUID } from 'node:crypto';
@@ -21,9 +21,9 @@ import { waitForAgents } from '../../support/operations.ts';
 import type { Perform } from '../../support/perform.ts';
 import { until } from '../../support/until.ts';
 
-const page = 'docs/install.md';
+const page = 'docs/start/install.md';
 const [serverBox = ''] = readShellBlocks(page, '## Server in a container');
-const [, agentBox = ''] = readShellBlocks('docs/hosts.md', '## Agents without the line');
+const [, agentBox = ''] = readShellBlocks('docs/start/connect.md', '## Install an agent manually');
 const build = serverBox + agentBox;
 const [service = ''] = readShellBlocks(page, '## The server as a service of its own swarm');
 

@@ -1,4 +1,4 @@
-// Runs the units on a machine booted by systemd: first the systemd commands of docs/install.md, then upgrade,
+// Runs the units on a machine booted by systemd: first the systemd commands of docs/start/install.md, then upgrade,
 // backup, restore and moving, as their pages describe.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -14,10 +14,10 @@ import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const [install = '', server = '', readJournal = '', connect = '', ownKey = ''] = readShellBlocks(
-  'docs/install.md',
+  'docs/start/install.md',
   '## Server with systemd',
 );
-const [agent = ''] = readShellBlocks('docs/hosts.md', '## Agents without the line');
+const [agent = ''] = readShellBlocks('docs/start/connect.md', '## Install an agent manually');
 const [installAgent = ''] = agent.split('\n');
 
 describe.skipIf(getSystemdSkipReason() !== null)(
@@ -178,6 +178,17 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       await type(arrive);
       await waitForServer();
       await isConnected();
+    });
+
+    it('the server can be uninstalled as documented, and the swarm keeps running', async () => {
+      await type(readShellBlocks('docs/start/install.md', '## Uninstall the server').join(''));
+      const files = await type(
+        'ls -A /var/lib /var/lib/private /etc/skep /etc/systemd/system /usr/local/bin',
+      );
+      expect(files).not.toMatch(/^(?:skep|skep-server|skep-server\.service|server\.env)$/m);
+      expect(await host.exec(['docker', '--host', 'unix:///run/skep/docker.sock', 'node', 'ls'])).toContain(
+        'Leader',
+      );
     });
   },
 );

@@ -3,6 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
+import { findFirstAdminKey } from '../../support/lab-server-client.ts';
+import { snippet } from '../../support/snippets.ts';
 import { answerIfAsked, spawnInTerminal } from '../../support/terminal.ts';
 import {
   adoptWithCli,
@@ -86,6 +88,24 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
     expect(swarm.countRuns('shop_db')).toBe(2);
     await swarm.waitUntilReady();
     expect((await swarm.checkRows()).lost).toEqual([]);
+  });
+
+  it('invites a colleague', async () => {
+    const { out } = await run(at(readShellBlocks('README.md', '## Invite a colleague'), 0));
+    expect(out).toMatch(/^https:\/\/10\.88\.0\.254:4000\/#invitation=/m);
+  });
+
+  it('labels a node with GraphQL, and finds who did it', async () => {
+    const send = async (request: string): Promise<unknown> => {
+      const { out } = await run(
+        `curl -sS https://10.88.0.254:4000/graphql --cacert data/tls-certificate.pem -d @- \
+          -H 'authorization: Bearer ${findFirstAdminKey(installation.server.stdout)}' -H 'content-type: application/json'`,
+        JSON.stringify({ query: request.replace('web-2', 'worker1') }),
+      );
+      return JSON.parse(out).data;
+    };
+    for (const request of [snippet('README.md', 'Label'), snippet('README.md', 'WhoDidIt')])
+      expect(JSON.stringify(await send(request))).toContain('added the label disk=ssd to worker1');
   });
 
   it('ends without a problem, and without a warning of Node from the server', async () => {

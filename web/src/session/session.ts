@@ -1,4 +1,4 @@
-// Signs in and out. Credentials are exchanged for a cookie that scripts cannot read (docs/console.md).
+// Signs in and out. Credentials are exchanged for a cookie that scripts cannot read (server/api/README.md).
 import { showMessage } from '../ui/message.tsx';
 import { clearBrowserStorage } from './browser-storage.ts';
 
