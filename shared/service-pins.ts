@@ -13,6 +13,10 @@ export const toPinLabel = (serviceName: string): string => `${labelPrefix}${serv
 /** Whether a node label is reserved for pins. */
 export const isPinLabel = (key: string): boolean => key.toLowerCase().startsWith(labelPrefix);
 
+/** Returns the lower-case name of the service that a node label pins, or null for any other label. */
+export const getPinnedNameOfLabel = ({ key, value }: { key: string; value: unknown }): string | null =>
+  key.startsWith(labelPrefix) && value === pinLabelValue ? key.slice(labelPrefix.length) : null;
+
 export const withoutPinLabels = (labels: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => !isPinLabel(key)));
 

@@ -1,6 +1,7 @@
 // `skep node history`: lists who changed nodes, or their outages, and warns of gaps in what Skep saw.
 import { type Command, Option } from 'commander';
 import { formatActor } from '../../shared/activity/describe-record.ts';
+import { withoutJoinLabels } from '../../shared/activity/join-labels.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import { quoteForShell, sh } from '../../shared/shell-quote.ts';
 import { plural } from '../../shared/wording.ts';
@@ -47,6 +48,8 @@ type Listing<Row> = {
   getTime: (row: Row) => string;
   fetchPage: (page: { first: number; after: string | null }) => Promise<Page<Row>>;
   matches?: (row: Row) => boolean;
+  /** Leaves out the rows of the table that repeat another. Programs get all rows. */
+  fold?: (rows: readonly Row[]) => Row[];
 };
 
 const defaultCount = 50;
@@ -77,6 +80,7 @@ const listChanges = (
     getTime: ({ at }) => at,
     fetchPage: async (page) =>
       (await session.request(NodeHistoryEntriesDocument, { filter, ...page })).nodeHistory,
+    fold: withoutJoinLabels,
     // The server combines any of the keys with any of the values.
     matches: (entry) =>
       labels?.some(
@@ -162,7 +166,8 @@ const printHistory = async (session: Session, names: string[], options: HistoryO
       listing.fetchPage,
       listing.matches,
     );
-    const rows = newest.reverse();
+    const isTable = session.format !== 'json' && !session.quiet && session.template === undefined;
+    const rows = (isTable && listing.fold ? listing.fold(newest) : newest).reverse();
     const [oldest] = rows;
     if (oldest || session.format === 'json') printList(session, rows, listing.columns, ({ id }) => id);
     else if (!session.quiet) session.err(`No ${listing.noun} found.`);

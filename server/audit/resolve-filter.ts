@@ -1,4 +1,5 @@
 // Resolves the names in a filter for audit records or operations to ids.
+import { toStoredActorName } from '../../shared/activity/describe-record.ts';
 import { finalStates, isFinal } from '../../shared/operation-states.ts';
 import { redactText } from '../../shared/redact.ts';
 import { suggestName } from '../../shared/similar-names.ts';
@@ -126,7 +127,10 @@ export const createResolveAuditFilter = ({
     await backfill.waitUntilComplete();
     const named = await findNamed(field, name, scope);
     if (field === 'cluster') return named.filter(({ kind }) => kind === 'CLUSTER');
-    if (field === 'actor') return named.filter(({ kind }) => actorKinds.includes(kind));
+    if (field === 'actor') {
+      const actors = named.length > 0 ? named : await findNamed(field, toStoredActorName(name), scope);
+      return actors.filter(({ kind }) => actorKinds.includes(kind));
+    }
     const nodes = findNodes(name, listWholeClusters(scope)).map((id) => ({ kind: 'NODE', id }));
     const targets = [...nodes, ...named.filter(({ kind }) => kind !== actorKind)];
     const owners = targets.filter(({ kind }) => !borrowedNameKinds.includes(kind));

@@ -19,8 +19,13 @@ export type DescribedRecord = Omit<CompletedAction, 'changes'> & {
 };
 
 /** Returns the actor's display name. Docker does not report who made a change through other tools. */
-export const formatActor = ({ kind, name }: { kind: string; name: string }): string =>
-  kind === 'EXTERNAL' ? 'Someone outside Skep' : name;
+export const formatActor = ({ kind, name }: { kind: string; name: string }): string => {
+  if (kind === 'EXTERNAL') return 'Someone outside Skep';
+  return kind === 'INSTALL_LINE' ? name.replace(/^line:/, 'install command ') : name;
+};
+
+/** Returns the stored name of an install command that `formatActor` has formatted, and any other name as it is. */
+export const toStoredActorName = (name: string): string => name.replace(/^install command /i, 'line:');
 
 /** These are recorded as outside changes, but their author is known. */
 const authorByAction: ReadonlyMap<string, string> = new Map([

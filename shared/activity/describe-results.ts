@@ -6,7 +6,7 @@ import { formatEnum, formatList, formatNames, plural } from '../wording.ts';
 import { conjugate } from './conjugate.ts';
 import { type Description, describeChanges, formatLabel, mergeDrainSteps } from './describe-changes.ts';
 import { containsId, formatTargetNames, getInputText } from './phrase.ts';
-import { availabilityVerbs } from './special-phrases.ts';
+import { availabilityVerbs, formatMember } from './special-phrases.ts';
 import { summarizeValues, type Verbosity } from './summarize-values.ts';
 import { type CompletedAction, toFieldChanges } from './target-changes.ts';
 import { describeAction, describeRequest } from './verbs.ts';
@@ -92,6 +92,26 @@ const describeJoin: Describe<Description> = (completed, verbosity) => {
       .join('; '),
   };
 };
+
+/** Returns text such as `moved db to w-2; gave up the data of cache`. Records up to 0.4.0 have neither. */
+const describeNodeData: Describe<string> = (completed, verbosity) => {
+  const changes = toFieldChanges(completed).filter(({ field }) => field.startsWith('data.'));
+  return [...groupBy(changes, (change) => change.new)]
+    .map(([destination, group]) => {
+      const names = group.map(({ field }) => field.slice('data.'.length));
+      const services = listItems(names, 'service', verbosity);
+      return destination ? `moved ${services} to ${String(destination)}` : `gave up the data of ${services}`;
+    })
+    .join('; ');
+};
+
+const withNodeData =
+  (describe: Describe<string>): Describe<string> =>
+  (completed, verbosity) =>
+    [describeNodeData, describe]
+      .map((getPart) => getPart(completed, verbosity))
+      .filter(Boolean)
+      .join('; ');
 
 const describeRemoval: Describe<string> = (completed) => {
   const forgotten = toFieldChanges(completed).flatMap(({ field, old }) =>
@@ -183,11 +203,42 @@ const describePin: Describe<Description> = (completed, verbosity) => {
   return { text: `${text} to ${after}`, values: before && before !== after ? `before: ${before}` : '' };
 };
 
+type InstallSettings = {
+  hosts?: number;
+  minutes?: number;
+  join?: { labels?: { key: string; value?: string }[]; availability?: string; ephemeralMinutes?: number };
+};
+
+const formatMinutes = (minutes: number): string => {
+  if (minutes % 60 !== 0) return plural(minutes, 'minute');
+  return minutes % 1_440 === 0 ? plural(minutes / 1_440, 'day') : plural(minutes / 60, 'hour');
+};
+
+/** Returns text such as `joins up to 2 hosts as workers with pool=spot; valid for 7 days`. */
+const describeInstallSettings: Describe<string> = ({ input }, verbosity) => {
+  const { hosts, minutes, join } = (input ?? {}) as InstallSettings;
+  const count = hosts ? `up to ${plural(hosts, 'host')}` : 'hosts';
+  const labels = (join?.labels ?? []).map(({ key, value }) => formatLabel(key, value ?? ''));
+  const member = formatMember({ availability: join?.availability });
+  const withLabels = labels.length > 0 ? ` with ${listItems(labels, 'label', verbosity)}` : '';
+  return [
+    join ? `joins ${count} as ${member}s${withLabels}` : hosts && `for ${count}`,
+    join?.ephemeralMinutes && `removes them after ${formatMinutes(join.ephemeralMinutes)} away`,
+    minutes && `valid for ${formatMinutes(minutes)}`,
+  ]
+    .filter(Boolean)
+    .join('; ');
+};
+
 const mutationRules: Partial<Record<MutationName, ResultRule>> = {
   acceptDataMove: { values: listOldAndNew },
   applyFleet: { values: listFleetSteps },
   approveStack: { success: describeApprovals('approved', 'new') },
-  decommissionNodes: { values: listAvailabilities, ...onSuccess(describeRemoval) },
+  createEnrolment: onSuccess(describeInstallSettings),
+  decommissionNodes: {
+    values: withNodeData(listAvailabilities),
+    ...onSuccess(withNodeData(describeRemoval)),
+  },
   demoteNodes: byChanges,
   deployStack: withValues,
   dissolveCluster: onSuccess(({ targets, clusterName }) =>

@@ -164,6 +164,12 @@ export const withOptionalNames =
     return names === '' ? phrase : `${phrase} ${preposition} ${names}`;
   };
 
+/** An install command without a name has its short id instead, which is also in its name as an actor. */
+export const withInstallCommand =
+  (verb: string): Phrase =>
+  ({ targets: [target] }) =>
+    fillTemplate(`${verb} {the install command}`, target && !isId(target.name) ? target.name : '');
+
 export const acceptInvitation: Phrase = ({ input }) => {
   const issuer = (input?.issuedBy as { name?: unknown } | undefined)?.name;
   return `accept an invitation${typeof issuer === 'string' ? ` from ${issuer}` : ''}`;

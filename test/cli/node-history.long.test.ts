@@ -129,3 +129,12 @@ it('says when it cuts the list, and pages through all changes of a period', asyn
   expect(err).toContain('Only the last 50 changes are shown.');
   expect(await listChanges('--value many --since 1d')).toHaveLength(110);
 });
+
+it('prints the labels of a join once, and gives programs an entry for each', async () => {
+  const { hostId, host } = await system.enrol(await system.machines.addHost());
+  const labels = ['a', 'b', 'c', 'd'].map((key) => ({ key, value: 'x' }));
+  await succeed(admin, 'joinHosts', { hosts: [{ host: hostId, labels }] });
+  const { out } = await skep(`node history ${host.hostname}`);
+  expect(out.match(/\b[a-d]=x/g)).toEqual(['a=x', 'b=x', 'c=x', 'd=x']);
+  expect(await listChanges(host.hostname)).toHaveLength(5);
+});

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import {
   type DescribedRecord,
   describeRecord,
+  formatActor,
   formatRecordActor,
 } from '../../shared/activity/describe-record.ts';
 import { type Change, formatValueChange, toValueChanges } from '../../shared/activity/value-changes.ts';
@@ -165,6 +166,22 @@ describe('the sentence of a record', () => {
     expect(describeRecord(drain, 'full')).toBe(
       'drained a and b (a availability active → drain; b availability pause → drain)',
     );
+  });
+
+  it('names an install command with its settings, and as an actor', () => {
+    const join = { labels: [{ key: 'pool', value: 'spot' }], availability: 'PAUSE', ephemeralMinutes: 60 };
+    const record = toRecord([], {
+      action: 'createEnrolment',
+      targets: [{ kind: 'ENROLMENT', id: 'd25349cc5b61', name: 'd25349cc5b61' }],
+      input: { hosts: 2, minutes: 10_080, join },
+    });
+    expect(describeRecord(record)).toBe(
+      'created the install command d25349cc5b61 (joins up to 2 hosts as paused workers with pool=spot; removes them after 1 hour away; valid for 7 days)',
+    );
+    expect(formatActor({ kind: 'INSTALL_LINE', name: 'line:d25349cc5b61' })).toBe(
+      'install command d25349cc5b61',
+    );
+    expect(formatActor({ kind: 'API_KEY', name: 'line:web' })).toBe('line:web');
   });
 
   it('does not call a decommission a drain', () => {

@@ -96,7 +96,13 @@ const runMove = async (run: Run, moves: readonly PlannedMove[], move: PlannedMov
       tolerates: wasCancelledWithParent,
     },
   );
-  if (child?.state === 'SUCCEEDED') reportProgress(child);
+  if (child?.state !== 'SUCCEEDED') return;
+  reportProgress(child);
+  const { source, target, services } = move;
+  run.changed(
+    source.nodeId,
+    services.map(({ name }) => ({ path: `data.${name}`, old: source.hostname, new: target.hostname })),
+  );
 };
 
 /** @returns what stays changed, to be appended to a message. */

@@ -199,7 +199,8 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
       getStepStart(run, 'demote', targetIds) !== null || getStepStart(run, 'leave', targetIds) !== null;
     const restored = pastDrain ? null : await drain(run, plan, node, mode, onProgress);
     if (restored) return skipTarget(target, `cancelled; ${restored}`);
-    if (plan.leaveData) await deps.dataTracker.giveUpData(nodeId, plan.leaveData);
+    for (const name of plan.leaveData ? await deps.dataTracker.giveUpData(nodeId, plan.leaveData) : [])
+      run.changed(nodeId, [{ path: `data.${name}`, old: node.hostname, new: null }]);
     await demote(run, plan, node, mode === 'CUT_OFF');
     const leaves = (mode === 'LEAVES' || mode === 'CUT_OFF') && host !== null;
     if (run.cancel.aborted && getStepStart(run, 'leave', targetIds) === null)

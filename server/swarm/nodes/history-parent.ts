@@ -1,4 +1,4 @@
-// Finds the operation that started the operation of a history entry as one of its steps.
+// Finds the larger change that a history entry is a part of: the parent of its operation, or a move.
 import { parseParentId } from '../../../shared/step-reason.ts';
 import type { AuditTarget } from '../../audit/record.ts';
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
@@ -25,4 +25,18 @@ export const readParentOperation = async (
   );
   if (parentId === null && record?.action === null) return null;
   return { id, action: record?.action ?? null, targets: JSON.parse(record?.targetsJson ?? '[]') };
+};
+
+/** Returns the names of the services that an operation moves. They are unknown once its audit records are sealed. */
+export const readMovedServices = async (
+  sql: PreparedRead,
+  { operationId, action }: { operationId: string | null; action: string | null },
+): Promise<string[]> => {
+  if (action !== 'moveService' && action !== 'finishMove') return [];
+  const [record] = await sql.all<{ targetsJson: string }>(
+    'SELECT "targetsJson" FROM "AuditRecord" WHERE "operationId" = ? LIMIT 1',
+    [operationId],
+  );
+  const targets: AuditTarget[] = JSON.parse(record?.targetsJson ?? '[]');
+  return targets.filter(({ kind }) => kind === 'SERVICE').map(({ name }) => name);
 };

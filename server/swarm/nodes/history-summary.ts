@@ -1,9 +1,11 @@
 // Describes an entry of the nodes' history in the past tense, without its actor.
 
 import { describeNodeChange, formatLabel } from '../../../shared/activity/describe-changes.ts';
+import { maxJoinLabels } from '../../../shared/activity/join-labels.ts';
 import { formatOldNode } from '../../../shared/activity/phrase.ts';
 import { formatMember } from '../../../shared/activity/special-phrases.ts';
 import { describeAction } from '../../../shared/activity/verbs.ts';
+import { getPinnedNameOfLabel, withoutPinLabels } from '../../../shared/service-pins.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { EntryDetails, HistoryField } from '../clusters/changes/history-entry.ts';
@@ -18,6 +20,8 @@ type DescribedEntry = {
   details: EntryDetails;
 };
 
+export type Occasion = { parent: ParentOperation | null; movedServices: readonly string[] };
+
 /** Names the larger change that an entry is a part of, by the action of its operation or of that one's parent. */
 const occasions: Readonly<Record<string, string>> = {
   rollMaintenance: 'during a maintenance',
@@ -27,8 +31,10 @@ const occasions: Readonly<Record<string, string>> = {
   undoOperation: 'with an undo',
   rebuildCluster: 'during a rebuild',
   replaceHost: 'during a replacement',
-  moveService: 'during the move of a service',
-  finishMove: 'after the move of a service',
+};
+const moveOccasions: Readonly<Record<string, string>> = {
+  moveService: 'during the move of',
+  finishMove: 'after the move of',
 };
 const cancelledNouns: Readonly<Record<string, string>> = {
   rollMaintenance: 'maintenance',
@@ -41,11 +47,21 @@ const describeJoin = ({ machineName, action, details }: DescribedEntry): string 
   if (action === 'initCluster') return `created the swarm with ${machineName} as its first manager`;
   const joined = describeAction('joinHosts', [{ kind: 'HOST', id: '', name: machineName }], 'done');
   if (!role) return joined;
-  const pairs = Object.entries(labels).map(([key, value]) => formatLabel(key, value));
+  const pairs = Object.entries(withoutPinLabels(labels)).map(([key, value]) => formatLabel(key, value));
   const labelNoun = pairs.length === 1 ? 'label' : 'labels';
-  const withLabels = pairs.length === 0 ? '' : ` with the ${labelNoun} ${formatNames(pairs, 3)}`;
+  const withLabels = pairs.length === 0 ? '' : ` with the ${labelNoun} ${formatNames(pairs, maxJoinLabels)}`;
   const member = `a ${formatMember(details)}${withLabels}`;
   return isDiscovered ? `${joined}; Skep first saw it as ${member}` : `${joined} as ${member}`;
+};
+
+/** The label alone is no pin, so a change of it with docker is described as that of any label. */
+const describePin = ({ machineName, action, change }: DescribedEntry): string | null => {
+  const key = change.path.slice('labels.'.length);
+  const service = action && getPinnedNameOfLabel({ key, value: change.new ?? change.old });
+  if (!service) return null;
+  return change.new == null
+    ? `unpinned ${service} from ${machineName}`
+    : `pinned ${service} to ${machineName}`;
 };
 
 const describeChange = (entry: DescribedEntry): string => {
@@ -58,13 +74,15 @@ const describeChange = (entry: DescribedEntry): string => {
       return `made ${machineName} leave the swarm${force}`;
     case 'REMOVED':
       return `removed ${machineName} from the node list${force}`;
+    case 'LABELS':
+      return describePin(entry) ?? describeNodeChange(machineName, change);
     default:
       return describeNodeChange(machineName, change);
   }
 };
 
 /** A decommission also changes the nodes that take its data. */
-const describeOccasion = (
+const describeParent = (
   { nodeId, action }: DescribedEntry,
   parent: ParentOperation | null,
 ): string | undefined => {
@@ -76,13 +94,21 @@ const describeOccasion = (
   )}`;
 };
 
-export const summarizeHistoryEntry = (entry: DescribedEntry, parent: ParentOperation | null): string => {
+const describeOccasion = (entry: DescribedEntry, { parent, movedServices }: Occasion): string | undefined => {
+  const move = moveOccasions[entry.action ?? ''];
+  const parentText = describeParent(entry, parent);
+  if (!move) return parentText;
+  const moveText = `${move} ${formatNames(movedServices, 3) || 'a service'}`;
+  return parentText ? `${moveText}, ${parentText.replace(/^during/, 'for')}` : moveText;
+};
+
+export const summarizeHistoryEntry = (entry: DescribedEntry, occasion: Occasion): string => {
   const { cancelledAction, isSuperseded } = entry.details;
   const text = describeChange(
     isSuperseded ? { ...entry, machineName: formatOldNode(entry.machineName) } : entry,
   );
-  const occasion = cancelledAction
+  const suffix = cancelledAction
     ? `by cancelling its ${cancelledNouns[cancelledAction] ?? 'drain'}`
-    : describeOccasion(entry, parent);
-  return occasion ? `${text} ${occasion}` : text;
+    : describeOccasion(entry, occasion);
+  return suffix ? `${text} ${suffix}` : text;
 };

@@ -14,9 +14,9 @@ import {
   readLastEntryId,
 } from '../clusters/changes/history-entry.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import { type ParentOperation, readParentOperation } from './history-parent.ts';
+import { readMovedServices, readParentOperation } from './history-parent.ts';
 import { type HistoryFilter, type HistoryRange, type HistoryRow, readHistoryRows } from './history-query.ts';
-import { summarizeHistoryEntry } from './history-summary.ts';
+import { type Occasion, summarizeHistoryEntry } from './history-summary.ts';
 
 export type HistoryKind = Exclude<HistoryField, 'LABELS'> | 'LABEL';
 
@@ -44,7 +44,8 @@ export type NodeHistory = ReturnType<typeof createNodeHistory>;
 export const toText = (value: unknown): string | null =>
   value == null ? null : typeof value === 'string' ? value : JSON.stringify(value);
 
-const toEntry = (row: HistoryRow, machine: Machine, parent: ParentOperation | null): HistoryEntry => {
+const toEntry = (row: HistoryRow, machine: Machine, occasion: Occasion): HistoryEntry => {
+  const { parent } = occasion;
   const { id, clusterId, nodeId, action, operationId } = row;
   const field = row.field as HistoryField;
   const change = redact(JSON.parse(row.changeJson) as Change);
@@ -65,7 +66,7 @@ const toEntry = (row: HistoryRow, machine: Machine, parent: ParentOperation | nu
     kind: field === 'LABELS' ? 'LABEL' : field,
     actor: JSON.parse(row.actorJson),
     parentOperationId: parent?.id ?? null,
-    summary: summarizeHistoryEntry({ ...described, nodeId, field, change }, parent),
+    summary: summarizeHistoryEntry({ ...described, nodeId, field, change }, occasion),
   };
 };
 
@@ -101,15 +102,20 @@ export const createNodeHistory = ({
     for (const { nodeId, hostId, machineName } of rows)
       if ((hostId === null || machineName === null) && !machines.has(nodeId))
         machines.set(nodeId, await identifyNode(nodeId));
-    const parents = new Map<string | null, ParentOperation | null>();
-    for (const row of rows)
-      if (!parents.has(row.operationId)) parents.set(row.operationId, await readParentOperation(sql, row));
-    return rows.map((row) => {
+    const occasions = new Map<string | null, Occasion>();
+    const entries: HistoryEntry[] = [];
+    for (const row of rows) {
+      const occasion = occasions.get(row.operationId) ?? {
+        parent: await readParentOperation(sql, row),
+        movedServices: await readMovedServices(sql, row),
+      };
+      occasions.set(row.operationId, occasion);
       const machine = machines.get(row.nodeId);
       const machineName = row.machineName ?? machine?.machineName ?? row.nodeId;
       const hostId = row.hostId ?? machine?.hostId ?? null;
-      return toEntry(row, { hostId, machineName }, parents.get(row.operationId) ?? null);
-    });
+      entries.push(toEntry(row, { hostId, machineName }, occasion));
+    }
+    return entries;
   };
 
   return {

@@ -52,8 +52,11 @@ const describeInexactTimes = ({ isStartExact, isEndExact }: Outage): string =>
   (isStartExact ? '' : ' It may have begun earlier.') +
   (isEndExact ? '' : ' The end is not exact, because Skep could not see the cluster then.');
 
-export const summarizeOutage = (outage: Outage, now: Date): string => {
-  const { machineName, cause, endReason } = outage;
+/** @param hostName problems and the audit log use this name, which can differ from the hostname. */
+export const summarizeOutage = (outage: Outage, now: Date, hostName = outage.machineName): string => {
+  const { cause, endReason } = outage;
+  const machineName =
+    hostName === outage.machineName ? hostName : `${hostName} (hostname ${outage.machineName})`;
   const note = describeInexactTimes(outage);
   const length = `${note ? 'about ' : ''}${formatLength(getDurationMs(outage, now))}`;
   const [present, past] = outageReasons[cause];

@@ -109,12 +109,10 @@ export const describeMismatch = (text: string, hostnames?: ReadonlyMap<string, s
   const role = value.toLowerCase();
   if (lower === 'node.role') return predicate('is', `${negation}a ${role}`, `${negation}${role}s`);
   const hostname = lower === 'node.hostname' ? value : lower === 'node.id' && hostnames?.get(value);
+  if (hostname && !isEqual) return predicate('is', 'excluded by a constraint');
   // A machine can be named like a role.
   if (hostname)
-    return predicate(
-      'is',
-      `${negation}${/^(?:manager|worker)s?$/i.test(hostname) ? 'the node ' : ''}${hostname}`,
-    );
+    return predicate('is', `not ${/^(?:manager|worker)s?$/i.test(hostname) ? 'the node ' : ''}${hostname}`);
   return predicate('does', `not match ${key}${isEqual ? '==' : '!='}${value}`);
 };
 

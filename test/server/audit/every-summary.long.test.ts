@@ -335,6 +335,7 @@ it('has a readable sentence for every record and every mutation', async () => {
     lines
       .map(({ action, summary }) => `${action.padEnd(26)}${summary}\n`)
       .join('')
-      .replace(/(?<=records up to )\d+/, 'N'),
+      .replace(/(?<=records up to )\d+/, 'N')
+      .replace(/(?<=install command )[\da-f]{12}/g, 'ID'),
   ).toMatchFileSnapshot('every-summary.txt');
 });

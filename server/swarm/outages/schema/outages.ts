@@ -47,7 +47,8 @@ const OutageRef = builder.objectRef<Outage>('Outage').implement({
     }),
     summary: t.string({
       description: 'For example `web-2 was down for 25 s: its engine did not respond.`',
-      resolve: (outage, _, { clock }) => summarizeOutage(outage, clock.now()),
+      resolve: (outage, _, { clock, hosts }) =>
+        summarizeOutage(outage, clock.now(), hosts.find(outage.hostId ?? '')?.name),
     }),
   }),
 });

@@ -275,7 +275,7 @@ export const createServiceFollower = (deps: Deps) => {
     markAsDue(clusterId, serviceId);
   };
 
-  const giveUpData = async (nodeId: string, serviceNames: readonly string[]): Promise<void> => {
+  const giveUpData = async (nodeId: string, serviceNames: readonly string[]): Promise<string[]> => {
     const givenUpAt = clock.now().toISOString();
     const removed = inventory
       .listOnNode(nodeId)
@@ -290,6 +290,7 @@ export const createServiceFollower = (deps: Deps) => {
       started.delete(serviceId ?? '');
       markAsDue(clusterId, serviceId);
     }
+    return serviceNames.filter((name) => removed.some(({ serviceName }) => serviceName === name));
   };
 
   return { examineCluster, listLostData, acceptMove, giveUpData };

@@ -44,7 +44,7 @@ export const createDataTracker = async (
   const followLoop = createLoop({ intervalMs: recheckMs, minIntervalMs, onError, clock });
   const scanLoop = createLoop({ intervalMs: recheckMs, onError, clock });
   const limit = createConcurrencyLimit(1);
-  const exclusively = (work: () => Promise<void>): Promise<void> =>
+  const exclusively = <Result>(work: () => Promise<Result>): Promise<Result | undefined> =>
     limit(async () => (followLoop.signal.aborted ? undefined : work()));
   const update = (compute: () => InventoryChange) => exclusively(() => inventory.apply(compute()));
   const deps = { ...options, inventory, update };
@@ -168,9 +168,14 @@ export const createDataTracker = async (
           .listInCluster(clusterId)
           .filter((record) => record.role !== 'HOME' && record.hostId === hostId && record.source === source),
       })),
-    /** Gives up the data that these services have on a node, so that the places where they run next become their homes. */
-    giveUpData: (nodeId: string, serviceNames: readonly string[]): Promise<void> =>
-      exclusively(() => follower.giveUpData(nodeId, serviceNames)).then(wake),
+    /**
+     * Gives up the data that these services have on a node, so that the places where they run next become their homes.
+     * @returns the names of the services that had data there.
+     */
+    giveUpData: (nodeId: string, serviceNames: readonly string[]): Promise<string[]> =>
+      exclusively(() => follower.giveUpData(nodeId, serviceNames))
+        .then((names) => names ?? [])
+        .finally(wake),
     onChange: inventory.onChange,
     start: (): void => {
       followLoop.start(() => exclusively(followChanges));

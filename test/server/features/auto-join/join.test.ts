@@ -35,6 +35,13 @@ it('joins hosts in the name of the line, and leaves out one that a person took o
     expect(history[0]).toMatch(/^line:web .*joined/);
     return true;
   }, 'the history names the line');
+  expect(
+    await readHistoryLines(system.graphql, {
+      machines: [nodeId],
+      kinds: ['JOINED'],
+      actors: ['install command web'],
+    }),
+  ).toEqual([expect.stringMatching(/^line:web .*joined/)]);
 
   expect(await perform('decommissionNodes', { nodes: [nodeId] })).toMatchObject({ state: 'SUCCEEDED' });
   await agent.stop();

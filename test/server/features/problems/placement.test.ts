@@ -200,6 +200,13 @@ it('names the next step: a command that works verbatim', () => {
   expect(stepOf({}, [node('a')])).toEqual(['skep service update --force web', null]);
 });
 
+it('says that a constraint excludes a node by its name', () => {
+  const needs = getTaskRequirements(constraint('node.hostname!=a') as never, []);
+  const placement = computePlacement(needs, null, computeCapacities([node('a')], [], []));
+  expect(formatExclusionReasons(placement, true)).toBe('1 is excluded by a constraint (a)');
+  expect(explainUnschedulable(placement)?.text).toBe('no node can run it: a is excluded by a constraint');
+});
+
 it('summarizes in one sentence, attributing each node to the first rule that excludes it', () => {
   const nodes = [
     ...['a', 'b', 'c', 'd'].map((name) => node(name)),

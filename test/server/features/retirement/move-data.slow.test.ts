@@ -111,7 +111,10 @@ it('moves each service with its data, then removes the node', async () => {
       expect(readVolume(host, `${name}_data`)).toEqual({ rows: `rows of ${name}` });
   }
   const { operation } = await swarm.system.graphql(
-    `{ operation(id: "${id}") { children { action state } } }`,
+    `{ operation(id: "${id}") { summary children { action state } } }`,
+  );
+  expect(operation.summary.replace('queue and db', 'db and queue')).toContain(
+    `decommissioned ${nodes[0]} with a move of the data (moved db and queue to ${target.hostname}; gave up the data of app; removed from the swarm`,
   );
   expect(operation.children).toEqual(Array(2).fill({ action: 'moveService', state: 'SUCCEEDED' }));
   await until(async () => {
@@ -127,13 +130,14 @@ it('moves each service with its data, then removes the node', async () => {
 it('names the decommissioned machine in the history of the target, with the reason as it was given', async () => {
   const [source, target] = [old.host.hostname, next.host.hostname];
   const lines = await readHistoryLines(swarm.system.graphql, { kinds: ['AVAILABILITY'] });
+  const moved = lines[1]?.includes('of db') ? ['db', 'queue'] : ['queue', 'db'];
   expect(lines.map((line) => line.replace('first admin ', ''))).toEqual([
     `paused ${source} during its decommission: sold`,
-    ...Array(2)
-      .fill(
-        ['paused', 'activated'].map((verb) => `${verb} ${target} during the decommission of ${source}: sold`),
-      )
-      .flat(),
+    ...moved.flatMap((name) =>
+      ['paused', 'activated'].map(
+        (verb) => `${verb} ${target} during the move of ${name}, for the decommission of ${source}: sold`,
+      ),
+    ),
     `drained ${source} during its decommission: sold`,
   ]);
   const { node } = await swarm.system.graphql(
@@ -141,6 +145,16 @@ it('names the decommissioned machine in the history of the target, with the reas
   );
   const { reason, operation } = node.lastAvailabilityChange;
   expect([reason, operation.reason]).toEqual(['sold', `decommission ${operation.parentOperationId}: sold`]);
+});
+
+it('describes the labels of pins as pins', async () => {
+  const [source, target] = [old.host.hostname, next.host.hostname];
+  const occasion = `during the move of db, for the decommission of ${source}: sold`;
+  expect(await readHistoryLines(swarm.system.graphql, { labelKeys: ['skep.pin.db'] })).toEqual([
+    `first admin pinned db to ${source}`,
+    `first admin unpinned db from ${source} during the move of db, for its decommission: sold`,
+    `first admin pinned db to ${target} ${occasion}`,
+  ]);
 });
 
 it('says that the node is gone when it is repeated, and suggests no other machine', async () => {

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Outage } from '../../../../server/swarm/outages/period.ts';
 import { summarizeOutage } from '../../../../server/swarm/outages/summary.ts';
 
-const summarize = (seconds: number, overrides: Partial<Outage> = {}): string =>
+const summarize = (seconds: number, overrides: Partial<Outage> = {}, hostName?: string): string =>
   summarizeOutage(
     {
       id: 'o',
@@ -20,6 +20,7 @@ const summarize = (seconds: number, overrides: Partial<Outage> = {}): string =>
       ...overrides,
     },
     new Date(),
+    hostName,
   );
 
 it.each([
@@ -37,5 +38,11 @@ it.each([
 it('does not blame a gap for a start that is not exact', () => {
   expect(summarize(22, { isStartExact: false })).toBe(
     'web-2 was down for about 22 s: its engine did not respond. It may have begun earlier.',
+  );
+});
+
+it('names the host as problems do, if its hostname differs', () => {
+  expect(summarize(22, {}, 'manager')).toBe(
+    'manager (hostname web-2) was down for 22 s: its engine did not respond.',
   );
 });
