@@ -9,6 +9,7 @@ const irregularVerbs: ReadonlyMap<string, readonly [doing: string, done: string]
   ['do', ['doing', 'did']],
   ['find', ['finding', 'found']],
   ['forget', ['forgetting', 'forgot']],
+  ['give', ['giving', 'gave']],
   ['make', ['making', 'made']],
   ['pin', ['pinning', 'pinned']],
   ['read', ['reading', 'read']],

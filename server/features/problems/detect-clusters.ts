@@ -143,7 +143,7 @@ export const detectClusterProblems = (
     subject: { kind: 'CLUSTER' as const, id: cluster.id, name: cluster.name },
   };
   const reminders = getReminders(cluster, hosts, now).map(
-    ({ code, key, nodeId, title, message, next, since, due }): Finding => ({
+    ({ code, key, nodeId, title, cause, next, since, due }): Finding => ({
       ...base,
       // The topic includes the key, because two tokens can be old or two managers locked at once.
       topic: `${code}-${key}`,
@@ -151,7 +151,7 @@ export const detectClusterProblems = (
       severity: code === 'ROOT_CERTIFICATE_EXPIRES' && due && due < now ? 'ERROR' : reminderSeverities[code],
       what: title,
       since,
-      cause: message,
+      cause,
       next,
       graceMs: 5_000,
       // Once the managers have lost a locked one, its node's problem has the lock as its cause.

@@ -34,6 +34,9 @@ export type Reminder = {
   nodeId?: string;
   /** What is due, in a few words. */
   title: string;
+  /** Why it matters. It does not repeat the title. */
+  cause: string;
+  /** Stands alone, without the title. */
   message: string;
   next: NextStep;
   /** What to do, as one line. */
@@ -70,19 +73,14 @@ export const findOverdueTokens = (
         return now < due ? [] : [{ role, since, due }];
       });
 
-type ReminderDraft = Omit<Reminder, 'hint'> & { hint?: string };
-
-/** @param rest continues the title, with its own punctuation. */
-const toTitleAndMessage = (title: string, rest = ''): Pick<Reminder, 'title' | 'message'> => ({
-  title,
-  message: `${title}${rest}`,
-});
+type ReminderDraft = Omit<Reminder, 'hint' | 'message'> & Partial<Pick<Reminder, 'hint' | 'message'>>;
 
 const getTokenReminders = (cluster: Cluster, now: Date): ReminderDraft[] =>
   findOverdueTokens(cluster, now).map(({ role, since, due }) => ({
     code: 'JOIN_TOKEN_OLD',
     key: role.toLowerCase(),
-    ...toTitleAndMessage(`the ${role.toLowerCase()} join token is at least six months old`),
+    title: `the ${role.toLowerCase()} join token is at least six months old`,
+    cause: 'anyone who has seen the token in that time can still join a node',
     next: mutationStep('Rotate it; members are not affected', skep.rotateJoinToken(role), cluster.id),
     since,
     due,
@@ -112,10 +110,8 @@ const getRootReminders = ({ id, swarm }: Cluster, now: Date): ReminderDraft[] =>
         {
           code: 'ROOT_CERTIFICATE_EXPIRES',
           key: '--rotate',
-          ...toTitleAndMessage(
-            `the root certificate ${due < now ? 'expired' : 'expires'} on ${due.toISOString().slice(0, 10)}`,
-            '; without it, no node can join or renew its certificate',
-          ),
+          title: `the root certificate ${due < now ? 'expired' : 'expires'} on ${due.toISOString().slice(0, 10)}`,
+          cause: 'without a valid root certificate, no node can join or renew its certificate',
           next: mutationStep('Rotate the root CA', skep.rotateCA(), id),
           since: null,
           due,
@@ -135,9 +131,8 @@ const getRotationReminders = ({ swarm, nodes }: Cluster): ReminderDraft[] => {
         {
           code: 'CA_ROTATION_BLOCKED',
           key: 'ls',
-          ...toTitleAndMessage(
-            `the rotation of the root CA waits for ${blocking.map(({ hostname, status }) => `${hostname} (${status.state})`).join(', ')}`,
-          ),
+          title: `the rotation of the root CA waits for ${blocking.map(({ hostname, status }) => `${hostname} (${status.state})`).join(', ')}`,
+          cause: 'a node gets its new certificate only while it is Ready',
           next: viewStep(
             'Bring these nodes back or remove them; the rotation then continues',
             skep.listNodes(),
@@ -155,10 +150,8 @@ const getUnlockKeyReminders = ({ swarm, unlockKey: { revealedAt, seenAt } }: Clu
         {
           code: 'UNLOCK_KEY_NOT_KEPT',
           key: 'unlock-key',
-          ...toTitleAndMessage(
-            'autolock is on, but the current unlock key was never fetched through Skep',
-            '; without it, managers cannot start again',
-          ),
+          title: 'autolock is on, but the current unlock key was never fetched through Skep',
+          cause: 'without the key, managers cannot start again',
           next: viewStep('Save the key outside the swarm', skep.showUnlockKey()),
           since: seenAt,
           due: null,
@@ -172,6 +165,7 @@ const formatManagerHint = (missing: string): string =>
 const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] => {
   const managers = listManagers(cluster, hosts);
   const { tolerates } = computeQuorum(managers.length, managers.length);
+  const lossOfManager = `if you lose the manager ${managers[0]?.name}, you lose the cluster`;
   const undated = { since: null, due: null };
   // With a dead manager, the cluster tolerates less, and one more manager is not the remedy.
   const hasDeadManager = managers.some(({ node }) => node.status.state === 'DOWN' && !isReachable(node));
@@ -183,10 +177,8 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
         code: 'MANAGER_LOCKED' as const,
         key: manager.name,
         nodeId: manager.node.id,
-        ...toTitleAndMessage(
-          `the manager ${manager.name} needs its unlock key`,
-          ', and does not work until then',
-        ),
+        title: `the manager ${manager.name} needs its unlock key`,
+        cause: 'with autolock, a manager that has restarted does not work until it is unlocked',
         next: listUnlockSteps(cluster, [manager])[0],
       })),
     ...(managers.length === 1
@@ -196,7 +188,8 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
             code: 'SINGLE_MANAGER' as const,
             key: 'node',
             title: 'there is only one manager',
-            message: `if you lose the manager ${managers[0]?.name}, you lose the cluster`,
+            cause: lossOfManager,
+            message: lossOfManager,
             hint: formatManagerHint('two managers'),
             next: viewStep('Promote two more nodes', skep.promoteNodes(['NODE', 'NODE'])),
           },
@@ -209,6 +202,7 @@ const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] =>
             code: 'EVEN_MANAGERS' as const,
             key: 'node',
             title: `${managers.length} managers tolerate the loss of ${tolerates}`,
+            cause: describeEvenManagers(managers.length),
             message: describeEvenManagers(managers.length),
             hint: formatManagerHint('a manager'),
             next: viewStep('Promote one more manager', skep.promoteNodes(['NODE'])),
@@ -228,4 +222,8 @@ export const getReminders = (cluster: Cluster, hosts: Hosts, now: Date): Reminde
         ...getUnlockKeyReminders(cluster),
         ...getRootReminders(cluster, now),
         ...getTokenReminders(cluster, now),
-      ].map((draft) => ({ hint: formatNextStep(draft.next), ...draft }));
+      ].map((draft) => ({
+        hint: formatNextStep(draft.next),
+        message: `${draft.title}; ${draft.cause}`,
+        ...draft,
+      }));

@@ -168,6 +168,20 @@ it('the problem about an unsaved unlock key names the key in its title', () => {
   ]);
 });
 
+it('no problem repeats its title in its cause', () => {
+  const due = { ...cluster, nodes: new Map([node('a')]), swarm: { ...swarm, unlockKeyDigest: 'k' } };
+  const problems = detectClusterProblems(due, noHosts, null, later({ years: 30 }), 0);
+  expect(problems.map(({ kind }) => kind)).toEqual(
+    expect.arrayContaining([
+      'SINGLE_MANAGER',
+      'UNLOCK_KEY_NOT_KEPT',
+      'ROOT_CERTIFICATE_EXPIRES',
+      'JOIN_TOKEN_OLD',
+    ]),
+  );
+  for (const { what, cause } of problems) expect(cause).not.toContain(what);
+});
+
 it('the problem about a blocked CA rotation names all its nodes in its title', () => {
   const tlsInfo = { trustRoot, certIssuerSubject: '', certIssuerPublicKey: 'previous' };
   const down = { tlsInfo, status: { state: 'DOWN', message: '', address: '' } } as const;
