@@ -1,4 +1,4 @@
-// Adds Debian's restic to a reference swarm, for docs/database-backup.md.
+// Adds Debian's restic to a reference swarm, for docs/apps/database-backup.md.
 import { join } from 'node:path';
 import { getLabFolder } from '../engines/lab.ts';
 import { prepareLayers } from './layers.ts';

@@ -1,5 +1,5 @@
-// Runs docs/git.md and docs/portainer.md against a git server and a stand-in for Portainer, both on loopback.
-import { it, onTestFinished } from 'vitest';
+// Runs docs/apps/git.md and docs/apps/portainer.md against a git server and a stand-in for Portainer, both on loopback.
+import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { startGitServer } from '../../support/git/http-server.ts';
@@ -9,7 +9,7 @@ import { until } from '../../support/until.ts';
 
 const commitId = /\b[\da-f]{7}\b/;
 
-const start = async () => {
+const start = async (access: { credentials?: string } = {}) => {
   const [server, { system, shell }] = await Promise.all([
     startGitServer(),
     startManualSystem({
@@ -20,7 +20,7 @@ const start = async () => {
   ]);
   onTestFinished(server.close);
   const cluster = await system.formSwarm();
-  return { system, shell, cluster, repository: await server.createRepository('infra') };
+  return { system, shell, cluster, repository: await server.createRepository('infra', access) };
 };
 
 const withUrl = (shell: ManualShell, shown: string, url: string): ManualShell => ({
@@ -31,8 +31,9 @@ const withUrl = (shell: ManualShell, shown: string, url: string): ManualShell =>
 const toFile = (image: string, fields = ''): string =>
   `services:\n  web:\n    image: ${image}-alpine\n${fields}`;
 
-it('docs/git.md', async () => {
-  const { system, shell, repository } = await start();
+it('docs/apps/git.md', async () => {
+  const { system, shell, repository } = await start({ credentials: 'ci:token' });
+  shell.save('token.txt', 'token\n');
   const data = '    volumes: [/srv/shop:/data]\n';
   const blog = toFile('ghost:5');
   await repository.commit(
@@ -53,12 +54,17 @@ it('docs/git.md', async () => {
     }, `${stack} is ${state}`);
   };
   await checkConsoleExamples(
-    'docs/git.md',
+    'docs/apps/git.md',
     withUrl(shell, 'https://git.example.org/team/infra.git', repository.url),
     {
       varying: [commitId],
       before: {
         'skep stack ls': () => push('shop', toFile('nginx:1.28', data), 'Upgrade nginx', 'SYNCED'),
+        'skep --key-file shop-ci.key repo plan': () =>
+          repository.commit(
+            { 'apps/shop/compose.yml': toFile('nginx:1.29', data) },
+            { branch: 'upgrade', subject: 'Upgrade nginx again', author: 'ci' },
+          ),
         'skep problems': async () => {
           await push('blog', `${blog}    volumes: [/srv/blog:/data]\n`, 'Keep uploads', 'WAITING');
           await until(
@@ -72,20 +78,22 @@ it('docs/git.md', async () => {
       },
     },
   );
+
+  expect(await prepare(shell, 'skep stack history shop')).toMatch(/git:infra .* by ci: Upgrade nginx$/m);
+  expect(await prepare(shell, 'skep stack follow blog --approve --yes')).toMatch(
+    /^blog runs \w+: Keep uploads$/m,
+  );
+  await repository.commit(
+    { 'apps/shop/compose.yml': toFile('nginx:1.28', '    volumes: [/srv/logs:/logs]\n') },
+    { branch: 'logs' },
+  );
+  expect(await shell.paste('skep --key-file shop-ci.key repo plan infra --ref logs')).toEqual({
+    code: 7,
+    output: expect.stringMatching(/after the merge, review and approve .* 1 blocked/s),
+  });
 });
 
-it('docs/git-state.md', async () => {
-  const { shell, repository } = await start();
-  const shop = toFile('nginx:1.27');
-  await repository.commit({ 'shop.yml': `${shop}  cache:\n    image: redis:7-alpine\n` });
-  await prepare(shell, `skep repo add infra ${repository.url}`);
-  await prepare(shell, 'skep stack follow shop --repo infra -c shop.yml --yes');
-  await repository.commit({ 'shop.yml': shop });
-  await prepare(shell, 'skep repo sync infra');
-  await checkConsoleExamples('docs/git-state.md', shell, { varying: [commitId] });
-});
-
-it('docs/portainer.md', async () => {
+it('docs/apps/portainer.md', async () => {
   const { system, shell, cluster, repository } = await start();
   const { host } = at(system.members, 0);
   const [shop, blog, wiki] = [
@@ -114,7 +122,11 @@ it('docs/portainer.md', async () => {
     { Name: 'demo', content: blog, Status: 2 },
   ]);
   shell.save('portainer.token', portainerTokens.admin);
-  await checkConsoleExamples('docs/portainer.md', withUrl(shell, 'https://portainer.example.org:9443', url), {
-    varying: [commitId],
-  });
+  await checkConsoleExamples(
+    'docs/apps/portainer.md',
+    withUrl(shell, 'https://portainer.example.org:9443', url),
+    {
+      varying: [commitId],
+    },
+  );
 });

@@ -1,4 +1,4 @@
-// Runs the pages about maintenance, impact and data on simulated engines, and compares their output.
+// Runs the pages about maintenance on simulated engines, and compares their output.
 import { expect, it } from 'vitest';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
@@ -73,24 +73,4 @@ it('docs/nodes/load-balancers.md', async () => {
     varying: [...openStates, /web-[23]/],
     before: { 'skep maintenance show': waitForFirstNode },
   });
-});
-
-it('docs/data.md and docs/data-protection.md', async () => {
-  const { shell } = await startManualSwarm();
-  // The database starts on web-2, because web-3 is paused.
-  await prepare(
-    shell,
-    `skep node update --availability pause web-3
-skep service create --name shop_db --constraint node.role==worker --mount source=shop_db_data,target=/data postgres:17-alpine
-skep node update --availability active web-3`,
-  );
-  await prepare(shell, 'skep service scale shop_db=0');
-  await checkConsoleExamples('docs/data.md', shell);
-  await prepare(
-    shell,
-    `skep node update --availability pause web-3
-skep service scale shop_db=1
-skep node update --availability active web-3`,
-  );
-  await checkConsoleExamples('docs/data-protection.md', shell);
 });

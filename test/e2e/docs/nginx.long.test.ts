@@ -1,4 +1,4 @@
-// The nginx example of docs/tls.md, run by a real nginx with only its names, ports and files replaced.
+// The nginx example of docs/server/tls.md, run by a real nginx with only its names, ports and files replaced.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,7 @@ const program = ['/usr/sbin/nginx', '/usr/bin/nginx'].find((path) => existsSync(
 const skipReason = program === undefined ? 'no nginx: apt-get install nginx-light' : null;
 if (skipReason !== null && process.env.CI === 'true') throw new Error(`CI has ${skipReason}`);
 
-const [example = ''] = readSnippets('docs/tls.md').flatMap(({ language, text }) =>
+const [example = ''] = readSnippets('docs/server/tls.md').flatMap(({ language, text }) =>
   language === 'nginx' ? text : [],
 );
 

@@ -1,7 +1,14 @@
-// The pipeline of docs/stacks.md, and what `skep stack` prints, on SIMULATED engines.
+// The examples of docs/apps/stacks.md, and what `skep stack` prints, on SIMULATED engines.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { createManualShell, type ManualShell, readBashExamples } from '../../support/manual-shell.ts';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
+import {
+  createManualShell,
+  type ManualShell,
+  prepare,
+  readBashExamples,
+  startManualSwarm,
+} from '../../support/manual-shell.ts';
 import {
   crashingService,
   job,
@@ -19,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.system.stop());
 
-const [, pipeline] = at(readBashExamples('docs/stacks.md'), 0);
+const [, pipeline] = at(readBashExamples('docs/apps/stacks.md'), 0);
 const runPipeline = (web: object, migration: string) => {
   shell.save('stack.yml', JSON.stringify({ services: { web: { ...web, image: 'known:$TAG' } } }));
   shell.save(
@@ -66,4 +73,10 @@ it('prints the plan of a rollback, and what a deployment and a rollback did to e
     /^Rolled print back to version 1.$/m,
   ])
     expect(output).toMatch(line);
+});
+
+it('deploys, rolls back and fails as the page shows', async () => {
+  const { shell: reader } = await startManualSwarm();
+  await checkConsoleExamples('docs/apps/stacks.md', reader, { varying: [/web-\d/] });
+  expect(await prepare(reader, 'skep stack services shop')).toMatch(/shop_web .* nginx:1.27-alpine/);
 });

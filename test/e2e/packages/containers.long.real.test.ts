@@ -23,7 +23,10 @@ const isBuild = (line: string): boolean => line.startsWith('docker build');
 const linesOf = (box: string, predicate: (line: string) => boolean): string =>
   box.split('\n').filter(predicate).join('\n');
 const withoutBuild = (box: string): string => linesOf(box, (line) => !isBuild(line));
-const [backup = '', restore = '', ...moreOfOperating] = readShellBlocks('docs/backup.md', '## In containers');
+const [backup = '', restore = '', ...moreOfOperating] = readShellBlocks(
+  'docs/server/backup.md',
+  '## Back up and restore a container',
+);
 const [startService = '', ...moreOfServices] = readShellBlocks(
   'docs/start/install.md',
   '## The server as a service of its own swarm',

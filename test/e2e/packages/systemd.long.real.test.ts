@@ -158,20 +158,23 @@ describe.skipIf(getSystemdSkipReason() !== null)(
         await until(() => type('skep node ls'), 'the server answers', 60_000);
         await audit();
       };
-      const upgrade = readShellBlocks('docs/upgrade.md', '# Upgrade').join('');
+      const upgrade = readShellBlocks('docs/server/upgrade.md', '## Upgrade the server').join('');
       await type(upgrade);
       await waitForServer();
-      const [backup = '', verify = ''] = readShellBlocks('docs/backup.md', '## Back up now');
+      const [backup = '', verify = ''] = readShellBlocks('docs/server/backup.md', '## Back up now');
       expect(await type(`${backup}\n${verify}`)).toContain('is a valid backup');
       // The agent returns some seconds after the server.
       await isConnected();
       await type("skep node update --label-add lost=yes self --reason 'after the backup'");
-      const [restore = ''] = readShellBlocks('docs/restore.md', '# Restore');
+      const [restore = ''] = readShellBlocks('docs/server/backup.md', '## Restore a backup');
       await type(restore);
       await waitForServer();
       expect(await audit()).not.toContain('after the backup');
       await isConnected();
-      const [leave = '', arrive = ''] = readShellBlocks('docs/operating.md', '## Move to another machine');
+      const [leave = '', arrive = ''] = readShellBlocks(
+        'docs/server/backup.md',
+        '## Move the server to another machine',
+      );
       await type(leave);
       // The other machine has never had it.
       await type('rm -rf /var/lib/skep /var/lib/private/skep');

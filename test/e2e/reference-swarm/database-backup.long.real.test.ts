@@ -1,4 +1,4 @@
-// Follows docs/database-backup.md on the reference swarm, with Debian's restic, and destroys the database's machine.
+// Follows docs/apps/database-backup.md on the reference swarm, with Debian's restic, and destroys the database's machine.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -91,7 +91,9 @@ describe.skipIf(engines.kind !== 'real')(
         },
         { ...addresses, 'web-2': (await findDatabase()).host.hostname },
       );
-      const settings = readSnippets('docs/database-backup.md').filter(({ language }) => language === 'ini');
+      const settings = readSnippets('docs/apps/database-backup.md').filter(
+        ({ language }) => language === 'ini',
+      );
       shell.save('backup.env', at(settings, 0).text);
     }, 2 * startTimeoutMs);
     afterAll(() => installation?.swarm.down());
@@ -99,7 +101,7 @@ describe.skipIf(engines.kind !== 'real')(
     it('reports a failed dump, and restores every row of the last backup on a blank machine', async () => {
       const { swarm, run } = installation;
       let rowsBeforeBackup = 0;
-      await checkConsoleExamples('docs/database-backup.md', shell, {
+      await checkConsoleExamples('docs/apps/database-backup.md', shell, {
         before: {
           'skep problems': async () => {
             await waitForRun('Complete');

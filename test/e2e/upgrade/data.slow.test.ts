@@ -106,7 +106,7 @@ describe('the current server on a restored backup of the last release', () => {
       expect(await readOperation(graphql, id)).toMatchObject({ failure: { code: 'RESTORED' } });
   });
 
-  // The way back is typed by docs/operating.long.test.ts.
+  // The way back is typed by docs/backup-and-upgrade.long.test.ts.
   it('refuses the database of a later release', async () => {
     await stop();
     rmSync(join(dirname(later), 'migrations/20990101000000_later'), { recursive: true });

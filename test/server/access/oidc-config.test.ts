@@ -209,9 +209,14 @@ describe('the groups file', () => {
       ['shop-team', 'admin', ['shop', 'shop-staging']],
       ['everybody', 'viewer', null],
     ]);
-    const document = readFileSync(new URL('../../../docs/sign-in.md', import.meta.url), 'utf8');
+    const document = readFileSync(new URL('../../../docs/server/users.md', import.meta.url), 'utf8');
     const shown = /```text\n([^`]+)```/.exec(document)?.[1] ?? '';
-    expect(parseGroupRules(shown)).toEqual(rules);
+    expect(
+      parseGroupRules(shown).map(({ group, grants }) => [group, grants.map(({ role }) => role)]),
+    ).toEqual([
+      ['platform-admins', ['admin']],
+      ['shop-developers', ['viewer', 'operator']],
+    ]);
     expect(parseGroupRules(JSON.stringify([{ group: 'ops', role: 'OPERATOR', clusters: ['*'] }]))).toEqual([
       { group: 'ops', grants: [operator] },
     ]);

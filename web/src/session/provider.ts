@@ -1,4 +1,4 @@
-// Sign-in through an OpenID provider: its URL, and the errors that it can end with (docs/sign-in.md).
+// Sign-in through an OpenID provider: its URL, and the errors that it can end with (docs/server/users.md).
 import { type SignInError, takeFromUrlFragment } from './session.ts';
 
 /** The provider's display name, and the URL that starts the sign-in. */

@@ -54,7 +54,7 @@ const findTargetBefore = async (history: StackHistory, latest: Version): Promise
 export type LiveState = { content: VersionContent; isFailing: boolean };
 
 /**
- * Chooses the target of a rollback without `to`, by the table in docs/rollbacks.md.
+ * Chooses the target of a rollback without `to`, by the table in ../README.md.
  * @param live null if no change outside the stack file has followed the newest version.
  * @returns null if no earlier version is stored.
  * @throws Failure NO_PREVIOUS_SPEC

@@ -1,4 +1,4 @@
-// Classifies a service by its spec and task history. docs/service-kinds.md lists the rules, and ../README.md their
+// Classifies a service by its spec and task history. ../README.md lists the rules and their
 // exceptions. All functions are pure.
 import type { Json } from '../../../../shared/json.ts';
 import { kindLabel, minPeriodMs } from '../../../../shared/kind-settings.ts';

@@ -17,7 +17,7 @@ import { runServerCommand } from '../../../support/server-command.ts';
 import { until } from '../../../support/until.ts';
 import { type Line, type LineFixture, startLineFixture } from './fixture.ts';
 
-const confirmCommand = at(readShellBlocks('docs/restore.md', '## Confirm install commands'), 0).trim();
+const confirmCommand = at(readShellBlocks('docs/server/backup.md', '## Confirm install commands'), 0).trim();
 const suspension = 'is suspended after a restore';
 const env: NodeJS.ProcessEnv = {};
 let fixture: LineFixture;

@@ -31,7 +31,7 @@ import { until } from '../../../support/until.ts';
 const nobody = 65_534;
 const isRoot = process.getuid?.() === 0;
 
-/** Backups of PostgreSQL: move.long.test.ts and two-servers.long.test.ts. */
+/** Backups of PostgreSQL: move.long.test.ts and high-availability.long.test.ts. */
 const describeFile = describe.skipIf(postgresLacks('the file that a backup copies'));
 
 let dir: string;

@@ -107,7 +107,7 @@ describe(`traces (${enginesLabel})`, () => {
       'POST /nodes/{id}/update',
       'GET /nodes/{id}',
     ]);
-    expect(readSnippets('docs/traces.md')[0]?.text).toBe(
+    expect(readSnippets('docs/server/monitoring.md').find(({ language }) => language === 'text')?.text).toBe(
       [request, acting, target, step, command, calls[1]]
         .map((span, depth) => `${'  '.repeat(depth)}${span?.name}\n`)
         .join(''),

@@ -1,0 +1,32 @@
+// Runs the sections of docs/apps/volumes.md about protection and pins on simulated engines.
+import { expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
+import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
+import { writeVolume } from '../../support/volumes.ts';
+
+it('lists, protects and pins the data of a database', async () => {
+  const { system, shell } = await startManualSwarm();
+  writeVolume(at(system.members, 1).host, 'shop_db_data', { base: 41 * 2 ** 20 });
+  // The database starts on web-2, because web-3 is paused.
+  await prepare(
+    shell,
+    `skep node update --availability pause web-3
+skep service create --name shop_db --constraint node.role==worker --mount source=shop_db_data,target=/data postgres:17-alpine
+skep node update --availability active web-3`,
+  );
+  await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Find your data' });
+  expect(await prepare(shell, 'skep decommission web-2 --dry-run')).toContain('(DATA_STAYS)');
+  await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Protect data' });
+
+  await prepare(
+    shell,
+    'skep service create --name shop_cache --label skep.disposable-volumes=true --mount source=cache,target=/data redis:7-alpine',
+  );
+  await checkConsoleExamples('docs/apps/volumes.md', shell, { section: '## Pin a service to its data' });
+  expect(await prepare(shell, 'skep service update --force shop_db --dry-run')).toContain('pinned to web-2');
+  expect(await shell.paste('skep service pin shop_db --host web-3')).toMatchObject({ code: 3 });
+  expect(await prepare(shell, 'skep service unpin shop_db')).toContain(
+    'shop_db may later start without its data',
+  );
+});
