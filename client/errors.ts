@@ -12,7 +12,7 @@ const toStringOrNull = (value: unknown): string | null => (typeof value === 'str
 /** The server responded with an error. */
 export class SkepError extends Error {
   override name = 'SkepError';
-  /** A stable code for programs to check. docs/reference.md lists all codes; new ones may be added. */
+  /** A stable code for programs to check. docs/reference/errors.md lists all codes; new ones may be added. */
   readonly code: string;
   /** What to do about the error, or null if the server has no suggestion. */
   readonly hint: string | null;

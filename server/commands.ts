@@ -212,7 +212,7 @@ Next:
 const exitCodes = { invalidBackup: 1, failed: 2, usage: 64 } as const;
 const failureHelp = 'it failed; the message says why and what to do';
 
-const createProgram = (migrations: string): Command => {
+export const createProgram = (migrations: string): Command => {
   const program = new Command('skep-server')
     .version(version, '-v, --version')
     .showHelpAfterError()
@@ -244,7 +244,7 @@ const createProgram = (migrations: string): Command => {
   addCommand(
     'start',
     'start the server (default)',
-    'Starts the server in the foreground. Settings are environment variables: see docs/reference.md.',
+    'Starts the server in the foreground. Settings are environment variables: see docs/reference/settings.md.',
     ['SKEP_DATA_DIR=/var/lib/skep skep-server start'],
     { 0: 'stopped by SIGTERM or SIGINT', 2: 'it could not start; the message says why' },
   );

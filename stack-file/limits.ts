@@ -1,4 +1,4 @@
-// The limits on stack files and fleet documents, and the budget that counts against them. docs/stack-files.md lists them.
+// The limits on stack files and fleet documents, and the budget that counts against them. docs/reference/stack-files.md lists them.
 
 const mebibyte = 1_048_576;
 

@@ -1,4 +1,4 @@
-// Renders the reference of `skep`, with one page for each top-level command.
+// Renders the reference of `skep`, with one page for each top-level command, and that of `skep-server`.
 import { type Command, Help, type Option } from 'commander';
 import { formatCommandPath } from '../../cli/suggest-command.ts';
 import { escapeText, formatPage, formatTable, joinBlocks, type Pages } from './markdown.ts';
@@ -25,12 +25,15 @@ const formatOptions = (options: readonly Option[]): string =>
     options.map((option) => [`\`${option.flags}\``, escapeText(help.optionDescription(option))]),
   );
 
-/** Returns the text that `--help` prints after the options. Commander exposes it only as output. */
-const readExamples = (command: Command): string => {
+/** Commander exposes the text after the options only as output. */
+const readHelp = (command: Command): string => {
   let output = '';
-  command.configureOutput({ writeOut: (text) => (output += text) }).outputHelp();
-  return output.split(command.helpInformation())[1]?.trim() ?? '';
+  command.configureOutput({ writeOut: (text) => (output += text), getOutHelpWidth: () => 100 }).outputHelp();
+  return output;
 };
+
+const readExamples = (command: Command): string =>
+  readHelp(command).split(command.helpInformation())[1]?.trim() ?? '';
 
 const formatGroupTitle = (group: string): string =>
   group.replace(/:$/, '').replace('Server', 'Server options');
@@ -71,7 +74,7 @@ export const renderCommandReference = (program: Command): Pages => {
   const commands = listChildren(program);
   return {
     'commands.md': formatPage('Command reference', [
-      'Every command of `skep`, with its options and examples. [Command line](../start/cli-and-console.md) shows how to connect.',
+      'Every command of `skep`, with its options and examples. [Command line and console](../start/cli-and-console.md) shows how to connect.',
       formatTable(
         ['command', 'purpose'],
         commands.map((command) => [
@@ -86,3 +89,13 @@ export const renderCommandReference = (program: Command): Pages => {
     ),
   };
 };
+
+export const renderServerCommandReference = (program: Command): Pages => ({
+  'server-commands.md': formatPage('Commands of skep-server', [
+    'Run these on the server’s machine. Without a command, `skep-server` starts the server with its [settings](settings.md).',
+    ...listChildren(program).map((command) => {
+      const helpText = `\`\`\`text\n${readHelp(command).trim()}\n\`\`\``;
+      return joinBlocks([`## skep-server ${command.name()}`, helpText]);
+    }),
+  ]),
+});

@@ -66,7 +66,7 @@ const removeIpv6Brackets = (host: string): string => host.replace(/^\[(.*:.*)\]$
 const environment = z.object({
   /** Data folder: database, keys, sealed audit log. */
   SKEP_DATA_DIR: z.string().min(1).default('data'),
-  /** PostgreSQL for [two servers](two-servers.md): `postgres://skep@db1,db2/skep`; default: SQLite. */
+  /** PostgreSQL for [two servers](../server/high-availability.md): `postgres://skep@db1,db2/skep`; default: SQLite. */
   SKEP_DATABASE: z
     .string()
     .superRefine((url, context) => {
@@ -103,7 +103,7 @@ const environment = z.object({
   // Agents remember commands for a week. After a restore, one that the server has deleted would count as lost.
   /** Days until ended operations are deleted, at least 14; unset: never. */
   SKEP_OPERATION_RETENTION_DAYS: z.coerce.number().int().min(14).max(36_500).optional(),
-  /** Folder for scheduled [backups](backup.md); unset: none. */
+  /** Folder for scheduled [backups](../server/backup.md); unset: none. */
   SKEP_BACKUP_DIR: z
     .string()
     .min(1)

@@ -1,196 +1,201 @@
-// The codes of warnings. Programs test for them, so a released code never changes.
+// The codes of warnings with their meanings. Programs test for them, so a released code never changes.
 
-export type WarningCode =
-  | 'ADDRESS_AMBIGUOUS'
-  | 'ADDRESS_CHANGED'
-  | 'ADDRESS_FAMILY'
-  | 'ADDRESS_NOT_LOCAL'
-  | 'ADDRESS_UNUSABLE'
-  | 'AGENT_REMAINS'
-  | 'ALL_AT_ONCE'
-  | 'ALREADY_DRAINED'
-  | 'ALREADY_MANAGER'
-  | 'ALREADY_MEMBER'
-  | 'ALREADY_ROTATED'
-  | 'ALREADY_UNAVAILABLE'
-  | 'ALREADY_WORKER'
-  | 'ANONYMOUS_DATA'
-  | 'AUTOLOCK_PREVENTS_RECOVERY'
-  | 'AVAILABILITY_INHERITED'
-  | 'CA_ROTATION_BLOCKED'
-  | 'CA_ROTATION_GOES_ON'
-  | 'CA_ROTATION_RUNNING'
-  | 'CHANGED_BY_OTHERS'
-  | 'CHANGED_SINCE'
-  | 'CLOCK_DIFFERENCE'
-  | 'CLUSTER_NOT_ASKED'
-  | 'CONSTRAINTS_REPLACED'
-  | 'CONTAINERS_STAY'
-  | 'CONTAINERS_UNKNOWN'
-  | 'CONTROL_PENDING'
-  | 'COPY_LOSES_METADATA'
-  | 'COPY_NOT_COMPARED'
-  | 'CREDENTIALS_RESTART_TASKS'
-  | 'DATA_PATH_ADDRESS_ASSUMED'
-  | 'DATA_PATH_INCONCLUSIVE'
-  | 'DATA_PATH_NOT_TESTED'
-  | 'DATA_STAYS'
-  | 'DEPLOY_KEY_NEEDED'
-  | 'ENGINE_FAULT'
-  | 'ENGINE_NOT_SEEN'
-  | 'ENGINE_NOT_TOLD'
-  | 'ENGINE_ROOTLESS'
-  | 'ENGINE_UNSUPPORTED'
-  | 'ENGINE_WARNING'
-  | 'EPHEMERAL_MANAGER'
-  | 'EVEN_MANAGERS'
-  | 'EXTRA_REPLICA'
-  | 'FETCH_FAILED'
-  | 'FIREWALL_NFTABLES'
-  | 'FORMER_MANAGER'
-  | 'GLOBAL_STOPS'
-  | 'HOSTNAME_TWICE'
-  | 'HOSTS_REMAIN'
-  | 'HOST_KEPT'
-  | 'HOST_SKIPPED'
-  | 'IMAGE_NOT_RESOLVED'
-  | 'IMAGE_PULL'
-  | 'IPV6_SUBNET_FAILS'
-  | 'ITEMS_SKIPPED'
-  | 'JOB_NOT_ROLLED_BACK'
-  | 'JOB_RUNNING'
-  | 'JOIN_HELD'
-  | 'JOIN_TOKENS_CHANGE'
-  | 'JOIN_TOKEN_KNOWN'
-  | 'KERNEL_ESP_UNKNOWN'
-  | 'KERNEL_LACKS'
-  | 'KERNEL_LACKS_IPVS'
-  | 'KERNEL_LACKS_VXLAN'
-  | 'KEYS_NEED_NO_CODE'
-  | 'KIND_UNCERTAIN'
-  | 'LABEL_NOT_SET'
-  | 'LAST_RUN_FAILED'
-  | 'LATEST_CHANGES_LOST'
-  | 'LEADER_MOVES'
-  | 'LEFT_BEHIND'
-  | 'LOCAL_DATA'
-  | 'MANAGERS_MISSING'
-  | 'MANAGER_ADDRESS_CHANGED'
-  | 'MANAGER_OUTAGE'
-  | 'MANY_MANAGERS'
-  | 'MANY_TASKS'
-  | 'MAY_RESTART'
-  | 'MEMBER_DIFFERS'
-  | 'MEMBER_RENAMED'
-  | 'MISSING_VARIABLES'
-  | 'MIXED_ENGINES'
-  | 'MOUNTED_FILES_CHANGED'
-  | 'MOVE_DOWNTIME'
-  | 'MOVE_UNFINISHED'
-  | 'MTU_DIFFERS'
-  | 'MTU_LOW'
-  | 'NODES_EXCLUDED'
-  | 'NODE_COPIED'
-  | 'NODE_DOWN'
-  | 'NODE_NOT_READY'
-  | 'NODE_STAYS_PAUSED'
-  | 'NOTHING_CHANGED'
-  | 'NOTHING_TO_RESTORE'
-  | 'NOT_DRAINED'
-  | 'NOT_GRACEFUL'
-  | 'NOT_IN_SWARM'
-  | 'NOT_LOCKED'
-  | 'NOT_PINNED'
-  | 'NOT_PROBED'
-  | 'NOT_REBALANCED'
-  | 'NOT_RESTORED'
-  | 'NOT_TESTED'
-  | 'NO_FAULT_TOLERANCE'
-  | 'NO_HEALTH_CHECK'
-  | 'NO_LEADER'
-  | 'NO_NODE_FITS'
-  | 'NO_ROUTE'
-  | 'OLD_UNLOCK_KEY_TO_KEEP'
-  | 'OPEN_ENROLMENTS'
-  | 'OTHERS_JOINED_BY_IT'
-  | 'OUT_OF_SYNC'
-  | 'OVERWRITES_CHANGES'
-  | 'PAIRS_LEFT_OUT'
-  | 'PATH_MTU_LOW'
-  | 'PINNED_SERVICE'
-  | 'PIN_CHANGED'
-  | 'PIN_CONFLICT'
-  | 'PLACEMENT_CHANGED'
-  | 'PORT_BLOCKED'
-  | 'PORT_TAKEN'
-  | 'PREFERENCE_IGNORED'
-  | 'PREVIEW_INCOMPLETE'
-  | 'PREVIOUS_NODE'
-  | 'PUBLISHED_PORT_NOT_CHECKED'
-  | 'PUBLISHED_PORT_UNREACHABLE'
-  | 'REGISTRY_NOT_CHECKED'
-  | 'RELEASE_SKIPPED'
-  | 'REMOVES_FROM_LIST'
-  | 'REPLACEMENTS_PENDING'
-  | 'REPLICAS_MAY_SWAP'
-  | 'REPOSITORY_NOT_FETCHED'
-  | 'RESTART_BLOCKED'
-  | 'RETURN_HOOK_MISSED'
-  | 'ROLLBACK_CHANGES'
-  | 'ROLLBACK_NEEDS_IT'
-  | 'ROTATION_REVERTED'
-  | 'RUNS_AGAIN'
-  | 'RUN_NOT_FINISHED'
-  | 'SECRETS_NOT_STORED'
-  | 'SERVICES_CHANGED'
-  | 'SERVICES_EXTRA'
-  | 'SERVICES_KEEP_CREDENTIALS'
-  | 'SERVICES_MISSING'
-  | 'SERVICES_NOT_READ'
-  | 'SERVICES_RECREATED'
-  | 'SERVICES_SCALED'
-  | 'SERVICE_GAP'
-  | 'SERVICE_STOPS'
-  | 'SHORTENED'
-  | 'SINGLE_MANAGER'
-  | 'SLOW_PROMOTION'
-  | 'SOURCE_FORGOTTEN'
-  | 'STACKS_AFFECTED'
-  | 'STACK_FILE'
-  | 'STACK_FILE_OUTDATED'
-  | 'STACK_UNKNOWN'
-  | 'STAYS'
-  | 'STILL_USED'
-  | 'STOPS_RUN'
-  | 'STOP_NOT_CONFIRMED'
-  | 'STRAY_TASK'
-  | 'SUBNET_FULL'
-  | 'SUBNET_NEARLY_FULL'
-  | 'SUBNET_OF_HOSTS'
-  | 'SYNC_BLOCKED'
-  | 'SYNC_IN_PROGRESS'
-  | 'SYNC_PAUSED'
-  | 'SYNC_STARTS'
-  | 'SYNC_WAITS'
-  | 'TASKS_ENDED'
-  | 'TASKS_MOVE'
-  | 'TASKS_NOT_MOVED'
-  | 'TASKS_RESTARTED'
-  | 'TEMPORARY_CHANGE_LEFT'
-  | 'TEMPORARY_CHANGE_REMOVED'
-  | 'TOO_LITTLE_ROOM'
-  | 'TWO_WRITERS'
-  | 'UNCONFIRMED_VARIABLES'
-  | 'UNFINISHED_JOIN'
-  | 'UNLOCK_KEY_NOT_CONFIRMED'
-  | 'UNLOCK_KEY_NOT_STORED'
-  | 'UNLOCK_KEY_TO_KEEP'
-  | 'UNPINNED_DATA'
-  | 'UNPLACEABLE'
-  | 'UNUSED_DATA'
-  | 'UPDATE_RESUMED'
-  | 'VERSION_NOT_GOOD'
-  | 'VERSION_NOT_SAVED'
-  | 'WAS_MANAGER'
-  | 'WORKLOAD_INCOMPLETE'
-  | 'WORKLOAD_UNKNOWN';
+export const warningCodes = {
+  ADDRESS_AMBIGUOUS: 'The host has several addresses, and none was chosen.',
+  ADDRESS_CHANGED: 'The swarm expects the host at an address that it no longer has.',
+  ADDRESS_FAMILY: 'The hosts mix IPv4 and IPv6, which breaks overlay networks.',
+  ADDRESS_NOT_LOCAL: 'The host does not have the requested address.',
+  ADDRESS_UNUSABLE: 'Other hosts cannot reach the host at the requested address.',
+  AGENT_REMAINS: 'The agent keeps running on the host, and Skep will refuse it.',
+  ALL_AT_ONCE: 'An update or rollback of the service replaces all tasks at once.',
+  ALREADY_DRAINED: 'The node was already drained.',
+  ALREADY_MANAGER: 'The node is already a manager.',
+  ALREADY_MEMBER: 'The host is already a member of the cluster.',
+  ALREADY_ROTATED: 'No service gets the new value, because the object already has a successor.',
+  ALREADY_UNAVAILABLE: 'A node takes no tasks already, and counts towards the limit of a maintenance.',
+  ALREADY_WORKER: 'The node is already a worker.',
+  ANONYMOUS_DATA: 'A service would lose the data in an anonymous volume.',
+  AUTOLOCK_PREVENTS_RECOVERY: 'With autolock, a cluster that loses its quorum must be restored or rebuilt.',
+  AVAILABILITY_INHERITED: 'The new node is paused or drained, because the old node was.',
+  CA_ROTATION_BLOCKED: 'The rotation of the root CA waits for a node that is not Ready.',
+  CA_ROTATION_GOES_ON: 'The rotation continues in the swarm, but Skep no longer waits for it.',
+  CA_ROTATION_RUNNING: 'A rotation is already running, so Skep waits for it.',
+  CHANGED_BY_OTHERS: 'A service was changed during the deployment.',
+  CHANGED_SINCE: 'The object was changed after the operation that you revert.',
+  CLOCK_DIFFERENCE: 'The clock of the host differs from that of the server.',
+  CLUSTER_NOT_ASKED: 'Skep could not read from the cluster what its services still need on the host.',
+  CONSTRAINTS_REPLACED: 'A pin replaces constraints of the service.',
+  CONTAINERS_STAY: 'Containers without a service stay on the node.',
+  CONTAINERS_UNKNOWN: 'Skep cannot tell whether the node has containers without a service.',
+  CONTROL_PENDING: 'The managers list the new role, but the node’s own engine does not have it yet.',
+  COPY_LOSES_METADATA: 'A copied volume does not keep some metadata, such as ACLs.',
+  COPY_NOT_COMPARED: 'Skep cannot compare your copy with its source.',
+  CREDENTIALS_RESTART_TASKS: 'New registry credentials restart tasks.',
+  DATA_PATH_ADDRESS_ASSUMED:
+    'The overlay port was tested at the node address, which may not be the data path address.',
+  DATA_PATH_INCONCLUSIVE: 'The test of the overlay port had no clear result.',
+  DATA_PATH_NOT_TESTED: 'The agent of a host cannot test the overlay port.',
+  DATA_STAYS: 'Data stays on a host that leaves the cluster.',
+  DEPLOY_KEY_NEEDED: 'The repository can be fetched once you add its deploy key on the git server.',
+  ENGINE_FAULT: 'The version of the engine has a known fault.',
+  ENGINE_NOT_SEEN: 'The agent last reported another engine, so the host may return to quarantine.',
+  ENGINE_NOT_TOLD: 'The engine of the node cannot be reached, and may still run containers.',
+  ENGINE_ROOTLESS: 'The engine is rootless.',
+  ENGINE_UNSUPPORTED: 'The engine does not support swarms.',
+  ENGINE_WARNING: 'Docker returned a warning.',
+  EPHEMERAL_MANAGER: 'A manager is ephemeral, so a scale-in can cost the quorum.',
+  EVEN_MANAGERS: 'An even number of managers tolerates no more failures than one manager fewer.',
+  EXTRA_REPLICA: 'The service runs an additional replica while its tasks move.',
+  FETCH_FAILED: 'The last fetch of the repository failed.',
+  FIREWALL_NFTABLES: 'The engine uses nftables, with which it refuses swarms by default.',
+  FORMER_MANAGER: 'After the recovery, this node stays listed as a manager but no longer works as one.',
+  GLOBAL_STOPS: 'A global service would have no task left.',
+  HOSTNAME_TWICE: 'Several hosts have the same hostname.',
+  HOSTS_REMAIN: 'The revoked install command added hosts that Skep still accepts.',
+  HOST_KEPT: 'The host is not forgotten, because it has joined again as another node.',
+  HOST_SKIPPED: 'The fleet document leaves a host as it is.',
+  IMAGE_NOT_RESOLVED: 'The tag of the image could not be resolved to a digest.',
+  IMAGE_PULL: 'The target of a move lacks the image, so the pull adds to the downtime.',
+  IPV6_SUBNET_FAILS: 'Docker 28 and later give overlay networks no IPv6 subnet.',
+  ITEMS_SKIPPED: 'The prune skipped items that have changed since the preview.',
+  JOB_NOT_ROLLED_BACK: 'The rollback leaves a job or another one-time service as it is.',
+  JOB_RUNNING: 'The drain waits for a running job, because Swarm does not move jobs.',
+  JOIN_HELD: 'The new node stays drained, so that no service starts there without its data.',
+  JOIN_TOKENS_CHANGE: 'Both join tokens change at the end of the rotation.',
+  JOIN_TOKEN_KNOWN: 'A revoked host still knows a join token.',
+  KERNEL_ESP_UNKNOWN: 'Some kernels may lack ESP, which encrypted networks need.',
+  KERNEL_LACKS: 'The kernel of the host lacks a feature that a swarm needs.',
+  KERNEL_LACKS_IPVS: 'Some kernels lack IPVS, which virtual IPs and the routing mesh need.',
+  KERNEL_LACKS_VXLAN: 'Some kernels lack VXLAN, which overlay networks need.',
+  KEYS_NEED_NO_CODE: 'API keys that the account created work without its second factor.',
+  KIND_UNCERTAIN: 'Skep cannot tell whether the service is meant to end.',
+  LABEL_NOT_SET: 'The node does not have the label that you remove.',
+  LAST_RUN_FAILED: 'The last run of a service failed, but this change did not start it.',
+  LATEST_CHANGES_LOST: 'The recovery loses changes that only the lost managers had.',
+  LEADER_MOVES: 'The node is the leader, so the managers elect another.',
+  LEFT_BEHIND: 'A node has no connected agent, and would not leave.',
+  LOCAL_DATA: 'A service would start without its local volume or folder.',
+  MANAGERS_MISSING: 'Some managers are unreachable, but count towards the quorum.',
+  MANAGER_ADDRESS_CHANGED: 'A manager no longer has the address that other nodes use.',
+  MANAGER_OUTAGE: 'The cluster has no quorum while a manager restarts.',
+  MANY_MANAGERS: 'More than seven managers make writes slower.',
+  MANY_TASKS: 'The service would have unusually many tasks on each node.',
+  MAY_RESTART: 'The pin may restart the service, because its registry credentials were renewed.',
+  MEMBER_DIFFERS: 'The host is a member with other settings, which a join does not change.',
+  MEMBER_RENAMED: 'The replacement is an active member, and takes the name and labels of the old host.',
+  MISSING_VARIABLES: 'The stack files use variables that are not set.',
+  MIXED_ENGINES: 'The managers have different engine versions, so Docker may drop a new setting.',
+  MOUNTED_FILES_CHANGED: 'A commit changed a file that tasks mount from their node.',
+  MOVE_DOWNTIME: 'The service is down while its data moves.',
+  MOVE_UNFINISHED: 'Skep finishes the move as soon as it can.',
+  MTU_DIFFERS: 'The hosts have different MTUs.',
+  MTU_LOW: 'The MTU of the host is too low for overlay networks.',
+  NODES_EXCLUDED: 'Some nodes cannot run the service.',
+  NODE_COPIED: 'The host shares its node with a clone.',
+  NODE_DOWN: 'The node is Down.',
+  NODE_NOT_READY: 'The node is not Ready.',
+  NODE_STAYS_PAUSED: 'A node stays paused after the move.',
+  NOTHING_CHANGED: 'The request changes nothing.',
+  NOTHING_TO_RESTORE: 'The host has no earlier settings that the join could restore.',
+  NOT_DRAINED: 'The maintenance does not drain this node.',
+  NOT_GRACEFUL: 'The tasks of a service stop before they are replaced.',
+  NOT_IN_SWARM: 'The host is not in a swarm.',
+  NOT_LOCKED: 'The host is not locked, so it got no unlock key.',
+  NOT_PINNED: 'The service is not pinned to the node with its data.',
+  NOT_PROBED: 'The ports of a host were not tested before its join.',
+  NOT_REBALANCED: 'The tasks of a service stay unevenly spread.',
+  NOT_RESTORED: 'A setting or an object could not be restored.',
+  NOT_TESTED: 'The preflight could not test a port.',
+  NO_FAULT_TOLERANCE: 'The cluster loses its quorum if one more manager fails.',
+  NO_HEALTH_CHECK: 'A service has no health check, so Swarm counts a task as ready once it starts.',
+  NO_LEADER: 'The managers have no leader.',
+  NO_NODE_FITS: 'No node fits some tasks of a service.',
+  NO_ROUTE: 'A host has no route to another host.',
+  OLD_UNLOCK_KEY_TO_KEEP: 'An unreachable manager may still need the old unlock key.',
+  OPEN_ENROLMENTS: 'An install command can still add hosts.',
+  OTHERS_JOINED_BY_IT: 'Other nodes joined the swarm through this manager.',
+  OUT_OF_SYNC: 'The stack differs from git until its files change.',
+  OVERWRITES_CHANGES: 'The deployment reverts changes that were made outside the stack files.',
+  PAIRS_LEFT_OUT: 'The preflight did not test every pair of hosts.',
+  PATH_MTU_LOW: 'Large packets are lost between two hosts.',
+  PINNED_SERVICE: 'The change affects a service that is pinned to the node.',
+  PIN_CHANGED: 'A service is pinned to other hosts after the rebuild.',
+  PIN_CONFLICT: 'A constraint contradicts the pin of the service.',
+  PLACEMENT_CHANGED: 'The rebuild changes the placement of a service.',
+  PORT_BLOCKED: 'A swarm port is closed between two hosts.',
+  PORT_TAKEN: 'Another program uses a swarm port of the host.',
+  PREFERENCE_IGNORED: 'The scheduler ignores this placement preference.',
+  PREVIEW_INCOMPLETE: 'Skep could not predict all effects of the change.',
+  PREVIOUS_NODE: 'The host joins without the settings of its earlier node.',
+  PUBLISHED_PORT_NOT_CHECKED:
+    'A published port did not connect before the maintenance, so Skep will not check it.',
+  PUBLISHED_PORT_UNREACHABLE: 'A published port connected before the maintenance, but not afterwards.',
+  REGISTRY_NOT_CHECKED: 'The credentials were not checked with the registry.',
+  RELEASE_SKIPPED: 'The rollback skips a release that Skep has not stored.',
+  REMOVES_FROM_LIST: 'The update replaces a list, and so removes some of its entries.',
+  REPLACEMENTS_PENDING: 'Some replacement tasks do not run yet.',
+  REPLICAS_MAY_SWAP: 'A pinned replica may start on another of the service’s hosts, and use the data there.',
+  REPOSITORY_NOT_FETCHED: 'The repository was saved, but could not be fetched.',
+  RESTART_BLOCKED: 'Other services cannot replace a task on the paused nodes until the move is over.',
+  RETURN_HOOK_MISSED: 'The hook that returns the node to the load balancer did not succeed.',
+  ROLLBACK_CHANGES: 'The message lists what the rollback changes.',
+  ROLLBACK_NEEDS_IT: 'The previous spec of a service needs the object that you remove.',
+  ROTATION_REVERTED: 'A service gets a secret or config from before its rotation.',
+  RUNS_AGAIN: 'The change runs a one-time or periodic service now.',
+  RUN_NOT_FINISHED: 'The current run of a service has not ended, so its result is unknown.',
+  SECRETS_NOT_STORED: 'Skep does not store the values of secrets, so it cannot restore them.',
+  SERVICES_CHANGED: 'Services were changed outside git.',
+  SERVICES_EXTRA: 'The stack has services that are not in git.',
+  SERVICES_KEEP_CREDENTIALS: 'Services keep their old registry credentials until you update them.',
+  SERVICES_MISSING: 'Services that are in git do not exist.',
+  SERVICES_NOT_READ: 'Skep could not read the services, so they may differ from git.',
+  SERVICES_RECREATED: 'The sync creates removed services again.',
+  SERVICES_SCALED: 'Services have other replica counts than in git.',
+  SERVICE_GAP: 'A service would be interrupted.',
+  SERVICE_STOPS: 'A service would stop, and stay down.',
+  SHORTENED: 'The refusal was too large to store. A dry run shows all of it.',
+  SINGLE_MANAGER: 'The cluster has only one manager.',
+  SLOW_PROMOTION: 'The new manager was slow to join the raft group.',
+  SOURCE_FORGOTTEN: 'The stored variables, files and options of a git source are deleted.',
+  STACKS_AFFECTED: 'The change of the repository affects stacks that follow it.',
+  STACK_FILE: 'A line of the stack file may not do what you expect.',
+  STACK_FILE_OUTDATED: 'The next deployment of the stack reverts this change.',
+  STACK_UNKNOWN: 'No stack has this name.',
+  STAYS: 'The prune keeps an item.',
+  STILL_USED: 'An object stays, because a service still uses it.',
+  STOPS_RUN: 'The deployment stops a run that is in progress.',
+  STOP_NOT_CONFIRMED: 'Skep could not confirm that the tasks have stopped.',
+  STRAY_TASK: 'During the move, a change outside Skep started the service without its data.',
+  SUBNET_FULL: 'The network has too few addresses for the tasks.',
+  SUBNET_NEARLY_FULL: 'The network has too few spare addresses for updates.',
+  SUBNET_OF_HOSTS: 'Hosts have addresses in the subnet of the network.',
+  SYNC_BLOCKED: 'The stack cannot be deployed from git.',
+  SYNC_IN_PROGRESS: 'A sync of the stack has already begun.',
+  SYNC_PAUSED: 'The syncs of the stack are paused.',
+  SYNC_STARTS: 'Resuming the stack deploys a commit now.',
+  SYNC_WAITS: 'The sync of the stack will wait.',
+  TASKS_ENDED: 'The new tasks ended, although an earlier task ran until it was stopped.',
+  TASKS_MOVE: 'The node no longer matches the constraints of its tasks.',
+  TASKS_NOT_MOVED: 'The pinned service still has a task on another node.',
+  TASKS_RESTARTED: 'The service runs, but was restarted during the change.',
+  TEMPORARY_CHANGE_LEFT: 'A service keeps a temporary setting until Skep can remove it.',
+  TEMPORARY_CHANGE_REMOVED: 'A change outside Skep removed a temporary setting.',
+  TOO_LITTLE_ROOM: 'The nodes have no room for all tasks.',
+  TWO_WRITERS: 'Two tasks may write to the same data.',
+  UNCONFIRMED_VARIABLES: 'The files use variables of the repository that are not confirmed for this stack.',
+  UNFINISHED_JOIN: 'Docker lists a node whose join did not finish.',
+  UNLOCK_KEY_NOT_CONFIRMED: 'This is the stored unlock key, which no manager could confirm.',
+  UNLOCK_KEY_NOT_STORED: 'Skep could not store the unlock key. Read it now.',
+  UNLOCK_KEY_TO_KEEP: 'Managers need the new unlock key after a restart.',
+  UNPINNED_DATA: 'After a failure, Swarm can start an unpinned service without its data.',
+  UNPLACEABLE: 'Some tasks cannot start on any node.',
+  UNUSED_DATA: 'The service has data from before it was scaled down, which it will not use.',
+  UPDATE_RESUMED: 'Skep resumed an update that Docker had paused.',
+  VERSION_NOT_GOOD: 'The version is not known to have run.',
+  VERSION_NOT_SAVED: 'Skep could not store the new version.',
+  WAS_MANAGER: 'The old host was a manager, but its replacement is a worker.',
+  WORKLOAD_INCOMPLETE: 'Some services have fewer running tasks than before.',
+  WORKLOAD_UNKNOWN: 'Skep could not read the services to check the effect on them.',
+} as const;
+
+export type WarningCode = keyof typeof warningCodes;

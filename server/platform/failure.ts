@@ -80,7 +80,8 @@ export const failureCodes = {
     'No unlocked manager can provide the unlock key, or the host is not a listed manager. Enter the key.',
   UNLOCK_KEY_INVALID: 'The unlock key is wrong. The manager may need the one from before a rotation.',
   NO_OTHER_AGENT: 'No other manager has a connected agent that could check the result.',
-  WOULD_LOSE_QUORUM: 'The remaining managers would have no quorum.',
+  WOULD_LOSE_QUORUM:
+    'The remaining managers would have no quorum. A maintenance allows that with `--override manager-outage`.',
   IN_USE: 'Something still uses the object. See the message.',
   SUBNET_TAKEN: 'The subnet overlaps that of another network.',
   NETWORK_NEEDED: 'The swarm itself needs this network.',

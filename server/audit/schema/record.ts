@@ -91,7 +91,8 @@ export const FailureRef = builder.objectRef<FailureView>('Failure').implement({
   description: 'Why something was refused or failed.',
   fields: (t) => ({
     code: t.exposeString('code', {
-      description: 'Does not change between versions; listed in docs/reference.md. More values may be added.',
+      description:
+        'Does not change between versions; listed in docs/reference/errors.md. More values may be added.',
     }),
     message: t.string({
       description: 'What went wrong. For people; the wording can change.',

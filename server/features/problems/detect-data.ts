@@ -180,9 +180,7 @@ export const detectDataProblems = (
       next: suggestWayBack(cluster, service, homes, tasks, replacedHostIds),
       destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
       alternative: mutationStep(
-        writers
-          ? 'If its tasks can share the volume, give up the data that was left behind'
-          : 'Accept the move',
+        writers ? 'If its tasks can share the volume, give up the old data' : 'Give up the old data',
         skep.acceptMove(name),
         cluster.id,
       ),

@@ -3,7 +3,7 @@ import { it } from 'vitest';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { startManualSystem } from '../../support/manual-shell.ts';
 
-it('docs/metrics.md', async () => {
+it('docs/reference/metrics.md', async () => {
   const { shell } = await startManualSystem({ hosts: 1 });
-  await checkConsoleExamples('docs/metrics.md', shell);
+  await checkConsoleExamples('docs/reference/metrics.md', shell);
 });

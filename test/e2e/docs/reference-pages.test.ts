@@ -1,11 +1,18 @@
-// docs/reference/ describes the schema and the commands of the code. `npm run docs` writes it.
+// docs/reference/ describes the schema, commands, settings and codes. `npm run docs` writes it.
 import { readdirSync, readFileSync } from 'node:fs';
 import { buildSchema, isIntrospectionType, isSpecifiedScalarType } from 'graphql';
 import { expect, it } from 'vitest';
 import { createProgram } from '../../../cli/program.ts';
 import { renderApiReference } from '../../../scripts/references/api.ts';
-import { renderCommandReference } from '../../../scripts/references/commands.ts';
+import { renderCodes } from '../../../scripts/references/codes.ts';
+import {
+  renderCommandReference,
+  renderServerCommandReference,
+} from '../../../scripts/references/commands.ts';
+import { renderPermissions } from '../../../scripts/references/permissions.ts';
 import { renderProblemKinds } from '../../../scripts/references/problem-kinds.ts';
+import { renderSettings } from '../../../scripts/references/settings.ts';
+import { createProgram as createServerProgram } from '../../../server/commands.ts';
 
 const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
 const program = createProgram({
@@ -16,8 +23,13 @@ const program = createProgram({
 const pages = {
   ...renderApiReference(schema),
   ...renderCommandReference(program),
+  ...renderServerCommandReference(createServerProgram('')),
   ...renderProblemKinds(schema),
+  ...renderCodes(),
+  ...renderPermissions(),
+  ...renderSettings(),
 };
+const writtenByHand = ['limits.md', 'metrics.md', 'stack-files.md'];
 
 it.each(Object.entries(pages))(
   'docs/reference/%s is up to date; otherwise run: npm run docs',
@@ -31,7 +43,7 @@ it('docs/reference/ has no page of a removed subject or command', () => {
     recursive: true,
     encoding: 'utf8',
   });
-  expect(files.filter((path) => path.endsWith('.md') && !(path in pages))).toEqual([]);
+  expect(files.filter((path) => path.endsWith('.md') && !(path in pages)).sort()).toEqual(writtenByHand);
 });
 
 it('describes every type of the schema once', () => {

@@ -1,4 +1,4 @@
-// The metrics in docs/metrics.md and in the examples for Prometheus are those of /metrics.
+// The metrics in docs/reference/metrics.md and in the examples for Prometheus are those of /metrics.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -34,7 +34,7 @@ const readMetricDefinitions = async (): Promise<Map<string, { type: string; help
   );
 };
 
-it('docs/metrics.md lists every metric of Skep; otherwise run: npm run docs', async () => {
+it('docs/reference/metrics.md lists every metric of Skep; otherwise run: npm run docs', async () => {
   const all = await readMetricDefinitions();
   const rows = families.map(({ name, type, labels, help }) => {
     expect(all.get(name), name).toEqual({ type, help });
@@ -45,8 +45,8 @@ it('docs/metrics.md lists every metric of Skep; otherwise run: npm run docs', as
   expect(others.length + rows.length).toBe(all.size);
   expect(others.filter((name) => !/^(process|nodejs)_/.test(name))).toEqual([]);
   const table = `| metric | labels | meaning |\n| --- | --- | --- |\n${rows.join('')}`;
-  await expect(replaceTable(read('docs/metrics.md'), 'metrics', table)).toMatchFileSnapshot(
-    '../../../../docs/metrics.md',
+  await expect(replaceTable(read('docs/reference/metrics.md'), 'metrics', table)).toMatchFileSnapshot(
+    '../../../../docs/reference/metrics.md',
   );
 });
 
