@@ -87,7 +87,15 @@ const programs = [
 /** The build writes a package.json for these, so only the common fields are added. */
 const libraries = [{ folder: 'client', from: 'client', notices: ['licenses/client.md'] }];
 
-const commonFields = { version, license, engines, keywords: ['docker', 'swarm', 'graphql', 'skep'] };
+const { GITHUB_SERVER_URL: gitServer, GITHUB_REPOSITORY: gitRepository } = process.env;
+const commonFields = {
+  version,
+  license,
+  engines,
+  keywords: ['docker', 'swarm', 'graphql', 'skep'],
+  // npm's provenance requires the repository whose workflow built the package.
+  repository: gitRepository && { type: 'git', url: `git+${gitServer}/${gitRepository}.git` },
+};
 
 /** @type {(path: string, value: unknown) => void} */
 const writeJson = (path, value) => writeFileSync(path, `${JSON.stringify(value, null, 2)}\n`);

@@ -34,9 +34,9 @@ class PrepareError extends Error {}
 
 const checkNode = () => {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major > 20 || (major === 20 && minor >= 19)) return;
+  if (major > 22 || (major === 22 && minor >= 3) || (major === 20 && minor >= 19)) return;
   throw new PrepareError(
-    `Skep needs Node 20.19 or newer; this is ${process.version} (${process.execPath}): https://nodejs.org`,
+    `Skep needs Node 20.19, or 22.3 or newer; this is ${process.version} (${process.execPath}): https://nodejs.org`,
   );
 };
 

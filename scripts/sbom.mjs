@@ -1,4 +1,5 @@
 // Creates the software bill of materials (SBOM) of each npm package, in CycloneDX 1.6, from the contents of its bundles.
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readPackage, readPackageList } from './bundled-packages.mjs';
 
@@ -42,7 +43,19 @@ const consoleFont = {
 };
 
 /**
- * The result has no timestamp or serial number, so that the same sources give the same file.
+ * Returns a UUID of version 8 (RFC 9562) that depends only on the text.
+ *
+ * @param {string} text
+ */
+const toUuid = (text) =>
+  createHash('sha256')
+    .update(text)
+    .digest('hex')
+    .replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5');
+
+/**
+ * The result has no timestamp, and its serial number is derived from its contents, so that the same sources
+ * give the same file.
  *
  * @type {(subject: Component, components: Component[]) => object}
  */
@@ -53,6 +66,7 @@ const createSbom = (subject, components) => {
     $schema: 'http://cyclonedx.org/schema/bom-1.6.schema.json',
     bomFormat: 'CycloneDX',
     specVersion: '1.6',
+    serialNumber: `urn:uuid:${toUuid([subject['bom-ref'], ...refs].join())}`,
     version: 1,
     metadata: { component: subject },
     components: refs.map((ref) => componentsByRef.get(ref)),

@@ -5,6 +5,7 @@ import { getErrorMessage } from '../shared/error-message.ts';
 import { findAddressWarnings } from './api/address-warnings.ts';
 import type { App } from './app.ts';
 import { findSettingTypos, readConfig } from './config/config.ts';
+import { findNodeWarnings } from './config/node-support.ts';
 import { type FirstStart, formatFirstStart } from './first-start.ts';
 import { armFailpoints } from './platform/failpoints.ts';
 import { createLog } from './platform/log.ts';
@@ -19,8 +20,12 @@ const web = findExistingPath(['./web', '../dist/web']) ?? null;
 const start = async (): Promise<void> => {
   const config = readConfig(process.env);
   const log = createLog({ level: config.logLevel });
-  for (const warning of [...findSettingTypos(process.env), ...findAddressWarnings(config)])
-    log.warn({}, warning);
+  const warnings = [
+    ...findSettingTypos(process.env),
+    ...findAddressWarnings(config),
+    ...findNodeWarnings(process.versions.node, new Date()),
+  ];
+  for (const warning of warnings) log.warn({}, warning);
   armFailpoints(config.failpoints, log);
   if (migrations === undefined)
     throw new Error('the folder of migrations is missing beside the server; build again');

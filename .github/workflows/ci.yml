@@ -18,10 +18,10 @@ jobs:
     timeout-minutes: 90
     # The tests need Debian's Chromium package, and the privileges to run Docker Engines in their own namespaces.
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --privileged --init --shm-size 4g
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
           # An upgrade test builds an earlier release from the history.

@@ -13,12 +13,12 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 24
       - name: Check that the tag names the version in package.json
         run: |
           version=$(node --print "require('./package.json').version")
@@ -31,7 +31,7 @@ jobs:
         working-directory: dist/npm
         run: sha256sum -- *.tgz > SHA256SUMS
       # The images are built from these files too, so that they contain the same programs as the packages.
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: |
@@ -52,14 +52,14 @@ jobs:
       ARCH: ${{ matrix.arch }}
       DOCKER_DEFAULT_PLATFORM: linux/${{ matrix.arch }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: packages
           path: dist
-      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-qemu-action@v4
         if: matrix.arch == 'arm64'
         env:
           # The action runs an image of its own, which must match the runner.
@@ -92,7 +92,7 @@ jobs:
             docker save "skep-$target:${GITHUB_REF_NAME#v}" | gzip > "skep-$target-${GITHUB_REF_NAME#v}-$ARCH.tar.gz"
           done
           sha256sum -- *.tar.gz > SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: images-${{ matrix.arch }}
           path: images

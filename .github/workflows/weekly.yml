@@ -14,12 +14,12 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 24
       # npm reads only the lock file, so nothing is installed.
       - run: npm run audit
 
@@ -29,21 +29,25 @@ jobs:
       matrix:
         command:
           - bash .ci/run --long
-          - bash .ci/run --long-real --shard=1/2
-          - bash .ci/run --long-real --shard=2/2
+          - bash .ci/run --long-real --shard=1/4
+          - bash .ci/run --long-real --shard=2/4
+          - bash .ci/run --long-real --shard=3/4
+          - bash .ci/run --long-real --shard=4/4
           - bash .ci/run --mesh
           - SKEP_TEST_REPETITIONS=all bash .ci/run
           - bash .ci/run --unit && npm test -- --postgres
           - bash .ci/run --unit && npm run promises
+          - bash .ci/run --unit && npm run test:node -- 20.19.0
+          - bash .ci/run --unit && npm run test:node -- 26
           - npm run manual:build
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     # The tests need Debian's Chromium package, and the privileges to run Docker Engines in their own namespaces.
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --privileged --init --shm-size 4g
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
           # An upgrade test builds an earlier release from the history.

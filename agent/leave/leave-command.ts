@@ -45,7 +45,8 @@ export async function runLeaveCommand(
 ): Promise<LeaveOutcome> {
   const { state = environment.SKEP_AGENT_STATE || defaultStateFolder, deadline } = readOptions(args);
   const deadlineSeconds = deadline === undefined ? defaultDeadlineSeconds : parseDeadlineSeconds(deadline);
-  if (!canEnter(state)) return refuse(`You may not read ${state}. Run: sudo skep-agent leave`);
+  if (!canEnter(state))
+    return refuse(`You may not read ${state}. Run: sudo "$(command -v skep-agent)" leave`);
   const membership = readMembership(state);
   if (!membership)
     return refuse(

@@ -2,7 +2,7 @@
 #   docker build --file packages/docker/Dockerfile --target server --tag skep-server .
 #   docker build --file packages/docker/Dockerfile --target agent --tag skep-agent .
 # BASE can be any image with Node 20.19 or newer and a user `node`.
-ARG NODE=22
+ARG NODE=24
 ARG BASE=node:${NODE}-bookworm-slim
 
 FROM ${BASE} AS agent

@@ -10,11 +10,13 @@ check_node() {
     note "$2 does not run on this host: $(printf '%s\n' "$output" | head -n 1)"
     case $output in
       *libatomic*) note "Install libatomic: 'apt-get install libatomic1' or 'dnf install libatomic'." ;;
+      *libstdc++*) note "Install libstdc++, on Alpine with 'apk add libstdc++'." ;;
     esac
     return 1
   fi
-  if printf '%s\n' "$output" | grep -Eq '^v(20\.(19|[2-9][0-9])|(2[1-9]|[3-9][0-9])\.[0-9]+)\.'; then return 0; fi
-  note "$2 is too old: $output."
+  # Releases from 21.0 to 22.2 lack process.getBuiltinModule.
+  if printf '%s\n' "$output" | grep -Eq '^v(20\.(19|[2-9][0-9])|22\.([3-9]|[1-9][0-9])|(2[3-9]|[3-9][0-9])\.[0-9]+)\.'; then return 0; fi
+  note "$2 is too old: $output. The agent needs 20.19, or 22.3 or newer."
   return 1
 }
 
@@ -85,7 +87,7 @@ get_checksums() {
   checksums=$node_checksums
   [ -z "$checksums" ] || return 0
   case $platform in
-    linux-x64 | linux-arm64 | linux-ppc64le | linux-s390x) major=24 ;;
+    linux-x64 | linux-x64-musl | linux-arm64 | linux-ppc64le | linux-s390x) major=24 ;;
     # Later releases have no build for 32-bit ARM.
     linux-armv7l) major=22 ;;
     *)

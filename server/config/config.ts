@@ -209,14 +209,14 @@ const environment = z.object({
   SKEP_NOTIFY_DELAY_SECONDS: z.coerce.number().min(0).max(3_600).default(30),
   /** How long a problem is gone before they get its end. */
   SKEP_NOTIFY_RESOLVE_SECONDS: z.coerce.number().min(10).max(86_400).default(300),
-  /** Requested every minute while the server is [healthy](monitoring.md#skep-itself). */
+  /** Requested every minute while the server is [healthy](../server/monitoring.md). */
   SKEP_HEARTBEAT_URL: z
     .string()
     .refine((url) => parseOutboundUrl(url) !== null, 'use https://…, without a user in the address')
     .optional(),
   /** `no`: do not warn that the second server has gone. */
   SKEP_EXPECT_STANDBY: z.enum(['auto', 'no']).default('auto'),
-  /** `no`: store no [usage history](monitoring.md#history), and delete the stored one. */
+  /** `no`: store no [usage history](../server/monitoring.md), and delete the stored one. */
   SKEP_USAGE_HISTORY: z.enum(['yes', 'no']).default('yes'),
   /** `no`: turn off `/metrics`. */
   SKEP_METRICS: z.enum(['yes', 'no']).default('yes'),

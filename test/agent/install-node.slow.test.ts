@@ -192,8 +192,8 @@ it('says why each Node.js was refused, with the error of the loader', async () =
 
 it.each([
   [
-    { machine: 'x86_64', libc: 'musl libc (x86_64)' },
-    /no official build for linux-x64-musl.*apk add nodejs/s,
+    { machine: 'aarch64', libc: 'musl libc (aarch64)' },
+    /no official build for linux-arm64-musl.*apk add nodejs/s,
   ],
   [{ machine: 'armv6l', bits: 32 }, /no official build for linux-armv6l.*from a package/s],
   [{ machine: 'x86_64', bits: 32 }, /no official build for linux-x86.*from a package/s],
@@ -202,6 +202,20 @@ it.each([
   expect({ code, output }).toEqual({ code: 1, output: expect.stringMatching(message) });
   expect(output).not.toContain('downloading');
   expect(requested).toEqual([]);
+});
+
+it('downloads the build for Alpine on x64', async () => {
+  publish('v24.20.0', ['x64', 'x64-musl']);
+  const host = createHost({ machine: 'x86_64', libc: 'musl libc (x86_64)' });
+  expect((await host.run(await createLine())).output).toContain(
+    'node-v24.20.0-linux-x64-musl runs the agent',
+  );
+});
+
+it('refuses a Node.js that is newer than 20.19 but lacks one of its functions', async () => {
+  publish('v22.2.0', ['armv7l']);
+  const { code, output } = await createHost({ machine: 'armv7l', bits: 32 }).run(await createLine());
+  expect({ code, output }).toEqual({ code: 1, output: expect.stringContaining('is too old: v22.2.0') });
 });
 
 it('takes archives from a mirror, and their checksums only from the operator', async () => {

@@ -61,7 +61,7 @@ const tar = (folder: string, file: string): void => {
 const importBaseImage = async (host: LabHost, file: string): Promise<void> => {
   const { status, text } = await callEngine(host.socketPath, {
     method: 'POST',
-    path: '/images/create?fromSrc=-&repo=node&tag=22-bookworm-slim',
+    path: '/images/create?fromSrc=-&repo=node&tag=24-bookworm-slim',
     body: createReadStream(file),
     timeoutMs: 120_000,
   });
