@@ -2,7 +2,8 @@
 
 /** From harmless to worst. */
 export const serviceFates = {
-  UNAFFECTED: 'As many tasks run as before, at all times.',
+  UNAFFECTED:
+    'As many tasks run as before, at all times. A global service keeps its task on each remaining node.',
   DEGRADED: 'Fewer tasks run for a while, but at least one.',
   INTERRUPTED: 'No task runs for a while.',
   UNPLACEABLE: 'Tasks stop, and their replacements cannot run.',

@@ -102,9 +102,7 @@ export const assertMovable = (deps: MoveDeps, view: ClusterView, requested: Memb
   if (nodeIds.length > 1) {
     const hostnames = nodeIds.map((id) => view.nodes.find((node) => node.id === id)?.hostname ?? id);
     throw refuse(
-      homes.length > 1
-        ? `has data on several nodes: ${formatNames([...new Set(homes.map(formatLocalData))], 4)}`
-        : `runs on several nodes: ${formatNames(hostnames, 4)}`,
+      `${homes.length > 1 ? 'has data' : 'runs'} on several nodes: ${formatNames(hostnames.sort(), 4)}`,
       ...(homes.length > 1 ? [useReplication] : []),
     );
   }

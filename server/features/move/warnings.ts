@@ -5,7 +5,6 @@ import { groupBy } from '../../../shared/group-by.ts';
 import { followsPin } from '../../../shared/service-pins.ts';
 import { quoteForShell } from '../../../shared/shell-quote.ts';
 import { formatTimeSpan } from '../../../shared/time-span.ts';
-import { formatList } from '../../../shared/wording.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { formatSubject, serviceSubject, withMessage } from '../../platform/finding.ts';
 import { formatNames } from '../../platform/format-names.ts';
@@ -89,8 +88,7 @@ export const warnAboutPause = (
     if (!spec || movedIds.has(id) || exposed.length === 0 || isGlobal(spec) || followsPin(spec)) return [];
     if (!state.service(clusterId, id)?.replicas || !others.some((node) => isEligibleNode(spec, node)))
       return [];
-    const hostnames = formatList([...new Set(exposed.map(({ hostname }) => hostname))]);
-    const detail = `would restart on another node if it fails while ${hostnames} is paused, without its ${formatNames(exposed.map(formatLocalData), 3)}`;
+    const detail = `would restart on another node if it fails during the move, without its ${formatNames(exposed.map(formatLocalData), 3)}`;
     const subject = serviceSubject({ serviceId: id, name: spec.name }, detail);
     const canPin = findPinHosts({ state, dataTracker }, requireCluster(clusters, clusterId), id) !== null;
     const finding = {

@@ -180,7 +180,9 @@ export const detectDataProblems = (
       next: suggestWayBack(cluster, service, homes, tasks, replacedHostIds),
       destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
       alternative: mutationStep(
-        writers ? 'If its tasks can share the volume, give up the old data' : 'Give up the old data',
+        writers
+          ? 'If its tasks can share the volume, give up the old data'
+          : `Give up the data on ${listNames(leftBehind.map(({ hostname }) => hostname))}`,
         skep.acceptMove(name),
         cluster.id,
       ),

@@ -65,7 +65,7 @@ const detectForService = (
       what: `${name} runs on a stale copy of its data`,
       summary: 'runs on a stale copy',
       since: null,
-      cause: `it started on the ${listPlaces(copies)}, which has been outdated since the data was moved${current[0] ? ` to ${current[0].hostname}` : ''}. What it writes now stays on ${first.hostname}`,
+      cause: `it started on the ${listPlaces(copies)}, which has been outdated since the data was moved${current[0] ? ` to ${current[0].hostname}` : ''}. If that copy was removed meanwhile, it started empty. What it writes now stays on ${first.hostname}`,
       next: way
         ? down
           ? nextStep(returnText, way)
@@ -76,7 +76,7 @@ const detectForService = (
           ),
       ...(moves.length > 0 && {
         alternative: mutationStep(
-          `Keep using the copy on ${first.hostname}, without what was written since the move`,
+          `Give up the current data${current[0] ? ` on ${current[0].hostname}` : ''}, and keep only what ${first.hostname} has`,
           skep.acceptMove(name),
           cluster.id,
         ),

@@ -63,6 +63,9 @@ const planLeave = ({ from, machines }: RebuildContext): RebuildStep[] => {
   ];
 };
 
+/** The other steps name a host by its name, which differs from its hostname after a replacement. */
+const getName = ({ host, hostname }: FutureNode): string => host?.name ?? hostname;
+
 const planJoins = ({ into, nodes }: RebuildContext): RebuildStep[] =>
   (['WORKER', 'MANAGER'] as const).flatMap((role): RebuildStep[] => {
     const joining = nodes.filter((node) => node.current === null && node.observedRole === role);
@@ -76,23 +79,19 @@ const planJoins = ({ into, nodes }: RebuildContext): RebuildStep[] =>
         stage: 'join',
         key: `join:${role}`,
         kind: 'HOST',
-        name: `join as ${role.toLowerCase()}: ${formatNames(joining.map(({ hostname }) => hostname))}`,
+        name: `join as ${role.toLowerCase()}: ${formatNames(joining.map(getName))}`,
         mutation: 'joinHosts',
         input: { cluster: into.id, hosts, role },
       },
     ];
   });
 
-const toNodeStep = (
-  { id, host, hostname }: FutureNode,
-  name: string,
-  request: MutationRequest,
-): RebuildStep => ({
+const toNodeStep = (node: FutureNode, name: string, request: MutationRequest): RebuildStep => ({
   ...request,
   stage: 'nodes',
-  key: `${request.mutation}:${host?.id ?? id}`,
+  key: `${request.mutation}:${node.host?.id ?? node.id}`,
   kind: 'NODE',
-  name: `${name} ${hostname}`,
+  name: `${name} ${getName(node)}`,
 });
 
 export const planNodes = (context: RebuildContext): PlanPart => {

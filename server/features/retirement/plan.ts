@@ -80,12 +80,13 @@ export const planDataMoves = async (
           excludedNodeIds: listLeavingNodeIds(deps, plan),
         });
   const moves = planning.moves.filter(({ source }) => nodeIds.includes(source.nodeId));
+  // A refusal also shows which data can move.
+  plan.dataMoves = moves;
   const staying = needed.filter((data) => !isCopied(data, moves));
   if (staying.length > 0)
     throw createStayingDataFailure(staying, { moves, refusals: planning.refusals }, (name) =>
       nodes.some((node) => hasPinLabel(node, name)),
     );
-  plan.dataMoves = moves;
   return {
     relocations: moves.map(({ services, volumes, source, target }) => ({
       serviceIds: services.map(({ id }) => id),

@@ -94,7 +94,9 @@ export const createStayingDataFailure = (
       data.map(({ description }) => description),
       3,
     );
-    return serviceSubject({ serviceId, name }, `would leave the ${places} behind: ${cause}`);
+    // The refusal of a move can end with the same list of data.
+    const briefCause = cause.endsWith(`: ${places}`) ? cause.slice(0, -`: ${places}`.length) : cause;
+    return serviceSubject({ serviceId, name }, `would leave the ${places} behind: ${briefCause}`);
   });
   const title = `Skep cannot move the data of ${formatNames(names, 3)}`;
   // Leaving the data of these services would also give up the volumes that can move.

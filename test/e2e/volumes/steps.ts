@@ -83,7 +83,7 @@ const scaleUpAndDown = async (model: Model): Promise<void> => {
       const { data } = await readSkepState(lab);
       if (data.some(({ movedTo }) => movedTo)) await lab.succeed('acceptDataMove', { service });
       const { failure } = await lab.perform('moveService', { service, dryRun: true });
-      expect(failure?.message).toMatch(new RegExp(`has data on several nodes.* on ${getHostname(added)}`));
+      expect(failure?.message).toMatch(new RegExp(`has data on several nodes: .*${getHostname(added)}`));
       return true;
     },
     'Skep names the data of both replicas',

@@ -21,7 +21,7 @@ export const predictStackEffect = async (
   const [live, networkName] = [indexByName(current.services), createNetworkNameResolver(current)];
   const changes = await mapInSlices(
     steps.filter(isServiceStep),
-    ({ name, does, reason, write }): SpecChange[] => {
+    ({ name, does, reason, write, restarts }): SpecChange[] => {
       const found = live.get(name);
       const existing = found
         ? {
@@ -34,7 +34,9 @@ export const predictStackEffect = async (
       if (!write) return [];
       const replacesAll =
         !found || reason === 'RESUME_UPDATE' || diffServiceSpec(found, write.spec, networkName).restartsTasks;
-      return [{ current: existing, spec: write.spec, replacesAll }];
+      // A rollback keeps the tasks that the failed update had not replaced yet, which the plan has counted.
+      const keepsTasks = restarts === 0 && (found?.runningTasks ?? 0) > 0;
+      return [{ current: existing, spec: write.spec, replacesAll: replacesAll && !keepsTasks }];
     },
   );
   return predictSpecChanges(deps, cluster, changes.flat(), warnings);

@@ -42,8 +42,11 @@ const startMachineStep = ({ node, name }: Member): NextStep => {
   );
 };
 
-const removeStep = ({ node, name }: Member): NextStep =>
-  viewStep(`If ${name} does not come back, remove it for good`, skep.decommission(node.id));
+const removeStep = ({ node, host, name }: Member): NextStep =>
+  viewStep(
+    `If ${name} does not come back, ${host ? 'replace it with a new host, or ' : ''}decommission it`,
+    skep.decommission(node.id),
+  );
 
 const rejoinStep = ({ node, name }: Member, introduction = 'Join'): NextStep =>
   viewStep(

@@ -149,6 +149,11 @@ export const assessService = (
         summary: `${tasks} ${isCertain ? 'cannot' : 'may not'} start: ${reason}`,
       };
     }
+    // A global service wants one task on each node that takes tasks, so none is missing when a node drops out.
+    if (isGlobal(spec) && minRunning > 0 && !isRolling && !displacement.isStaying) {
+      const summary = `Runs one task per node, and keeps running on ${minRunning} ${minRunning === 1 ? 'node' : 'nodes'}`;
+      return { fate: 'UNAFFECTED', isCertain: true, summary };
+    }
     const fate = minRunning === 0 ? 'INTERRUPTED' : minRunning < service.running ? 'DEGRADED' : 'UNAFFECTED';
     return { fate, isCertain: true, summary: summarizeAvailability(displacement, minRunning) };
   };

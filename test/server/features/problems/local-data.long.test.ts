@@ -243,7 +243,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
     expect(nextStep.text).toMatch(
       new RegExp(`^When ${home.host.hostname} is up again, move it back .* stops until then`),
     );
-    await paste('Or give up the old data:');
+    await paste(`Or give up the data on ${home.host.hostname}:`);
     await problemEnds();
     await system.server.stop();
     await system.server.start();

@@ -49,6 +49,7 @@ it('is refused before anything stops while data would stay that is not named', a
     code: 'NOT_MOVABLE',
     subjects: [{ name: 'app', detail: expect.stringContaining(`volume app_data on ${nodes[0]}`) }],
   });
+  expect(failure.subjects[0].detail.match(/app_data/g)).toHaveLength(1);
   expect(listCommands(failure).at(-1)).toBe('--leave-data app');
   expect(await swarm.perform('decommissionNodes', { nodes, moveData: true })).toMatchObject({
     state: 'REFUSED',

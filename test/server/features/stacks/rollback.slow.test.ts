@@ -94,6 +94,19 @@ describe.concurrent(`the rollback of a stack, on ${enginesLabel}`, () => {
     );
   });
 
+  it('predicts no stop of the tasks that a failed deployment has left running', async () => {
+    await lab.deploy('partly', { web: service('good', { deploy: { replicas: 2 } }) });
+    await lab.tryDeploy('partly', { web: crashingService('bad', { replicas: 2 }) });
+    const query = `mutation { rollbackStack(input: { cluster: "${lab.cluster}", stack: "partly", dryRun: true }) {
+      stackReport { steps { restarts } } impact { services { fate } } } }`;
+    // The crashing task can be running at the moment of a dry run.
+    const { impact } = await until(async () => {
+      const { rollbackStack } = await lab.system.graphql(query);
+      return rollbackStack.stackReport.steps.every(({ restarts }: any) => restarts === 0) && rollbackStack;
+    }, 'the plan restarts no task');
+    expect(impact.services.filter(({ fate }: any) => fate !== 'UNAFFECTED')).toEqual([]);
+  });
+
   it('reports a failed deployment until the next one or a requested rollback', async () => {
     const [good, bad] = [{ web: service('good') }, { web: crashingService('bad') }];
     const readFailed = async (): Promise<unknown> => {

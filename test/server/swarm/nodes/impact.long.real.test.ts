@@ -72,6 +72,7 @@ const observeEviction = async (
     const actual =
       (recipe.hasData && replacements.flat().some(isRunning) && 'LEAVES_DATA') ||
       (replacements.some((list) => list.length === 0 || list.some(isStuck)) && 'UNPLACEABLE') ||
+      (isGlobal && survivors > 0 && 'UNAFFECTED') ||
       (survivors === own.length ? 'UNAFFECTED' : survivors === 0 ? 'INTERRUPTED' : 'DEGRADED');
     const unaffected = { fate: 'UNAFFECTED', isCertain: true, minRunning: own.length, unchecked: [] };
     return {

@@ -82,6 +82,16 @@ describe('placement', () => {
     });
   });
 
+  it('does not call a global service degraded that loses one of its nodes', async () => {
+    const spec = { Mode: { Global: {} } };
+    const services = { everywhere: { on: 'abc', spec }, alone: { on: 'a', spec } };
+    for (const kind of ['DRAIN', 'LOSE'] as const)
+      expect(await analyze(services, {}, { kind, nodeIds: ['a'] })).toMatchObject({
+        everywhere: { fate: 'UNAFFECTED', minRunning: 2, tasksStopping: 1 },
+        alone: { fate: 'INTERRUPTED' },
+      });
+  });
+
   it('knows host ports and the restart condition none', async () => {
     const spec = { EndpointSpec: { Ports: [{ PublishedPort: 80, PublishMode: 'host' }] } };
     const once = { on: 'ab', template: { RestartPolicy: { Condition: 'none' } } };
