@@ -78,7 +78,7 @@ const listPageShots = async ({
     'node-down': { path: getNodePath(down) },
     'node-remove': {
       path: getNodePath(manager),
-      open: (page) => chooseAction(page, `Actions for ${manager}`, 'Remove'),
+      open: (page) => chooseAction(page, `Actions for ${manager}`, 'Advanced removal'),
     },
     'add-host': { path: '/nodes/add' },
     maintenance: { path: '/nodes/maintenance' },

@@ -302,6 +302,8 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await deployCommand(crash);
     await goto('/');
     await page.getByRole('button', { name: 'Roll back the stack' }).click();
+    await dialog.locator('.impact-summary').waitFor();
+    expect(await dialog.innerText()).not.toMatch(/No running task is affected|Restarts \d|Unchanged/);
     await confirmAction(dialog, 'Roll back', '');
     expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
     await row.getByText('rolled back').waitFor();

@@ -217,7 +217,7 @@ describe.skipIf(browserSkipReason)(
       const graceful = dialog.getByRole('checkbox', { name: /^Graceful/ });
       expect(await graceful.isChecked()).toBe(true);
       await dialog.locator('[data-code="LOCAL_DATA"]').waitFor();
-      await dialog.getByRole('checkbox', { name: /^Do it anyway/ }).waitFor();
+      await dialog.getByRole('checkbox', { name: /^Give up the data on/ }).waitFor();
       await graceful.uncheck();
       // The console has preselected data protection for this swarm.
       await dialog.locator('[data-code="PROTECTED_DATA"]').first().waitFor();
@@ -227,9 +227,9 @@ describe.skipIf(browserSkipReason)(
       await page.keyboard.press('Escape');
       await openOptions(await chooseAction(page, `Actions for ${worker}`, 'Drain'));
       await graceful.uncheck();
-      await dialog.getByRole('checkbox', { name: /^Leave the data behind/ }).waitFor();
+      await dialog.getByRole('checkbox', { name: /^Give up the data on/ }).waitFor();
       await confirmAction(dialog, 'Drain', 'without asking');
-      await dialog.getByText('Confirm that the data stays behind.').waitFor();
+      await dialog.getByText('Confirm that you give up the data.').waitFor();
       await page.keyboard.press('Escape');
       expect((await nodeOf(worker)).availability).toBe('ACTIVE');
       await callDocker(host, 'DELETE', `/services/${serviceId}`);

@@ -1,4 +1,4 @@
-// The console pins a database, and retires its machine together with its data.
+// The console pins a database, and decommissions its machine together with its data.
 import { expect, it, onTestFinished } from 'vitest';
 import { browserSkipReason, findViolations } from '../support/browser.ts';
 import { chooseAction, confirmAction, getConsent, waitForOutcome } from '../support/console-actions.ts';
@@ -22,13 +22,13 @@ it.skipIf(browserSkipReason)('pins a database, and decommissions its node with t
   await goto('/nodes');
   await page.getByRole('table').getByRole('link', { name: home.hostname, exact: true }).click();
   await page.getByRole('heading', { level: 1, name: home.hostname }).waitFor();
-  await chooseAction(page, `Actions for ${home.hostname}`, 'Remove');
-  await dialog.getByRole('button', { name: 'Continue' }).click();
-  await dialog.getByRole('button', { name: 'Move the data' }).click();
+  await chooseAction(page, `Actions for ${home.hostname}`, 'Decommission');
   await dialog.getByRole('button', { name: 'Replace the constraints' }).click();
   await dialog.getByRole('row', { name: /^shop_app .*\/srv\/shop\/data/ }).waitFor();
-  await dialog.getByRole('button', { name: 'Leave the data of shop_app' }).click();
-  await dialog.getByRole('row', { name: new RegExp(`^shop_db Down for .* to ${other.hostname}`) }).waitFor();
+  await dialog.getByRole('button', { name: 'Give up the data of shop_app' }).click();
+  await dialog
+    .getByRole('row', { name: new RegExp(`^shop_db Moves to ${other.hostname} .* Down for`) })
+    .waitFor();
   expect(await dialog.getByRole('table').count()).toBe(1);
   expect(await findViolations(page)).toEqual([]);
   await getConsent(dialog).check();

@@ -3,14 +3,12 @@ import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { at } from '../support/at.ts';
 import { getConsoleUrl, openBrowserSession, signIn } from '../support/browser.ts';
-import { confirmAction } from '../support/console-actions.ts';
+import { confirmAction, openOptions } from '../support/console-actions.ts';
 import type { ConsoleFixture } from '../support/console-fixture.ts';
 import {
   countOccurrences,
-  databaseRisks,
   dialogViewport,
-  expectConciseDialog,
-  expectPatchWithoutRisk,
+  expectMaintenanceWithoutRisk,
 } from '../support/node-dialog-checks.ts';
 import { reword, startRewordingProxy } from '../support/rewording-proxy.ts';
 import { gracefulCommand, writingCommand } from '../support/services.ts';
@@ -49,11 +47,11 @@ export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
       });
     };
     const openDialog = async (title: string, on = page): Promise<Locator> => {
-      const isPatch = title === 'Patch';
+      const isMaintenance = title === 'Start maintenance of';
       await on.goto(
-        new URL(`/nodes/${node.id}${isPatch ? '' : `?do=${title.toLowerCase()}`}`, on.url()).href,
+        new URL(`/nodes/${node.id}${isMaintenance ? '' : `?do=${title.toLowerCase()}`}`, on.url()).href,
       );
-      if (isPatch) await on.getByRole('button', { name: 'Patch this node' }).click();
+      if (isMaintenance) await on.getByRole('button', { name: 'Start maintenance' }).click();
       const dialog = on.getByRole('dialog', { name: `${title} ${node.hostname}?` });
       await dialog.getByRole('table').waitFor();
       return dialog;
@@ -82,25 +80,20 @@ export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
       for (const stack of Object.keys(stacks)) await perform('removeStack', { stack });
     });
 
-    it.each(databaseRisks)('%s fits into the window, and states each risk once', async (title, risk) => {
-      await expectConciseDialog(
-        await openDialog(title),
-        ['ops_monitor', 'shop_app', 'shop_db'],
-        [risk, 'health check'],
-      );
-    });
-
-    it('Patch has no risk to confirm', async () => expectPatchWithoutRisk(await openDialog('Patch')));
+    it('a maintenance has no risk to confirm', async () =>
+      expectMaintenanceWithoutRisk(await openDialog('Start maintenance of')));
 
     it('returns from the remedy of a service, and checks again', async () => {
       const dialog = await openDialog('Decommission');
+      await openOptions(dialog);
+      await dialog.getByRole('checkbox', { name: 'Move the data to other nodes first' }).uncheck();
       await dialog.getByRole('textbox', { name: 'Reason' }).fill('new disks');
       await dialog.getByRole('button', { name: 'How to fix: shop_app' }).click();
       const remedy = page.getByRole('dialog');
       expect(await remedy.innerText()).toMatch(/Copy the data.*disposable/s);
       await remedy.getByRole('button', { name: 'Update service' }).click();
       await confirmAction(remedy, 'Update service', 'only a cache');
-      await dialog.locator('[data-fate=DEGRADED]', { hasText: 'shop_app' }).waitFor();
+      await dialog.locator('[data-fate=DEGRADED]', { hasText: 'shop_app' }).waitFor({ state: 'attached' });
       expect(await dialog.getByRole('textbox', { name: 'Reason' }).inputValue()).toBe('new disks');
     });
 
@@ -115,7 +108,7 @@ export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
       expect(await dialog.getByRole('textbox', { name: 'command' }).inputValue()).toContain(
         'skep maintenance roll',
       );
-      expect(await dialog.getByRole('button', { name: 'Patch this node' }).count()).toBe(0);
+      expect(await dialog.getByRole('button', { name: 'Start maintenance' }).count()).toBe(0);
     });
 
     it('does not depend on the wording of the server', async () => {
@@ -128,11 +121,8 @@ export const describeNodeDialogs = (getFixture: () => ConsoleFixture): void => {
       expect(
         countOccurrences(await dialog.innerText(), reword('without its data: volume shop_db_data')),
       ).toBe(1);
-      await dialog
-        .getByRole('row', { name: /^shop_db/ })
-        .getByRole('button', { name: 'Keep the data' })
-        .click();
-      await other.getByRole('dialog', { name: `Patch ${node.hostname}?` }).waitFor();
+      await dialog.getByRole('button', { name: 'Start maintenance' }).click();
+      await other.getByRole('dialog', { name: `Start maintenance of ${node.hostname}?` }).waitFor();
 
       const crashing = { ...toService({}), entrypoint: ['sh', '-c', 'exit 3'] };
       const content = JSON.stringify({ services: { ...stacks.ops.services, crash: crashing } });

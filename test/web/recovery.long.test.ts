@@ -85,13 +85,14 @@ describe.skipIf(browserSkipReason)(
       await openPage(page, 'Nodes');
       await page.getByRole('link', { name: hostname, exact: true }).click();
       await page.getByRole('heading', { name: 'Agent' }).waitFor();
-      const dialog = await chooseAction(page, `Actions for ${hostname}`, 'Remove');
-      expect(await dialog.getByRole('radio', { name: /^Decommission/ }).isChecked()).toBe(true);
+      const dialog = await chooseAction(page, `Actions for ${hostname}`, 'Advanced removal');
+      expect(await dialog.getByRole('radio', { name: /^Leave swarm/ }).isChecked()).toBe(true);
       expect(await findViolations(page)).toEqual([]);
-      await dialog.getByRole('button', { name: 'Continue' }).click();
+      await page.keyboard.press('Escape');
+      await chooseAction(page, `Actions for ${hostname}`, 'Decommission');
       await dialog.getByLabel(`Type ${hostname} to confirm`).fill(hostname);
       await confirmAction(dialog, 'Decommission', 'wrong rack');
-      await page.locator('.head').getByText('Retired').waitFor();
+      await page.locator('.head').getByText('Decommissioned').waitFor();
       await until(async () => !(hostname in (await engine.nodes())), 'the node is removed');
       await page.locator('html[data-last-operation=SUCCEEDED]').waitFor();
       await page.getByRole('button', { name: 'Join test' }).click();

@@ -1,10 +1,11 @@
 // The console replaces a machine from the problem that suggests it.
 import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../support/at.ts';
-import { browserSkipReason, findViolations } from '../support/browser.ts';
+import { browserSkipReason } from '../support/browser.ts';
 import { confirmAction, getConsent, waitForOutcome } from '../support/console-actions.ts';
 import { startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
+import { expectConciseDialog } from '../support/node-dialog-checks.ts';
 import { createService } from '../support/services.ts';
 import { until } from '../support/until.ts';
 
@@ -26,16 +27,17 @@ it.skipIf(browserSkipReason)('shows where the new host comes from, and replaces 
   await until(async () => (await system.graphql(query)).service?.data.length > 0, 'Skep knows the data');
   await system.enrol(await system.replaceMachine(old));
 
-  await page.getByRole('button', { name: 'Replace', exact: true }).click();
+  await page
+    .locator('[data-problem=HOST_REPLACED]')
+    .getByRole('button', { name: 'Replace', exact: true })
+    .click();
   const dialog = page.getByRole('dialog');
   await dialog.getByText(new RegExp(`${address}.* install command [0-9a-f]{12} of first admin`)).waitFor();
   await dialog.getByText('labels (tier=db)').waitFor();
-  await dialog
-    .getByText(`${hostname} stays drained, because db would start there without its data`)
-    .waitFor();
+  await dialog.getByText('It takes no tasks until you activate it.').waitFor();
   await dialog.getByText(`the volume rows from the old ${hostname}`).waitFor();
+  await expectConciseDialog(dialog, ['db'], ['volume rows']);
   await dialog.getByLabel('Replace it without its data').check();
-  expect(await findViolations(page)).toEqual([]);
   await confirmAction(dialog, 'Replace', 'new disk');
   expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
   const readNode = async () => (await createEngineApi(manager).nodes())[hostname];
@@ -87,6 +89,6 @@ it.skipIf(browserSkipReason)('tells a copy from its original, and an old node fr
   await table.getByText('mail').waitFor();
   await goto(`/nodes/${oldId}`);
   await page.getByText('Old node', { exact: true }).waitFor();
-  expect(await page.getByText(/How to get it back|Patch this node/).count()).toBe(0);
+  expect(await page.getByText(/How to get it back|Start maintenance/).count()).toBe(0);
   expect(faults).toEqual([]);
 });

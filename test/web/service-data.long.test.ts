@@ -60,13 +60,13 @@ describe.skipIf(browserSkipReason)('the data of a service in the console', () =>
     await unpin();
   });
 
-  it('patches a node with a replica’s folder without a confirmation', async () => {
+  it('maintains a node with a replica’s folder without a confirmation', async () => {
     await lab.goto('/nodes');
     await lab.page.getByRole('table').getByRole('link', { name: lab.home.hostname, exact: true }).click();
-    await lab.page.getByRole('button', { name: 'Patch this node' }).click();
+    await lab.page.getByRole('button', { name: 'Start maintenance' }).click();
     await dialog.getByRole('row', { name: /^shop_app .*waits with its data/ }).waitFor();
     expect(await getConsent(dialog).count()).toBe(0);
-    await confirmAction(dialog, 'Patch', 'new kernel');
+    await confirmAction(dialog, 'Start maintenance', 'new kernel');
     await lab.page.getByRole('button', { name: 'Continue', exact: true }).click();
     await confirmAction(dialog, 'Continue', 'rebooted');
     await lab.page.getByText(`The maintenance of ${lab.home.hostname} is done`).waitFor();
@@ -99,10 +99,10 @@ describe.skipIf(browserSkipReason)('the data of a service in the console', () =>
     await dialog.locator('[data-code=NO_TARGET]').getByText(constraint).waitFor();
     await dialog.getByRole('button', { name: 'Replace the constraints' }).click();
     await dialog.locator('[data-code=CONSTRAINTS_REPLACED]').getByText(constraint).waitFor();
-    await dialog.getByText(new RegExp(`^Moves \\d+ B to ${other.hostname}`)).waitFor();
+    await dialog.getByText(new RegExp(`^Moves to ${other.hostname} with shop_db_data`)).waitFor();
     await dialog.getByText(/^Down for about \d+ s/).waitFor();
+    await dialog.getByText('Details: ACLs are not copied').click();
     await dialog.locator('[data-code=COPY_LOSES_METADATA]').waitFor();
-    await getConsent(dialog).check();
     expect(await findViolations(page)).toEqual([]);
     const engine = getSimulatedEngine(other);
     engine.fault({ match: archiveCalls.import, kind: 'hold', when: 'during', times: 1 });

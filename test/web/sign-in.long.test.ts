@@ -149,7 +149,7 @@ describe.skipIf(browserSkipReason)(
       await openPage(page, 'Nodes');
       await page.getByRole('link', { name: hostname }).first().click();
       await page.getByRole('button', { name: `Actions for ${hostname}` }).click();
-      const demote = await menu('Remove');
+      const demote = await menu('Decommission');
       expect(await demote.isDisabled()).toBe(true);
       expect(await demote.textContent()).toMatch(/You need the permission node:remove to remove nodes/);
       await page.keyboard.press('Escape');

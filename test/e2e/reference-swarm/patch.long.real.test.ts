@@ -1,4 +1,4 @@
-// Node work on the reference swarm in a browser: what the dialogs say about data, and "Patch this node".
+// Node work on the reference swarm in a browser: what the dialogs say about data, and the maintenance of one node.
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ForwardedPort } from '../../../lab/engines/netns-sockets.ts';
@@ -11,14 +11,14 @@ import {
   openBrowserSession,
   signIn,
 } from '../../support/browser.ts';
-import { chooseAction, confirmAction, getConsent } from '../../support/console-actions.ts';
+import { chooseAction, confirmAction, getConsent, openOptions } from '../../support/console-actions.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import {
-  databaseRisks,
+  dataRisks,
   dialogViewport,
   expectConciseDialog,
-  expectPatchWithoutRisk,
+  expectMaintenanceWithoutRisk,
 } from '../../support/node-dialog-checks.ts';
 import { adoptWithCli, type Installation, startInstallation, startTimeoutMs } from './installation.ts';
 
@@ -66,15 +66,15 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
     /** Confirms the open dialog, reboots the host and continues. */
     const patch = async (host: LabHost): Promise<void> => {
       const nodeUrl = page.url();
-      await confirmAction(page.getByRole('dialog'), 'Patch', 'new kernel');
+      await confirmAction(page.getByRole('dialog'), 'Start maintenance', 'new kernel');
       await page.getByRole('dialog').waitFor({ state: 'detached' });
-      await page.getByText(`${host.hostname} is ready to patch`).waitFor();
+      await page.getByText(`${host.hostname} is ready for maintenance`).waitFor();
       expect(await page.getByRole('button', { name: 'Activate' }).count()).toBe(0);
       expect(await findViolations(page)).toEqual([]);
       await host.stop();
       await host.powerOff();
       await page.reload();
-      await page.getByText(`${host.hostname} is ready to patch`).waitFor();
+      await page.getByText(`${host.hostname} is ready for maintenance`).waitFor();
       await host.start();
       await page.getByRole('button', { name: 'Continue', exact: true }).click();
       await confirmAction(page.getByRole('dialog'), 'Continue', 'rebooted');
@@ -85,33 +85,37 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
       expect(faults).toEqual([]);
     };
 
-    it.each(databaseRisks)('%s fits into the window, and states each risk once', async (title, risk) => {
-      await openNode(databaseHost);
-      await page.goto(`${page.url()}?do=${title.toLowerCase()}`);
-      const dialog = page.getByRole('dialog', { name: `${title} ${databaseHost.hostname}?` });
-      await expectConciseDialog(dialog, ['ops_monitor', 'shop_app', 'shop_db'], [risk, 'health check']);
-    });
+    it.each(['Drain', 'Decommission'])(
+      '%s fits into the window, and states each risk once',
+      async (title) => {
+        await openNode(databaseHost);
+        await page.goto(`${page.url()}?do=${title.toLowerCase()}`);
+        const dialog = page.getByRole('dialog', { name: `${title} ${databaseHost.hostname}?` });
+        await expectConciseDialog(dialog, ['shop_app', 'shop_db'], dataRisks);
+      },
+    );
 
     it('names the data that stays on a lost or decommissioned node', async () => {
       await page.goto(`${url}nodes/what-if?lose=${databaseHost.hostname}`);
       await page.getByRole('list', { name: 'Data that stays' }).getByText('(shop_db)').first().waitFor();
-      const dialog = await openAction('Remove');
-      await dialog.getByRole('button', { name: 'Continue' }).click();
+      const dialog = await openAction('Decommission');
+      await openOptions(dialog);
+      await dialog.getByRole('checkbox', { name: 'Move the data to other nodes first' }).uncheck();
       await getConsent(dialog).waitFor();
       expect(await dialog.locator('[data-code=DATA_STAYS]').textContent()).toContain('shop_db');
     });
 
     it('shows that a promotion moves the database, and asks', async () => {
       const dialog = await openAction('Promote');
-      await dialog.getByRole('checkbox', { name: /^Leave the data behind/ }).waitFor();
+      await dialog.getByRole('checkbox', { name: /^Give up the data on/ }).waitFor();
       expect(await dialog.getByRole('table', { name: 'Impact on services' }).innerText()).toContain(
         'shop_db',
       );
     });
 
     it('plans a maintenance with the managers first and a settle time', async () => {
-      const dialog = await openAction('Start maintenance');
-      await dialog.getByText('All', { exact: true }).click();
+      await page.goto(`${url}nodes`);
+      const dialog = await chooseAction(page, 'Maintenance and checks', 'Start maintenance');
       await dialog.getByRole('checkbox', { name: /^Managers first/ }).check();
       await dialog.getByText('Load balancer', { exact: true }).click();
       const response = page.waitForResponse((item) =>
@@ -125,8 +129,8 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
 
     it('leads from a drain of the database’s node to a patch that keeps every row', async () => {
       const dialog = await openAction('Drain');
-      await dialog.getByRole('button', { name: 'Patch this node' }).click();
-      await expectPatchWithoutRisk(page.getByRole('dialog', { name: /^Patch/ }));
+      await dialog.getByRole('button', { name: 'Start maintenance' }).click();
+      await expectMaintenanceWithoutRisk(page.getByRole('dialog', { name: /^Start maintenance/ }));
       await patch(databaseHost);
       const hosts = (await installation.swarm.listContainers('shop_app')).map(({ host }) => host.hostname);
       expect(hosts.sort()).toEqual(['worker1', 'worker2']);
@@ -135,7 +139,7 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
 
     it('patches the only manager', async () => {
       await openNode(installation.swarm.manager);
-      await page.getByRole('button', { name: 'Patch this node' }).click();
+      await page.getByRole('button', { name: 'Start maintenance' }).click();
       await page.locator('[data-code=MANAGER_OUTAGE]').waitFor();
       await getConsent(page.getByRole('dialog')).check();
       await patch(installation.swarm.manager);

@@ -37,7 +37,7 @@ export const ActionDialog = ({
   consentTexts,
   getAlternative,
   renderNotice,
-  renderResult,
+  renderObstacle,
   onStart,
   onClose,
 }: {
@@ -56,13 +56,13 @@ export const ActionDialog = ({
   /** Whether the mutation needs a reason even without an override. */
   requiresReason?: boolean;
   /** Replaces the wording of the checkbox that accepts a risk. */
-  consentTexts?: ConsentTexts;
+  consentTexts?: ConsentTexts | undefined;
   /** Derives a safer alternative from the dry run's result. */
   getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
   /** Renders what the user has to know first about the dry run's result. */
   renderNotice?: (dryRun: LiveOperation) => ReactNode;
-  /** Replaces the usual view of the dry run's result, unless it returns null. */
-  renderResult?: ((dryRun: LiveOperation) => ReactNode) | undefined;
+  /** Renders a refusal that the user can resolve here, in place of the result and the fields that confirm it. */
+  renderObstacle?: ((dryRun: LiveOperation) => ReactNode) | undefined;
   /** Called after the operation has started and the dialog has closed. */
   onStart?: (operation: LiveOperation) => void;
   onClose: () => void;
@@ -163,12 +163,13 @@ export const ActionDialog = ({
   };
 
   if (remedyDialog) return <Fragment key="remedy">{remedyDialog}</Fragment>;
+  const obstacle = displayedDryRun && renderObstacle?.(displayedDryRun);
   const confirmationFields = (
     <>
       {permissionError && <div className="warning">{permissionError}.</div>}
       {displayedDryRun && renderNotice?.(displayedDryRun)}
       {displayedDryRun &&
-        (renderResult?.(displayedDryRun) ?? (
+        (obstacle ?? (
           <DryRunResult
             dryRun={displayedDryRun}
             alternative={alternative}
@@ -195,8 +196,8 @@ export const ActionDialog = ({
           />
         </div>
       )}
-      <ReasonField value={reason} onChange={setReason} isRequired={isReasonRequired} />
-      {action.confirm && (
+      {!obstacle && <ReasonField value={reason} onChange={setReason} isRequired={isReasonRequired} />}
+      {!obstacle && action.confirm && (
         <TextField
           label={`Type ${action.confirm} to confirm`}
           value={confirmation}
@@ -230,7 +231,7 @@ export const ActionDialog = ({
           <Button
             type="submit"
             variant={alternative?.isPreferred ? undefined : 'main'}
-            isRisky={Boolean(action.confirm) || consent !== null}
+            isRisky={(action.isRisky ?? Boolean(action.confirm)) || consent !== null}
             isBusy={isBusy || isChecking}
             disabledReason={disabledReason}
           >

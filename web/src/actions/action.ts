@@ -40,6 +40,8 @@ export type Action = {
   run: (args: ActionArguments) => Promise<LiveOperation>;
   /** Text that the user must type to confirm, such as the hostname of the node to destroy. */
   confirm?: string | null;
+  /** Whether its button is red also without a risk to accept. By default, it is if `confirm` is set. */
+  isRisky?: boolean;
   /** Replaces the mutation's name and targets in the message about its progress. */
   phrases?: Record<VerbTense, string>;
   /** Whether `run` sends several mutations, so that a refusal can follow a change. */
@@ -59,7 +61,7 @@ export const createAction = <Input extends object>(
   request: RequestFn,
   document: ActionMutation<Input>,
   input: Input,
-  details: Pick<Action, 'title' | 'subject' | 'meaning' | 'places' | 'confirm'> &
+  details: Pick<Action, 'title' | 'subject' | 'meaning' | 'places' | 'confirm' | 'isRisky'> &
     Partial<Pick<Action, 'permission'>>,
 ): Action => ({
   permission: findPermission(document),

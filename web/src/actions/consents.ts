@@ -6,19 +6,20 @@ import {
 } from '../../../shared/confirmation.ts';
 import type { LiveOperation } from '../live/store.ts';
 import { isOverridable } from './action.ts';
+import { dataCodes, needsConsent } from './group-findings.ts';
 
 /** `missing` is the error while the box is not checked. */
-type ConsentText = { label: string; text: string; missing: string };
+type ConsentText = { label: string; text?: string; missing: string };
 export type ConsentTexts = Partial<Record<ConfirmationCode, ConsentText>>;
 
 /** `risks` identifies what was shown, so that a risk that appears later needs a new confirmation. */
 type Consent = ConsentText & { risks: string[] };
 
-const defaultTexts: Required<ConsentTexts> = {
+const defaultTexts: Record<Exclude<ConfirmationCode, 'MOVE_DOWNTIME'>, ConsentText> = {
   LOCAL_DATA: {
-    label: 'Leave the data behind',
+    label: 'Give up the data',
     text: 'Docker does not copy it to another node.',
-    missing: 'Confirm that the data stays behind.',
+    missing: 'Confirm that you give up the data.',
   },
   ANONYMOUS_DATA: {
     label: 'Discard the data in anonymous volumes',
@@ -34,11 +35,6 @@ const defaultTexts: Required<ConsentTexts> = {
     label: 'Leave the data on the machine',
     text: 'Copy what you need before you erase its disks.',
     missing: 'Confirm that the data stays on the machine.',
-  },
-  MOVE_DOWNTIME: {
-    label: 'Stop these services while their data is copied',
-    text: 'They start again on the new node.',
-    missing: 'Confirm the downtime.',
   },
   SOURCE_FORGOTTEN: {
     label: 'Forget these settings',
@@ -59,18 +55,34 @@ const defaultTexts: Required<ConsentTexts> = {
 
 const missing = 'Confirm the warnings first.';
 
+/** For a change that leaves data behind on these nodes. */
+export const createGiveUpTexts = (label: string): ConsentTexts => {
+  const text = { label, missing: defaultTexts.LOCAL_DATA.missing };
+  return { LOCAL_DATA: text, ANONYMOUS_DATA: text, DATA_STAYS: text };
+};
+
+/** During a move, LOCAL_DATA is about the other services on the two paused nodes. */
+export const moveConsentTexts: ConsentTexts = {
+  LOCAL_DATA: { label: 'Accept the risk to the other services', missing },
+};
+
 /** @returns null if there is nothing to confirm. */
 export const findConsent = (dryRun: LiveOperation, texts: ConsentTexts = {}): Consent | null => {
   const guards = isOverridable(dryRun) ? dryRun.guards : [];
-  const warnings = listWarningsToConfirm(dryRun);
+  const warnings = listWarningsToConfirm(dryRun).filter(needsConsent);
   const risks = [...guards, ...warnings].map(({ message }) => message);
   if (risks.length === 0) return null;
-  const warningTexts = confirmationCodes
-    .filter((code) => warnings.some((warning) => warning.code === code))
-    .map((code) => texts[code] ?? defaultTexts[code]);
-  const [onlyText] = warningTexts;
-  const hasOneLabel = warningTexts.every(({ label }) => label === onlyText?.label);
-  if (onlyText && hasOneLabel && guards.length === 0) return { ...onlyText, risks };
+  // A safety check about data repeats warnings, whose codes say more exactly what is accepted.
+  const isNamedByWarnings =
+    guards.every(({ guard }) => dataCodes.has(guard)) &&
+    (guards.length === 0 || dryRun.warnings.some(({ code }) => dataCodes.has(code)));
+  const [first, ...others] = confirmationCodes.flatMap((code) =>
+    code !== 'MOVE_DOWNTIME' && dryRun.warnings.some((warning) => warning.code === code)
+      ? (texts[code] ?? defaultTexts[code])
+      : [],
+  );
+  if (first && isNamedByWarnings && others.every(({ label }) => label === first.label))
+    return { ...first, risks };
   if (guards.length === 0) return { label: 'Do it anyway', text: 'Accepts all risks above.', missing, risks };
   const isOnlyOutage = warnings.length === 0 && guards.every(({ guard }) => guard === 'MANAGER_OUTAGE');
   return {

@@ -10,7 +10,8 @@ import type { FindingStep } from '../ui/finding.ts';
 import { NextStepRow } from '../ui/next-steps.tsx';
 import { listOtherFailedTargets } from './failed-targets.ts';
 import { FindingList } from './finding-list.tsx';
-import { type CodedFinding, groupFindings, listFindings, losesFaultTolerance } from './group-findings.ts';
+import { groupFindings, listFindings, losesFaultTolerance } from './group-findings.ts';
+import { MinorEffects, splitEffects } from './minor-effects.tsx';
 import { RemedyButton, type RemedyProps } from './remedy-button.tsx';
 
 /** A safer alternative that achieves the same goal. */
@@ -22,8 +23,8 @@ export type SaferAlternative = {
   /** Makes it the main button. */
   isPreferred?: boolean;
   disabledReason?: string | null;
-  /** Takes the place of the server's matching suggestion, with this label in the row of a service. */
-  replaces?: { matches: (step: FindingStep) => boolean; label: string };
+  /** Selects the suggestion of the server whose place it takes. */
+  replaces?: (step: FindingStep) => boolean;
 };
 
 export const Alternative = ({
@@ -58,22 +59,19 @@ export const DryRunResult = ({
   remedyProps: RemedyProps;
 }) => {
   const { impact, guards, state, failure, cluster } = dryRun;
-  const allFindings = listFindings(dryRun);
-  const { services, general, safeSteps } = groupFindings(allFindings);
+  const moves = state === 'SUCCEEDED' || guards.length > 0 ? listPlannedMoves(dryRun) : [];
+  const { main, minor } = splitEffects(
+    { services: impact?.services ?? [], findings: listFindings(dryRun) },
+    moves.length > 0,
+  );
+  const { services, general, safeSteps } = groupFindings(main.findings);
   const otherSteps = alternative?.replaces ? [] : safeSteps;
-  const moves = listPlannedMoves(dryRun);
   const summary =
     impact &&
-    dryRun.action !== 'moveService' &&
     summarizeImpact(impact, {
-      movedServices: moves.flatMap((move) => move.services),
-      showsTolerance: !losesFaultTolerance(allFindings),
+      foldedServices: minor?.services.map(({ name }) => name) ?? null,
+      showsTolerance: !losesFaultTolerance(main.findings),
     });
-  // The row of a service whose data is left on purpose has no warning, but names that data.
-  const foldRepeated = (finding: CodedFinding): CodedFinding =>
-    finding.code === 'DATA_STAYS' && impact?.services?.some(({ fate }) => fate === 'LEAVES_DATA')
-      ? { ...finding, isFolded: true }
-      : finding;
   return (
     <>
       {state !== 'SUCCEEDED' && guards.length === 0 && (
@@ -100,20 +98,20 @@ export const DryRunResult = ({
       )}
       {summary && <p className="impact-summary">{summary}</p>}
       <ImpactTable
-        impact={impact}
+        impact={main}
         findings={services}
         moves={moves}
+        isBrief={minor !== null}
+        isDataListed={general.some(({ code }) => code === 'DATA_STAYS')}
         renderRemedy={(findings) =>
-          findings.remedies[0] && alternative?.replaces?.matches(findings.remedies[0]) ? (
-            <Button disabledReason={alternative.disabledReason} onClick={alternative.onChoose}>
-              {alternative.replaces.label}
-            </Button>
-          ) : (
+          findings.remedies[0] &&
+          !alternative?.replaces?.(findings.remedies[0]) && (
             <RemedyButton findings={findings} clusterId={cluster?.id} {...remedyProps} />
           )
         }
       />
-      <FindingList findings={general.map(foldRepeated)} clusterId={cluster?.id} />
+      <FindingList findings={general} clusterId={cluster?.id} />
+      {minor && <MinorEffects effects={minor} clusterId={cluster?.id} />}
     </>
   );
 };

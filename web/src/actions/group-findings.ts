@@ -58,11 +58,24 @@ const repeats = (note: ServiceNote, earlier: ServiceNote): boolean =>
   (getRisk(note.code) === getRisk(earlier.code) &&
     (getRisk(note.code) === 'outage' || note.code !== earlier.code || note.isGuard !== earlier.isGuard));
 
+/** The safety checks and warnings about the loss or corruption of data. */
+export const dataCodes: ReadonlySet<string> = new Set([
+  'LOCAL_DATA',
+  'ANONYMOUS_DATA',
+  'TWO_WRITERS',
+  'DATA_STAYS',
+  'PROTECTED_DATA',
+]);
+
+/** The downtime of a move is part of the plan that its dialog shows, so the dialog's button confirms it. */
+export const needsConsent = (warning: { code: string }): boolean =>
+  requiresConfirmation(warning) && warning.code !== 'MOVE_DOWNTIME';
+
 /** Lists the safety checks first, then the warnings to confirm, then the rest. */
 export const listFindings = ({ guards, warnings }: OperationFindings): CodedFinding[] =>
   [
     ...guards.map((guard) => ({ ...guard, code: guard.guard, isGuard: true, isRisk: true })),
-    ...warnings.map((warning) => ({ ...warning, isGuard: false, isRisk: requiresConfirmation(warning) })),
+    ...warnings.map((warning) => ({ ...warning, isGuard: false, isRisk: needsConsent(warning) })),
   ].sort((a, b) => Number(b.isRisk) - Number(a.isRisk));
 
 const addToService = (
@@ -106,6 +119,8 @@ export const groupFindings = (findings: readonly CodedFinding[]): FindingGroups 
   }
   const rows = [...services.values()];
   const risksInRows = new Set(rows.flatMap(({ notes }) => notes.map(({ code }) => getRisk(code))));
+  // A finding about the data of a node can name volumes that no row has.
+  risksInRows.delete('data');
   const rowButtons = rows.flatMap(({ remedies: [first] }) => (first && canRunStep(first) ? first.text : []));
   const firstSteps = findings.flatMap(({ isRisk, nextSteps: [first] }) => (isRisk && first ? first : []));
   const safeSteps = uniqueSteps(firstSteps).filter(({ text }) => !rowButtons.includes(text));

@@ -11,7 +11,7 @@ const secretMutationPattern =
 
 /** The titles of the mutations that problems and findings suggest. */
 const titles: Readonly<Record<string, string>> = {
-  acceptDataMove: 'Accept the move',
+  acceptDataMove: 'Accept the copy',
   cancelOperation: 'Stop it',
   confirmEnrolments: 'Confirm install commands',
   decommissionNodes: 'Decommission',

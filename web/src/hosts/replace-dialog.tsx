@@ -1,6 +1,8 @@
 // The dialog in which a new host takes the place of one that is gone.
 import '../style/form.css';
-import { type ReactNode, useState } from 'react';
+import { useState } from 'react';
+import { useLocation } from 'wouter';
+import { isPinLabel } from '../../../shared/service-pins.ts';
 import { HostOriginsDocument, ReplacedHostDocument, ReplaceHostDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -10,6 +12,7 @@ import type { Role } from '../clusters/roles.ts';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { usePermission } from '../session/viewer.tsx';
+import { LinkButton } from '../ui/button.tsx';
 import { SelectField } from '../ui/list-fields.tsx';
 import { getReachableAddresses, type HostSummary } from './state.ts';
 import { useHosts } from './use-hosts.ts';
@@ -17,12 +20,11 @@ import { useHosts } from './use-hosts.ts';
 const consentTexts: ConsentTexts = {
   LOCAL_DATA: {
     label: 'Replace it without its data',
-    text: 'The new node takes no tasks until you activate it.',
+    text: 'It takes no tasks until you activate it.',
     missing: 'Confirm that the data does not pass to the new machine.',
   },
   DATA_STAYS: {
     label: 'Replace it without its data',
-    text: 'Skep copies no data to the new machine.',
     missing: 'Confirm that the data does not pass to the new machine.',
   },
 };
@@ -34,40 +36,46 @@ const HostOrigin = ({ host }: { host: HostSummary }) => {
   const enrolment = data?.enrolments.find(({ hosts }) => hosts.some(({ id }) => id === host.id));
   return (
     <p className="small quiet">
-      Its address is {getReachableAddresses(host)[0]?.address ?? 'unknown'}.
+      {getReachableAddresses(host)[0]?.address ?? 'Unknown address'}
       {enrolment &&
-        ` It was added with the install command ${enrolment.id}${enrolment.createdBy ? ` of ${enrolment.createdBy.name}` : ''}.`}
+        `, install command ${enrolment.id}${enrolment.createdBy ? ` of ${enrolment.createdBy.name}` : ''}`}
     </p>
   );
 };
 
-/** The rows of the services take the place of the warning's title, but only that says that nothing starts. */
-const renderHold = ({ warnings }: LiveOperation, replacementId: string): ReactNode => {
-  const hold = warnings.find(
-    ({ code, target, subjects }) => code === 'LOCAL_DATA' && target === replacementId && subjects.length > 0,
-  );
-  return (
-    hold && (
-      <div className="warning">
-        <b>{hold.title}.</b>
-        <p>When its data is ready, choose Accept and activate on its page.</p>
-      </div>
-    )
-  );
+/** The steps of a held node apply after the replacement, and its page then offers them. */
+const withoutLaterSteps = (operation: LiveOperation): LiveOperation => ({
+  ...operation,
+  warnings: operation.warnings.map((warning) =>
+    warning.code === 'LOCAL_DATA' ? { ...warning, nextSteps: [] } : warning,
+  ),
+});
+
+/** A host outside any swarm is the usual successor, and a manager the least likely one. */
+const rankCandidate = ({ node }: HostSummary): number => (node ? (node.role === 'MANAGER' ? 2 : 1) : 0);
+
+const describeCandidate = ({ name, hostname, node }: HostSummary): string => {
+  if (node) return `${name} (${node.role.toLowerCase()} in ${node.cluster.name})`;
+  return hostname && hostname !== name ? `${name} (hostname ${hostname})` : name;
 };
 
 type Props = { hostId: string; replacementId?: string; role?: Role; onClose: () => void };
 
 const ReplaceDialog = ({ hostId, onClose, ...initial }: Props) => {
   const { hosts } = useHosts();
+  const [, navigate] = useLocation();
+  const enrolError = usePermission()('host:enrol');
   const { data } = useLiveQuery(ReplacedHostDocument, { id: hostId }, { topics: [] });
   const [replacementId, setReplacementId] = useState(initial.replacementId ?? '');
   const [role, setRole] = useState<Role>(initial.role ?? 'WORKER');
   const old = hosts.find(({ id }) => id === hostId);
-  const candidates = hosts.filter(({ id, status }) => id !== hostId && status === 'CONNECTED');
+  const candidates = hosts
+    .filter(({ id, status }) => id !== hostId && status === 'CONNECTED')
+    .sort((a, b) => rankCandidate(a) - rankCandidate(b));
   const replacement = candidates.find(({ id }) => id === replacementId);
   const membership = data?.host?.memberships[0];
-  const labels = membership?.labels.map(({ key, value }) => `${key}=${value}`) ?? [];
+  const labels =
+    membership?.labels.filter(({ key }) => !isPinLabel(key)).map(({ key, value }) => `${key}=${value}`) ?? [];
   const action = createAction(
     useRequest(),
     ReplaceHostDocument,
@@ -75,29 +83,36 @@ const ReplaceDialog = ({ hostId, onClose, ...initial }: Props) => {
     {
       title: 'Replace',
       subject: old?.name ?? 'the host',
-      meaning: `The new host gets its name and labels${labels.length > 0 ? ` (${labels.join(', ')})` : ''}, but no data. It also gets its availability, unless a service would start there without its data. The old node and host are removed.`,
+      meaning: `The new host gets its name and labels${labels.length > 0 ? ` (${labels.join(', ')})` : ''}, but no data.`,
     },
   );
   return (
     <ActionDialog
-      action={action}
+      action={{ ...action, run: async (args) => withoutLaterSteps(await action.run(args)) }}
       isComplete={replacementId !== ''}
       incompleteReason="Choose the new host."
       consentTexts={consentTexts}
-      renderNotice={(dryRun) => renderHold(dryRun, replacementId)}
+      // The old node and host are removed, and their page with them.
+      onStart={() => navigate(`/nodes/${replacementId}`)}
       onClose={onClose}
     >
       <SelectField
         label="New host"
         value={replacementId}
         emptyLabel="Choose a host"
-        choices={candidates.map(({ id, name, node }) => [
-          id,
-          node ? `${name} (in ${node.cluster.name})` : name,
-        ])}
+        choices={candidates.map((host) => [host.id, describeCandidate(host)])}
         onChange={setReplacementId}
       />
-      {replacement && <HostOrigin host={replacement} />}
+      {replacement ? (
+        <HostOrigin host={replacement} />
+      ) : (
+        <div className="next-step">
+          <span>Is the new machine not listed? Install the agent on it first.</span>
+          <LinkButton href="/nodes/add" disabledReason={enrolError}>
+            Get an install command
+          </LinkButton>
+        </div>
+      )}
       {membership && <JoinRoleChoice cluster={membership.clusterId} value={role} onChange={setRole} />}
     </ActionDialog>
   );

@@ -28,13 +28,13 @@ export const hasVanished = ({ isEphemeral, status }: HostSummary): boolean =>
 export const getHostState = (host: HostSummary): readonly [StateName, string] => {
   const { status, retiredAt, engineFailure, swarm } = host;
   if (status === 'QUARANTINED') return ['bad', 'In quarantine'];
-  // A retired machine needs attention only if it is back and still acts as a member.
+  // A decommissioned host needs attention only if it is back and still acts as a member.
   if (
     retiredAt &&
     status !== 'REVOKED' &&
     (status !== 'CONNECTED' || (swarm?.membership ?? 'NONE') === 'NONE')
   )
-    return ['off', 'Retired'];
+    return ['off', 'Decommissioned'];
   if (status === 'DISCONNECTED')
     return [host.isEphemeral && !host.node ? 'off' : 'bad', 'Agent not connected'];
   if (status === 'REVOKED') return ['off', 'Revoked'];

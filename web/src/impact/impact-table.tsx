@@ -7,7 +7,7 @@ import { Button } from '../ui/button.tsx';
 import { capitalize } from '../ui/format.ts';
 import { State, type StateName } from '../ui/state.tsx';
 
-type ServiceImpact = {
+export type ServiceImpact = {
   serviceId: string;
   name: string;
   fate: ServiceFate;
@@ -38,22 +38,18 @@ const hasRisk = ({ findings }: Row): boolean => findings?.notes.some(({ isRisk }
 /** The plan says more briefly what the warning MOVE_DOWNTIME says. */
 const MoveImpact = ({ row: { findings }, move }: { row: Row; move: PlannedMove }) => (
   <>
-    <div data-code="MOVE_DOWNTIME">
-      <State is="warn">Down for {formatDowntime(move)}</State>
-    </div>
-    <small>{describeCopy(move)}</small>
-    {findings?.notes
-      .filter(({ code }) => code !== 'MOVE_DOWNTIME')
-      .map(({ code, text, isRisk }) => (
-        <div key={text} data-code={code}>
-          {isRisk ? <State is="bad">{capitalize(text)}</State> : <small>{capitalize(text)}</small>}
-        </div>
-      ))}
+    <State is="ok">{describeCopy(move)}</State>
+    <small>Down for {formatDowntime(move)}</small>
+    {findings?.notes.map(({ code, text, isRisk }) => (
+      <div key={text} data-code={code}>
+        {isRisk ? <State is="bad">{capitalize(text)}</State> : <small>{capitalize(text)}</small>}
+      </div>
+    ))}
   </>
 );
 
 /** The first line has the state. It is the fate, unless a warning explains that in more detail. */
-const Impact = ({ row }: { row: Row }) => {
+const Impact = ({ row, isDataListed }: { row: Row; isDataListed: boolean }) => {
   const { impact, findings } = row;
   const notes = findings?.notes ?? [];
   const fate = impact && fates[impact.fate];
@@ -64,10 +60,12 @@ const Impact = ({ row }: { row: Row }) => {
       {showsFate && (
         <>
           <State is={state}>{(!impact.isCertain && fate.uncertainLabel) || fate.label}</State>
-          <small>
-            {impact.summary}
-            {impact.likelyNodes.length > 0 && `. Expected on ${impact.likelyNodes.join(', ')}`}
-          </small>
+          {!(isDataListed && impact.fate === 'LEAVES_DATA') && (
+            <small>
+              {impact.summary}
+              {impact.likelyNodes.length > 0 && `. Expected on ${impact.likelyNodes.join(', ')}`}
+            </small>
+          )}
         </>
       )}
       {notes.map(({ code, text, isRisk }, index) => (
@@ -88,16 +86,26 @@ export const ImpactTable = ({
   impact,
   findings = new Map(),
   moves = [],
+  label = 'Impact on services',
+  isBrief = false,
+  isDataListed = false,
   renderRemedy,
 }: {
   impact: { services: readonly ServiceImpact[] | null } | null;
   findings?: ReadonlyMap<string, ServiceFindings>;
   moves?: readonly PlannedMove[];
+  label?: string;
+  /** Shows every row, and leaves the column titles to screen readers. */
+  isBrief?: boolean;
+  /** Whether a warning below the table names the data that stays behind. */
+  isDataListed?: boolean;
   renderRemedy?: (findings: ServiceFindings) => ReactNode;
 }) => {
   const [isExpanded, setExpanded] = useState(false);
   const impacts = new Map(impact?.services?.map((service) => [service.name, service]));
-  const rows = [...new Set([...impacts.keys(), ...findings.keys()])]
+  const rows = [
+    ...new Set([...moves.flatMap(({ services }) => services), ...impacts.keys(), ...findings.keys()]),
+  ]
     .map(
       (name): Row => ({
         name,
@@ -109,12 +117,13 @@ export const ImpactTable = ({
     .sort((a, b) => Number(hasRisk(b)) - Number(hasRisk(a)));
   if (rows.length === 0) return null;
   // A risk that the user confirms is never hidden.
-  const shown = rows.filter((row, index) => isExpanded || index < collapsedRows || hasRisk(row));
-  const hasRemedies = shown.some((row) => row.findings?.remedies.length);
+  const shown = rows.filter((row, index) => isBrief || isExpanded || index < collapsedRows || hasRisk(row));
+  const remedies = shown.map(({ findings }) => findings && renderRemedy?.(findings));
+  const hasRemedies = remedies.some(Boolean);
   return (
     <div>
-      <table className="t impact services" aria-label="Impact on services">
-        <thead>
+      <table className="t impact services" aria-label={label}>
+        <thead className={isBrief ? 'sr' : undefined}>
           <tr>
             <th>Service</th>
             <th>Impact</th>
@@ -126,13 +135,19 @@ export const ImpactTable = ({
           </tr>
         </thead>
         <tbody>
-          {shown.map((row) => (
+          {shown.map((row, index) => (
             <tr key={row.name} data-fate={row.impact?.fate}>
               <td>
                 <b>{row.name}</b>
               </td>
-              <td>{row.move ? <MoveImpact row={row} move={row.move} /> : <Impact row={row} />}</td>
-              {hasRemedies && <td className="remedies">{row.findings && renderRemedy?.(row.findings)}</td>}
+              <td>
+                {row.move ? (
+                  <MoveImpact row={row} move={row.move} />
+                ) : (
+                  <Impact row={row} isDataListed={isDataListed} />
+                )}
+              </td>
+              {hasRemedies && <td className="remedies">{remedies[index]}</td>}
             </tr>
           ))}
         </tbody>

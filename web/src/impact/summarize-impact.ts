@@ -8,22 +8,31 @@ const describeChange = (label: string, before: number | null, after: number | nu
 const describeCount = (count: number, noun: string, one: string, many: string): string | false =>
   count > 0 && `${plural(count, noun)} ${count === 1 ? one : many}.`;
 
-/** @param movedServices are stopped while their data moves, which happens before the change that `impact` is about. */
+/**
+ * @param foldedServices is set if the dialog leads with rows about data. The summary then only adds what those rows
+ * lack.
+ */
 export const summarizeImpact = (
   impact: NonNullable<LiveOperation['impact']>,
-  { showsTolerance, movedServices }: { showsTolerance: boolean; movedServices: readonly string[] },
+  { showsTolerance, foldedServices }: { showsTolerance: boolean; foldedServices: readonly string[] | null },
 ): string => {
   const { managersBefore, managersAfter, toleratesBefore, toleratesAfter } = impact;
   const { tasksMoving, servicesWithGap, unplaceable, standaloneContainers } = impact;
+  const interrupted = servicesWithGap?.filter((name) => foldedServices?.includes(name) ?? true);
   return [
     describeChange('Managers', managersBefore, managersAfter),
     showsTolerance && describeChange('Manager failures tolerated', toleratesBefore, toleratesAfter),
-    describeCount(movedServices.length, 'service', 'stops to move its data', 'stop to move their data'),
-    describeCount(tasksMoving ?? 0, 'task', 'moves', 'move'),
-    describeCount(unplaceable?.length ?? 0, 'service', 'fits nowhere else', 'fit nowhere else'),
-    servicesWithGap &&
-      (describeCount(servicesWithGap.length, 'service', 'is interrupted', 'are interrupted') ||
-        (!unplaceable?.length && movedServices.length === 0 && 'No service is interrupted.')),
+    !foldedServices && describeCount(tasksMoving ?? 0, 'task', 'moves', 'move'),
+    !foldedServices &&
+      describeCount(unplaceable?.length ?? 0, 'service', 'fits nowhere else', 'fit nowhere else'),
+    interrupted &&
+      (describeCount(
+        interrupted.length,
+        foldedServices ? 'other service' : 'service',
+        'is interrupted',
+        'are interrupted',
+      ) ||
+        (!unplaceable?.length && !foldedServices && 'No service is interrupted.')),
     describeCount(
       standaloneContainers ?? 0,
       'container',

@@ -4,21 +4,13 @@ import { useRef, useState } from 'react';
 import { MoveServiceDocument } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import { moveConsentTexts } from '../actions/consents.ts';
 import { useRequest } from '../live/live.tsx';
-import type { LiveOperation } from '../live/store.ts';
 import { wholeCluster } from '../session/grants.ts';
-import { formatBytes } from '../ui/format.ts';
 import { NodeField } from './node-field.tsx';
 import { listPlannedMoves } from './planned-moves.ts';
 import { useConstraintChoice } from './use-constraint-choice.tsx';
 import { type DataDialogProps, useServiceData } from './use-service-data.ts';
-
-const renderSummary = (dryRun: LiveOperation) =>
-  listPlannedMoves(dryRun).map((move) => (
-    <p key={move.target.nodeId} className="impact-summary">
-      Moves {formatBytes(move.totalBytes)} to {move.target.hostname}.
-    </p>
-  ));
 
 export const MoveDialog = ({ service, onClose }: DataDialogProps) => {
   const { clusterId: cluster, id, name } = service;
@@ -35,8 +27,7 @@ export const MoveDialog = ({ service, onClose }: DataDialogProps) => {
       {
         title: 'Move',
         subject: name,
-        meaning:
-          'Skep stops it, copies and checks its volumes, and starts it on the other node with a pin. Both nodes are paused meanwhile. The old volumes stay as stale copies.',
+        meaning: 'Skep stops it, copies its volumes, and pins it to the new node. The old volumes stay.',
         places: [wholeCluster(cluster)],
       },
     );
@@ -52,7 +43,7 @@ export const MoveDialog = ({ service, onClose }: DataDialogProps) => {
     <ActionDialog
       action={chosen.trim() ? action : { ...action, run: runProposed }}
       getAlternative={constraints.getAlternative}
-      renderNotice={renderSummary}
+      consentTexts={moveConsentTexts}
       onClose={onClose}
     >
       <NodeField

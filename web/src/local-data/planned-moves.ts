@@ -14,9 +14,9 @@ export const listPlannedMoves = ({ move, dataMoves = [] }: WithMoves): readonly 
 export const formatDowntime = ({ downtimeSeconds }: PlannedMove): string =>
   `about ${formatTimeSpan(downtimeSeconds * 1_000)}`;
 
-/** Returns text such as `db_data (2.0 GiB) is copied from web-2 to web-3`. */
-export const describeCopy = ({ volumes, source, target }: PlannedMove): string => {
-  if (volumes.length === 0) return `It moves to ${target.hostname}, and has nothing to copy`;
+/** Returns text such as `Moves to web-3 with db_data (2.0 GiB)`. */
+export const describeCopy = ({ volumes, target }: PlannedMove): string => {
+  if (volumes.length === 0) return `Moves to ${target.hostname}, and has nothing to copy`;
   const names = volumes.map(({ name, bytes }) => `${name} (${formatBytes(bytes)})`);
-  return `${formatNames(names, 'volume', 5)} ${names.length === 1 ? 'is' : 'are'} copied from ${source.hostname} to ${target.hostname}`;
+  return `Moves to ${target.hostname} with ${formatNames(names, 'volume', 5)}`;
 };

@@ -1,20 +1,31 @@
-// Shows why a decommission cannot move all data, with a button for each service that leaves its data behind.
+// Shows why a decommission cannot move all data, with a button to give up the data of each such service.
 import { Alternative, type SaferAlternative } from '../actions/dry-run-result.tsx';
+import type { ServiceFindings } from '../actions/group-findings.ts';
+import { ImpactTable } from '../impact/impact-table.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { Button } from '../ui/button.tsx';
-import { capitalize } from '../ui/format.ts';
+import type { FindingSubject } from '../ui/finding.ts';
 import { NextStepRow } from '../ui/next-steps.tsx';
-import { State } from '../ui/state.tsx';
+import type { PlannedMove } from './planned-moves.ts';
 
 type Props = {
   failure: NonNullable<LiveOperation['failure']>;
+  /** The data that can move. */
+  moves: readonly PlannedMove[];
   clusterId: string | undefined;
   alternative: SaferAlternative | null;
   onLeave: (service: string) => void;
 };
 
+const toFindings = (code: string, subject: FindingSubject): ServiceFindings => ({
+  subject,
+  notes: [{ code, text: subject.detail ?? 'cannot move', isGuard: false, isRisk: true, explainsFate: true }],
+  remedies: [],
+});
+
 export const StayingData = ({
   failure: { code, title, subjects, nextSteps },
+  moves,
   clusterId,
   alternative,
   onLeave,
@@ -23,7 +34,7 @@ export const StayingData = ({
   const manualSteps = nextSteps.filter(({ flags }) => !flags);
   return (
     <>
-      <p className="impact-summary" role="alert" data-code={code}>
+      <p className="impact-summary" role="alert">
         {title}.
       </p>
       {alternative && (
@@ -31,36 +42,17 @@ export const StayingData = ({
           <Alternative {...alternative} />
         </div>
       )}
-      <div>
-        <table className="t impact services" aria-label="Data that cannot move">
-          <thead>
-            <tr>
-              <th>Service</th>
-              <th>Data</th>
-              <th>
-                <span className="sr">Remedy</span>
-              </th>
-            </tr>
-          </thead>
-          <tbody>
-            {subjects.map(({ name, detail }) => (
-              <tr key={name}>
-                <td>
-                  <b>{name}</b>
-                </td>
-                <td>
-                  <State is="bad">{capitalize(detail ?? 'cannot move')}</State>
-                </td>
-                <td className="remedies">
-                  <Button label={`Leave the data of ${name}`} onClick={() => onLeave(name)}>
-                    Leave the data
-                  </Button>
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <ImpactTable
+        impact={null}
+        findings={new Map(subjects.map((subject) => [subject.name, toFindings(code, subject)]))}
+        moves={moves}
+        isBrief
+        renderRemedy={({ subject: { name } }) => (
+          <Button isRisky label={`Give up the data of ${name}`} onClick={() => onLeave(name)}>
+            Give up the data…
+          </Button>
+        )}
+      />
       {manualSteps.length > 0 && (
         <details className="past">
           <summary>How to keep this data</summary>

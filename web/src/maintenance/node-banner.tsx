@@ -36,7 +36,7 @@ const ProgressBanner = ({ operation: { id, targets, cluster }, node }: NodeMaint
   return (
     <Banner
       is={node.isWaiting ? 'warn' : 'busy'}
-      title={node.isWaiting ? `${node.name} is ready to patch` : `Maintenance: ${stateText}`}
+      title={node.isWaiting ? `${node.name} is ready for maintenance` : `Maintenance: ${stateText}`}
       actions={
         <>
           {targets.length === 1 ? (

@@ -1,4 +1,4 @@
-// "Patch this node": a graceful maintenance of one node, which the user continues on the node's page.
+// Starts a graceful maintenance of one node, which the user continues on the node's page.
 import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { RollMaintenanceDocument } from '../../generated/documents.ts';
@@ -9,7 +9,7 @@ import type { NodeSummary } from '../nodes/state.ts';
 import { Checkbox } from '../ui/field.tsx';
 import { emptyLoadBalancerDraft, LoadBalancerFields, toLoadBalancerInput } from './load-balancer-fields.tsx';
 
-export const PatchDialog = ({ node, onClose }: { node: NodeSummary; onClose: () => void }) => {
+export const NodeMaintenanceDialog = ({ node, onClose }: { node: NodeSummary; onClose: () => void }) => {
   const [location, navigate] = useLocation();
   const [continuesOnRestart, setContinuesOnRestart] = useState(false);
   const [loadBalancer, setLoadBalancer] = useState(emptyLoadBalancerDraft);
@@ -24,8 +24,8 @@ export const PatchDialog = ({ node, onClose }: { node: NodeSummary; onClose: () 
       ...toLoadBalancerInput(loadBalancer),
     },
     {
-      title: 'Patch',
-      subject: node.hostname,
+      title: 'Start maintenance',
+      subject: `of ${node.hostname}`,
       meaning: 'Skep moves the tasks that can move, and waits while you update or restart the machine.',
     },
   );

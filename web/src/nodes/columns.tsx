@@ -46,7 +46,7 @@ export const columns: readonly Column<MachineRow>[] = [
         <Link href={`/nodes/${id}`} title={name}>
           {name}
         </Link>{' '}
-        {host && host.name !== name && <span className="quiet w">{host.name}</span>}{' '}
+        {host && host.name !== name && <span className="quiet w">(host {host.name})</span>}{' '}
         {host?.isEphemeral && <span className="tag m">ephemeral</span>}
       </>
     ),

@@ -115,7 +115,7 @@ export const AgentSection = ({ host }: { host: HostDetails }) => {
           Version: host.agentVersion,
           'Node.js': host.runtimeVersion,
           Added: <Timestamp at={host.enrolledAt} />,
-          Retired: host.retiredAt && <Timestamp at={host.retiredAt} />,
+          Decommissioned: host.retiredAt && <Timestamp at={host.retiredAt} />,
           'Audit log': auditWitness?.contradiction ? (
             <span className="bad">differs from the agent’s copy</span>
           ) : (

@@ -7,6 +7,7 @@ import { ReleaseDialog, RenameDialog } from '../hosts/host-dialogs.tsx';
 import { JoinDialog } from '../hosts/join-dialog.tsx';
 import ReplaceDialog from '../hosts/replace-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
+import { NodeMaintenanceDialog } from '../maintenance/node-dialog.tsx';
 import { StartMaintenanceDialog } from '../maintenance/start-dialog.tsx';
 import { PreflightDialog } from '../readiness/check-dialog.tsx';
 import { wholeCluster } from '../session/grants.ts';
@@ -39,6 +40,7 @@ export const useMachineMenu = (
   const freeHosts = getHosts(machines.filter(isOutsideSwarm));
   const [firstFreeHost, ...otherFreeHosts] = freeHosts;
   const onlyHost = machines.length === 1 ? hosts[0] : undefined;
+  const onlyNode = nodes.length === 1 ? nodes[0] : undefined;
   const removalErrors = listRemovalOptions(machines).map(({ permission }) => checkPermission(permission));
 
   const toNodeItem = (name: NodeActionName): MenuItem => ({
@@ -53,7 +55,31 @@ export const useMachineMenu = (
   });
 
   const groups: (MenuItem | false | null | undefined)[][] = [
-    nodes.length > 0 ? (['activate', 'pause', 'drain'] as const).map(toNodeItem) : [],
+    [
+      onlyHost &&
+        onlyHost.status !== 'CONNECTED' && {
+          title: 'Replace',
+          text: 'A new host takes its place',
+          disabledReason: checkPermission('host:update'),
+          onChoose: () => openDialog((close) => <ReplaceDialog hostId={onlyHost.id} onClose={close} />),
+        },
+    ],
+    [
+      ...(nodes.length > 0 ? (['activate', 'pause', 'drain'] as const).map(toNodeItem) : []),
+      cluster && {
+        title: 'Start maintenance',
+        text: 'To update or reboot; data stays in place',
+        disabledReason: checkPermission('maintenance:run'),
+        onChoose: () =>
+          openDialog((close) =>
+            onlyNode ? (
+              <NodeMaintenanceDialog node={onlyNode} onClose={close} />
+            ) : (
+              <StartMaintenanceDialog cluster={cluster} nodes={nodes.map(({ id }) => id)} onClose={close} />
+            ),
+          ),
+      },
+    ],
     nodes.length > 0 ? (['promote', 'demote'] as const).map(toNodeItem) : [],
     firstFreeHost
       ? [
@@ -75,14 +101,6 @@ export const useMachineMenu = (
         ]
       : [],
     [
-      cluster && {
-        title: 'Start maintenance',
-        disabledReason: checkPermission('maintenance:run'),
-        onChoose: () =>
-          openDialog((close) => (
-            <StartMaintenanceDialog cluster={cluster} nodes={nodes.map(({ id }) => id)} onClose={close} />
-          )),
-      },
       hosts.length > 0 && {
         title: 'Check readiness',
         disabledReason: checkPermission('host:preflight'),
@@ -94,13 +112,6 @@ export const useMachineMenu = (
         disabledReason: checkPermission('host:update'),
         onChoose: () => openDialog((close) => <RenameDialog host={onlyHost} onClose={close} />),
       },
-      onlyHost &&
-        onlyHost.status !== 'CONNECTED' && {
-          title: 'Replace…',
-          text: 'A new host takes its place',
-          disabledReason: checkPermission('host:update'),
-          onChoose: () => openDialog((close) => <ReplaceDialog hostId={onlyHost.id} onClose={close} />),
-        },
       onlyHost?.quarantine && {
         title: 'Release from quarantine',
         disabledReason: checkPermission('host:enrol'),
@@ -108,11 +119,18 @@ export const useMachineMenu = (
       },
     ],
     [
-      {
-        title: 'Remove…',
-        text: 'From the swarm or from Skep',
+      allNodes.length > 0 && {
+        title: nodeActions.decommission.title,
+        text: nodeActions.decommission.text,
+        disabledReason: checkPermission(nodeActions.decommission.permission),
+        onChoose: () =>
+          openDialog((close) => <NodeActionDialog name="decommission" nodes={allNodes} onClose={close} />),
+      },
+      removalErrors.length > 0 && {
+        title: 'Advanced removal…',
+        text: 'Leave, remove, forget or revoke',
         isRisky: true,
-        disabledReason: removalErrors.includes(null) ? null : (removalErrors[0] ?? 'Select only one host'),
+        disabledReason: removalErrors.includes(null) ? null : (removalErrors[0] ?? null),
         onChoose: () => openDialog((close) => <RemovalDialog machines={machines} onClose={close} />),
       },
     ],

@@ -10,8 +10,7 @@ type Props = { cluster: string; nodeIds: string[]; onClose: () => void };
 const MoveDataDialog = ({ cluster, nodeIds, onClose }: Props) => {
   const { data, errors, loading } = useLiveQuery(NodeListDocument, { cluster, ids: nodeIds }, { topics: [] });
   const nodes = data?.nodes.edges.map(({ node }) => node) ?? [];
-  if (nodes.length > 0)
-    return <NodeActionDialog name="decommission" nodes={nodes} movesData onClose={onClose} />;
+  if (nodes.length > 0) return <NodeActionDialog name="decommission" nodes={nodes} onClose={onClose} />;
   return (
     !loading && (
       <Dialog title="Node not found" onClose={onClose}>

@@ -3,17 +3,18 @@
 import { useState } from 'react';
 import { PromotionCandidatesDocument } from '../../generated/documents.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import { createGiveUpTexts, moveConsentTexts } from '../actions/consents.ts';
 import type { SaferAlternative } from '../actions/dry-run-result.tsx';
 import { listFindings } from '../actions/group-findings.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { useDataChoice } from '../local-data/use-data-choice.tsx';
-import { PatchDialog } from '../maintenance/patch-dialog.tsx';
+import { NodeMaintenanceDialog } from '../maintenance/node-dialog.tsx';
 import { StartMaintenanceDialog } from '../maintenance/start-dialog.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Checkbox, TextField } from '../ui/field.tsx';
-import { createNodeAction, type NodeActionName } from './node-actions.ts';
+import { createNodeAction, formatNodeNames, type NodeActionName } from './node-actions.ts';
 import type { NodeSummary } from './state.ts';
 
 const deadlineStorageKey = 'skep-drain-minutes';
@@ -22,14 +23,11 @@ const defaultMinutes = '10';
 export const NodeActionDialog = ({
   name,
   nodes,
-  movesData = false,
   onStart,
   onClose,
 }: {
   name: NodeActionName;
   nodes: readonly NodeSummary[];
-  /** Whether a decommission starts with the choice to move the data. */
-  movesData?: boolean;
   onStart?: () => void;
   onClose: () => void;
 }) => {
@@ -49,7 +47,10 @@ export const NodeActionDialog = ({
   const [graceful, setGraceful] = useState(true);
   const [force, setForce] = useState(false);
   const [forget, setForget] = useState(false);
-  const dataChoice = useDataChoice(nodes[0]?.cluster.id, movesData);
+  const dataChoice = useDataChoice(
+    nodes[0]?.cluster.id,
+    name === 'decommission' && nodes.every(({ status }) => status.state === 'READY'),
+  );
   const hasDeadline = name === 'drain' || name === 'decommission';
   const hasForce = name === 'remove' || name === 'decommission';
   const isValid = !hasDeadline || (Number(minutes) > 0 && Number(minutes) <= 1_440);
@@ -70,7 +71,7 @@ export const NodeActionDialog = ({
         title: `Better: promote ${candidate.hostname} first`,
         text: 'Then one manager can still fail.',
         button: `Promote ${candidate.hostname}`,
-        replaces: { matches: ({ mutation }) => mutation?.name === 'promoteNodes', label: 'Promote' },
+        replaces: ({ mutation }) => mutation?.name === 'promoteNodes',
         onChoose: switchTo('promote', [candidate]),
       };
     const canKeepData = listFindings({ guards, warnings }).some(
@@ -80,15 +81,15 @@ export const NodeActionDialog = ({
     );
     if (name === 'drain' && canKeepData && cluster)
       return {
-        title: 'Only updating or rebooting?',
-        text: 'Tasks with local data can wait for their node.',
-        button: onlyNode ? 'Patch this node' : 'Start maintenance',
+        title: 'Only rebooting?',
+        text: 'Maintenance keeps the data.',
+        button: 'Start maintenance',
         isPreferred: true,
-        replaces: { matches: ({ mutation }) => mutation?.name === 'rollMaintenance', label: 'Keep the data' },
+        replaces: ({ mutation }) => mutation?.name === 'rollMaintenance',
         onChoose: () =>
           openDialog((close) =>
             onlyNode ? (
-              <PatchDialog node={onlyNode} onClose={close} />
+              <NodeMaintenanceDialog node={onlyNode} onClose={close} />
             ) : (
               <StartMaintenanceDialog cluster={cluster} nodes={nodes.map(({ id }) => id)} onClose={close} />
             ),
@@ -115,6 +116,7 @@ export const NodeActionDialog = ({
     summary: `Options: ${[graceful ? 'graceful' : 'not graceful', `${minutes} min limit`, parallel && 'all at once', force && 'by force', forget && 'forget the host'].filter(Boolean).join(', ')}`,
     fields: (
       <>
+        {name === 'decommission' && dataChoice.optionFields}
         <Checkbox
           label="Graceful"
           text="Moves tasks by each service’s update policy first. If replacements fail, the node and the services are restored."
@@ -143,7 +145,7 @@ export const NodeActionDialog = ({
         {name === 'decommission' && (
           <Checkbox
             label="Forget the host"
-            text="Also deletes its record in Skep and refuses its agent. Otherwise it stays listed as retired."
+            text="Also deletes its record in Skep and refuses its agent. Otherwise it stays listed as decommissioned."
             isOn={forget}
             onChange={setForget}
           />
@@ -151,11 +153,18 @@ export const NodeActionDialog = ({
       </>
     ),
   };
+  const consentTexts = dataChoice.input.moveData
+    ? {
+        ...createGiveUpTexts(`Give up the data that stays on ${formatNodeNames(nodes)}`),
+        ...moveConsentTexts,
+      }
+    : createGiveUpTexts(`Give up the data on ${formatNodeNames(nodes)}`);
   return (
     <ActionDialog
       action={createNodeAction(name, { request, nodes, options })}
       getAlternative={name === 'decommission' ? dataChoice.getAlternative : getAlternative}
-      renderResult={dataChoice.renderResult}
+      consentTexts={name === 'activate' ? undefined : consentTexts}
+      renderObstacle={dataChoice.renderObstacle}
       options={hasDeadline ? drainOptions : undefined}
       isComplete={isValid}
       onStart={() => {

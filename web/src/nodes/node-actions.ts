@@ -45,7 +45,7 @@ export const nodeActions: Readonly<
   demote: { title: 'Demote', text: 'Becomes a worker and stops voting', permission: 'node:demote' },
   decommission: {
     title: 'Decommission',
-    text: 'Drain, demote, leave and remove',
+    text: 'Takes it out of the swarm for good',
     permission: 'node:remove',
     isRisky: true,
   },
@@ -92,18 +92,15 @@ const descriptions: Readonly<Record<NodeActionName, readonly [one: string, many:
     'They get no new tasks. Their tasks keep running.',
   ],
   drain: [
-    'Its tasks start on other nodes. It takes none until you activate it.',
-    'Their tasks start on other nodes. They take none until you activate them.',
+    'Its tasks start on other nodes, and it takes no new ones.',
+    'Their tasks start on other nodes, and they take no new ones.',
   ],
   promote: [
     'It becomes a manager: it votes and stores the state of the swarm, including secrets.',
     'They become managers: they vote and store the state of the swarm, including secrets.',
   ],
   demote: ['It becomes a worker and stops voting.', 'They become workers and stop voting.'],
-  decommission: [
-    'It is drained, demoted if needed, leaves the swarm and is removed.',
-    'They are drained, demoted if needed, leave the swarm and are removed.',
-  ],
+  decommission: ['It leaves the swarm for good.', 'They leave the swarm for good.'],
   remove: ['The swarm forgets this node.', 'The swarm forgets these nodes.'],
 };
 
@@ -131,6 +128,8 @@ export const createNodeAction = (
     title,
     subject: formatNodeNames(nodes),
     meaning: descriptions[name][isSingleNode ? 0 : 1],
+    // The dry run decides whether a decommission is risky.
+    isRisky: name === 'remove' || options.force === true,
     confirm: isRisky ? (isSingleNode ? (firstNode?.hostname ?? null) : plural(nodes.length, 'node')) : null,
   };
   if (name === 'activate' || name === 'pause') {

@@ -14,8 +14,8 @@ import { JoinButton } from '../hosts/buttons.tsx';
 import { isAvailableToJoin } from '../hosts/state.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { NodeMaintenanceBanner } from '../maintenance/node-banner.tsx';
+import { NodeMaintenanceDialog } from '../maintenance/node-dialog.tsx';
 import { findNodeMaintenance } from '../maintenance/node-progress.ts';
-import { PatchDialog } from '../maintenance/patch-dialog.tsx';
 import { useOpenMaintenances } from '../maintenance/use-open-maintenances.ts';
 import { ProblemsSection } from '../overview/problems.tsx';
 import { wholeCluster } from '../session/grants.ts';
@@ -61,9 +61,9 @@ const NodeButtons = ({ node, isInMaintenance }: { node: NodeDetails; isInMainten
           <Button
             variant="main"
             disabledReason={checkPermission('maintenance:run')}
-            onClick={() => openDialog((close) => <PatchDialog node={node} onClose={close} />)}
+            onClick={() => openDialog((close) => <NodeMaintenanceDialog node={node} onClose={close} />)}
           >
-            Patch this node
+            Start maintenance
           </Button>
           <Button
             icon={toggleAction === 'activate' ? 'play' : undefined}
@@ -92,8 +92,8 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
     ({ subject: { id } }) => id === node?.id || id === host?.id,
   );
   const maintenance = findNodeMaintenance(useOpenMaintenances().operations, machine.id);
-  const isBeingPatched = maintenance !== null && maintenance.node.phase !== null;
-  const menu = useMachineMenu([machine], isBeingPatched ? 'Continue or stop its maintenance first' : null);
+  const isBeingMaintained = maintenance !== null && maintenance.node.phase !== null;
+  const menu = useMachineMenu([machine], isBeingMaintained ? 'Continue or stop its maintenance first' : null);
   const [stateName] = machine.state;
   const isDown = node?.health.state === 'DOWN';
   // A restart does not help against a lock, a wrong clock or a blocked port.
@@ -123,7 +123,10 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           {node
             ? !node.isSuperseded && <NodeButtons node={node} isInMaintenance={maintenance !== null} />
             : host && isAvailableToJoin(host) && <JoinButton hosts={[host]} />}
-          <Menu label={`Actions for ${machine.name}`} items={menu.toSpliced(-2, 0, ...whatIf)} />
+          <Menu
+            label={`Actions for ${machine.name}`}
+            items={menu.toSpliced(menu.lastIndexOf(null), 0, ...whatIf)}
+          />
         </>
       }
     >
@@ -139,7 +142,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       )}
       <div className="split">
         <div>
-          {needsRestart && stateName !== 'off' && !isBeingPatched && !node.isSuperseded && (
+          {needsRestart && stateName !== 'off' && !isBeingMaintained && !node.isSuperseded && (
             <NodeRecoveryGuide address={getNodeAddress(node)} hasAgent={host?.status === 'CONNECTED'} />
           )}
           {node ? (

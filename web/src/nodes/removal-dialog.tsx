@@ -1,4 +1,4 @@
-// The choice between the ways to take machines out of a swarm or out of Skep. Each leads to its own
+// The ways other than a decommission to take machines out of a swarm or out of Skep. Each leads to its own
 // confirmation.
 import '../style/guide.css';
 import { type ReactNode, useState } from 'react';
@@ -18,7 +18,7 @@ type RemovalOption = {
   renderDialog: (close: () => void) => ReactNode;
 };
 
-/** Returns the options that apply to these machines, the usual one first. */
+/** Returns the options that apply to these machines. */
 export const listRemovalOptions = (machines: readonly Machine[]): RemovalOption[] => {
   const nodes = getNodes(machines);
   const swarmHosts = getHosts(machines).filter(
@@ -26,12 +26,6 @@ export const listRemovalOptions = (machines: readonly Machine[]): RemovalOption[
   );
   const [onlyHost] = machines.length === 1 ? getHosts(machines) : [];
   const options: (RemovalOption | false | undefined)[] = [
-    nodes.length > 0 && {
-      title: 'Decommission',
-      text: 'The usual way out of the swarm. Moves the tasks away first, then removes the node.',
-      permission: 'node:remove',
-      renderDialog: (close) => <NodeActionDialog name="decommission" nodes={nodes} onClose={close} />,
-    },
     swarmHosts.length > 0 && {
       title: 'Leave swarm',
       text: 'Runs docker swarm leave. Its tasks stop without moving first.',

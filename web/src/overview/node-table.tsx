@@ -18,7 +18,7 @@ const columns: readonly Column<NodeCell>[] = [
         <Link href={`/nodes/${id}`} title={hostname}>
           {hostname}
         </Link>{' '}
-        {host && host.name !== hostname && <span className="quiet">{host.name}</span>}
+        {host && host.name !== hostname && <span className="quiet">(host {host.name})</span>}
       </>
     ),
   },

@@ -1,6 +1,7 @@
 // Lists problems, worst first, each with its duration, its cause and a button for the next step.
 import { Link } from 'wouter';
 import { type ProblemSummary, useSituation } from '../frame/situation.tsx';
+import { ReplaceButton } from '../hosts/replace-button.tsx';
 import { CrashLog, isCrash } from '../problems/crash-log.tsx';
 import { isSelfExplanatory, StepButton } from '../problems/step-button.tsx';
 import { getSubjectHref } from '../problems/step-link.ts';
@@ -178,6 +179,9 @@ export const ProblemList = ({
                 isFirst={index === 0 && severity === 'ERROR'}
                 isOnSubjectPage={isOnSubjectPage}
               />
+              {problem.kind === 'NODE_DOWN' && alternativeStep?.view?.kind === 'NODE_DECOMMISSION' && (
+                <ReplaceButton nodeId={problem.subject.id} />
+              )}
               {alternativeStep && <StepButton problem={problem} step={alternativeStep} />}
               <SilenceButton problem={problem} />
             </div>

@@ -68,7 +68,7 @@ const RunStepButton = ({ origin, step, context, variant, checkPermission, onStar
         variant={variant}
         onClick={() => openDialog(dialog.render)}
       >
-        {dialog.label}
+        {text.startsWith(dialog.label) && isSelfExplanatory(step) ? text : dialog.label}
       </Button>
     );
   // Leaving is the first half of its step. The list of nodes then offers to join the host.

@@ -40,7 +40,15 @@ const StepDiff = ({ kind, changes }: { kind: Step['kind']; changes: readonly Cha
     <FieldDiff changes={changes} />
   );
 
-const StepView = ({ step, isOpen }: { step: Step; isOpen: boolean }) => {
+const StepView = ({
+  step,
+  isOpen,
+  predictsTasks,
+}: {
+  step: Step;
+  isOpen: boolean;
+  predictsTasks: boolean;
+}) => {
   const { kind, name, action, changes, note } = step;
   const [text, className] = actionLabels[action];
   return (
@@ -55,7 +63,7 @@ const StepView = ({ step, isOpen }: { step: Step; isOpen: boolean }) => {
         <StepDiff kind={kind} changes={changes} />
         <p className="note">
           {note && `${capitalize(note)}. `}
-          {describeTasks(step)}
+          {predictsTasks && describeTasks(step)}
         </p>
       </div>
     </details>
@@ -73,7 +81,14 @@ export const summarizeSteps = (steps: readonly Step[]): string =>
     .flatMap(([count, label]) => (count > 0 ? [`${count} ${label.toLowerCase()}`] : []))
     .join(', ') || (steps.some(({ writes }) => writes) ? '' : 'No changes');
 
-export const PlanSteps = ({ steps }: { steps: readonly Step[] }) => {
+/** @param predictsTasks is false next to an impact, which says what happens to the tasks. */
+export const PlanSteps = ({
+  steps,
+  predictsTasks = true,
+}: {
+  steps: readonly Step[];
+  predictsTasks?: boolean;
+}) => {
   const listed = steps.filter(isListed);
   const unchangedNames = steps.filter((step) => !isListed(step)).map(({ name }) => name);
   return (
@@ -82,6 +97,7 @@ export const PlanSteps = ({ steps }: { steps: readonly Step[] }) => {
         <StepView
           key={`${step.kind} ${step.name}`}
           step={step}
+          predictsTasks={predictsTasks}
           isOpen={
             listed.length <= maxOpenSteps &&
             (step.changes.length > 0 || step.restarts > 0 || step.note !== null)

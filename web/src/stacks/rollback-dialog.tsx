@@ -1,4 +1,4 @@
-// The dialog that rolls a stack back. It shows the plan from the dry run.
+// The dialog that rolls a stack back. It shows the changes from the plan, and the effect on tasks from the impact.
 import { useState } from 'react';
 import { RollbackStackDocument, type RollbackStackMutation } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
@@ -39,7 +39,7 @@ export default ({
     <ActionDialog action={action} onClose={onClose}>
       {report && (
         <div>
-          <PlanSteps steps={report.steps} />
+          <PlanSteps steps={report.steps.filter(({ action }) => action !== 'KEEP')} predictsTasks={false} />
         </div>
       )}
     </ActionDialog>

@@ -56,7 +56,7 @@ export const ReasonField = ({
 }) => (
   <TextField
     label={isRequired ? 'Reason (required)' : 'Reason (optional)'}
-    hint="Saved in the audit log with your name."
+    hint="For the audit log."
     value={value}
     onChange={onChange}
     required={isRequired}
