@@ -4,7 +4,7 @@ import { isPinLabel } from '../service-pins.ts';
 /** The sentence of a join names this many labels, and counts the others. */
 export const maxJoinLabels = 3;
 
-type Entry = {
+export type HistoryEntry = {
   kind: string;
   nodeId: string;
   operationId: string | null;
@@ -15,14 +15,14 @@ type Entry = {
 };
 
 /** Returns the id of the operation that a user started, or null for a change with docker. */
-export const getRootOperationId = ({ operationId, parentOperationId }: Entry): string | null =>
+export const getRootOperationId = ({ operationId, parentOperationId }: HistoryEntry): string | null =>
   parentOperationId ?? operationId;
 
-const toKey = (entry: Entry, key: string | null, value: string | null): string =>
+const toKey = (entry: HistoryEntry, key: string | null, value: string | null): string =>
   JSON.stringify([getRootOperationId(entry), entry.nodeId, key, value]);
 
 /** Leaves out the labels that the sentence of a join among these entries names. */
-export const withoutJoinLabels = <Item extends Entry>(entries: readonly Item[]): Item[] => {
+export const withoutJoinLabels = <Item extends HistoryEntry>(entries: readonly Item[]): Item[] => {
   const named = new Set(
     entries.flatMap((entry) =>
       (entry.operationId === null ? [] : (entry.labels ?? []))

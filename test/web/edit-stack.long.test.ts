@@ -194,8 +194,11 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await openEditor();
     await page
       .locator('[data-overwrites="shop_web"]')
-      .getByText(/deploy\.replicas: \d+ → 4$/)
+      .getByText('deploy.replicas', { exact: true })
       .waitFor();
+    expect(await page.getByText(/deploy\.replicas: /).allInnerTexts()).toEqual([
+      expect.stringMatching(/: 4 → \d+$/),
+    ]);
     await fixture.goto(`/services/${cluster}/shop_web?tab=history`);
     await page.getByRole('row', { name: /^2 Succeeded Scaled/ }).waitFor();
     await chooseAction(page, 'Actions for version 1', 'Roll back');

@@ -81,7 +81,7 @@ describe.skipIf(browserSkipReason)(
     it('follows the machine out of the swarm and back', async () => {
       await succeed('decommissionNodes', { nodes: [hostname], reason: 'wrong rack' });
       await until(() => fixture.page.url().endsWith(hostId), 'the page is that of the host');
-      await findRow(`removed ${hostname}`).getByText('wrong rack').waitFor();
+      await findRow(`first admin decommissioned ${hostname}`).getByText('wrong rack').waitFor();
       await succeed('joinHosts', { hosts: [{ host: hostId }], reason: 'right rack' });
       await until(() => !fixture.page.url().endsWith(hostId), 'the page is that of the new node');
       await findRow('right rack').waitFor();
@@ -109,16 +109,12 @@ describe.skipIf(browserSkipReason)(
         const set = Array.from({ length: 55 }, (_, index) => ({ key: `${batch}${index}`, value: 'x' }));
         await succeed('updateNodeLabels', { nodes: [hostname], set, reason: `batch ${batch}` });
       }
-      await until(async () => (await findRow('batch b').count()) >= 12, 'the newest changes are shown');
-      const rows = history().getByRole('listitem');
-      expect(await rows.count()).toBe(12);
-      for (const count of [62, 112]) {
-        await history().getByRole('button', { name: 'Show more' }).click();
-        await until(async () => (await rows.count()) === count, `${count} rows are shown`);
-      }
+      await findRow('batch b').getByText('55 changes').waitFor();
+      await findRow('batch a').getByText('55 changes').waitFor();
+      await until(async () => (await history().getByRole('listitem').count()) === 6, 'six rows are shown');
       await history().getByRole('button', { name: 'Show more' }).click();
       await findRow('noisy').waitFor();
-      expect(await findRow('batch').count()).toBe(110);
+      expect(await findRow('batch').count()).toBe(2);
       expect(await history().getByRole('button').count()).toBe(0);
     });
 
@@ -127,7 +123,7 @@ describe.skipIf(browserSkipReason)(
       await succeed('decommissionNodes', { nodes: [hostname], forget: true, reason: 'sold' });
       await goto(`/nodes/${firstNodeId}`);
       await page.getByRole('heading', { name: 'Node not found' }).waitFor();
-      await findRow(`removed ${hostname}`).getByText('sold').waitFor();
+      await findRow(`first admin decommissioned ${hostname}`).getByText('sold').waitFor();
       await goto('/nodes/nosuch');
       await page.getByRole('heading', { name: 'Node not found' }).waitFor();
       await history().waitFor({ state: 'detached' });

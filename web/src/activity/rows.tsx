@@ -11,11 +11,13 @@ export const ChangeRow = ({
   at,
   reason = null,
   end,
+  below,
   children,
 }: {
   at: string;
   reason?: string | null;
   end?: ReactNode;
+  below?: ReactNode;
   children: ReactNode;
 }) => (
   <li>
@@ -29,6 +31,7 @@ export const ChangeRow = ({
       )}
     </span>
     <span className="nowrap">{end}</span>
+    {below}
   </li>
 );
 

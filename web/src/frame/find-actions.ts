@@ -9,8 +9,8 @@ import {
 import type { RequestFn } from '../live/transport.ts';
 import { getDiskUsageHref } from '../nodes/machine.ts';
 import { nodeActions } from '../nodes/node-actions.ts';
-import { serviceActions } from '../services/service-actions.ts';
-import type { PlaceFilter } from '../session/grants.ts';
+import { dataActions, serviceActions } from '../services/service-actions.ts';
+import { type PlaceFilter, wholeCluster } from '../session/grants.ts';
 import type { StateName } from '../ui/state.tsx';
 import type { ClusterSummary } from './situation.tsx';
 
@@ -44,16 +44,17 @@ const parseActionQuery = <Name extends string>(
     const isMatch = verb.every((word, index) =>
       index === verb.length - 1 ? word.startsWith(words[index] ?? ' ') : word === words[index],
     );
-    return isMatch && subject ? [{ name, title, subject }] : [];
+    // A whole verb alone offers all subjects.
+    return isMatch && (subject || words.join(' ') === verb.join(' ')) ? [{ name, title, subject }] : [];
   });
 };
 
 /** For `drain w-12`, links to the node's page with the action's dialog open. */
 const findNodeActions = async (request: RequestFn, text: string): Promise<SearchResult[]> => {
-  const actions = parseActionQuery(nodeActions, text);
+  const actions = parseActionQuery(nodeActions, text.replace(/^retire\b/i, 'decommission'));
   const [first] = actions;
   if (!first) return [];
-  const { nodes } = await request(SearchNodesDocument, { text: first.subject });
+  const { nodes } = await request(SearchNodesDocument, { text: first.subject || null });
   return nodes.edges.flatMap(({ node: { id, hostname } }) =>
     actions.map(({ name, title }) => ({
       kind: 'action',
@@ -85,17 +86,18 @@ const findServiceActions = async (
   { id: cluster }: ClusterSummary,
   text: string,
 ): Promise<SearchResult[]> => {
-  const actions = parseActionQuery(serviceActions, text);
+  const actions = parseActionQuery({ ...serviceActions, ...dataActions }, text);
   const [first] = actions;
   if (!first) return [];
-  const { services } = await request(SearchServicesDocument, { cluster, name: first.subject });
+  const { services } = await request(SearchServicesDocument, { cluster, name: first.subject || null });
   return (services?.edges ?? []).flatMap(({ node }) =>
     actions.map(({ name, title }) => ({
       kind: 'action',
       name: `${title} ${node.name}`,
       href: `${getServiceHref(cluster, node.name)}?do=${name}`,
-      permission: 'service:write',
-      place: { cluster, stack: node.stack },
+      ...(name === 'move'
+        ? ({ permission: 'volume:move', place: wholeCluster(cluster) } as const)
+        : ({ permission: 'service:write', place: { cluster, stack: node.stack } } as const)),
     })),
   );
 };

@@ -14,7 +14,10 @@ export type PageLink = {
 };
 
 export const pageGroups: readonly (readonly PageLink[])[] = [
-  [{ href: '/', title: 'Overview', icon: 'overview', shortcut: 'o' }],
+  [
+    { href: '/', title: 'Overview', icon: 'overview', shortcut: 'o' },
+    { href: '/nodes', title: 'Nodes', icon: 'nodes', problemKinds: ['NODE', 'HOST'], shortcut: 'n' },
+  ],
   [
     { href: '/stacks', title: 'Stacks', icon: 'stacks', shortcut: 't', extraPaths: ['/deploy'] },
     { href: '/services', title: 'Services', icon: 'services', problemKinds: ['SERVICE'], shortcut: 's' },
@@ -22,7 +25,6 @@ export const pageGroups: readonly (readonly PageLink[])[] = [
     { href: '/volumes', title: 'Volumes', icon: 'volumes' },
     { href: '/secrets', title: 'Secrets and configs', icon: 'secrets' },
   ],
-  [{ href: '/nodes', title: 'Nodes', icon: 'nodes', problemKinds: ['NODE', 'HOST'], shortcut: 'n' }],
   [
     { href: '/activity', title: 'Activity', icon: 'activity', shortcut: 'a' },
     { href: '/settings', title: 'Settings', icon: 'settings' },
@@ -33,6 +35,7 @@ export const allPages: readonly PageLink[] = pageGroups.flat();
 
 /** Pages without an entry in the navigation. The search finds them. */
 export const secondaryPages: readonly Pick<PageLink, 'href' | 'title'>[] = [
+  { href: '/settings', title: 'People: users and their accounts' },
   { href: '/nodes/maintenance', title: 'Maintenance' },
   { href: '/nodes/readiness', title: 'Readiness' },
   { href: '/nodes/what-if', title: 'What if' },

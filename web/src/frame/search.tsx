@@ -106,7 +106,7 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
           {results.map((item, index) => (
             // biome-ignore lint/a11y/useKeyWithClickEvents: the input handles the keyboard
             <div
-              key={`${item.kind} ${item.href}`}
+              key={`${item.kind} ${item.name} ${item.href}`}
               id={`${id}${index}`}
               role="option"
               tabIndex={-1}

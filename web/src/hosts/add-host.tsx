@@ -9,6 +9,7 @@ import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { nodesBreadcrumbs } from '../nodes/machine.ts';
 import { FirstStackBanner } from '../overview/first-start.tsx';
+import { LinkButton } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { formatBytes, formatList, plural } from '../ui/format.ts';
 import { Page } from '../ui/page.tsx';
@@ -44,21 +45,25 @@ const Step = ({
   </li>
 );
 
-const HostStatus = ({ host: { name, engine, node } }: { host: HostSummary }) => (
-  <p>
-    {node ? (
-      <State is="ok">
-        <Link href={`/nodes/${node.id}`}>{name}</Link> is in {node.cluster.name}
-      </State>
-    ) : (
-      <State is="ok">
-        {name}
-        {engine &&
-          `: ${plural(engine.cpus, 'core')}, ${formatBytes(engine.memoryBytes)}, ${engine.operatingSystem}, Docker ${engine.version}`}
-      </State>
-    )}
-  </p>
-);
+const HostStatus = ({ host: { name, engine, node } }: { host: HostSummary }) => {
+  // An adoption renames the cluster without an event for its hosts.
+  const cluster = useSituation().clusters.find(({ id }) => id === node?.cluster.id);
+  return (
+    <p>
+      {node ? (
+        <State is="ok">
+          <Link href={`/nodes/${node.id}`}>{name}</Link> is in {(cluster ?? node.cluster).name}
+        </State>
+      ) : (
+        <State is="ok">
+          {name}
+          {engine &&
+            `: ${plural(engine.cpus, 'core')}, ${formatBytes(engine.memoryBytes)}, ${engine.operatingSystem}, Docker ${engine.version}`}
+        </State>
+      )}
+    </p>
+  );
+};
 
 const AddedHost = ({ host }: { host: HostSummary }) => {
   const joinState = getAutoJoinState(host);
@@ -174,7 +179,12 @@ export default () => {
                     : 'When it is here.'}
               </p>
             )}
-            {cluster && hasJoined && freeHosts.length === 0 && <FirstStackBanner cluster={cluster} />}
+            {cluster && hasJoined && freeHosts.length === 0 && (
+              <>
+                <FirstStackBanner cluster={cluster} />
+                <LinkButton href={`/?cluster=${cluster.id}`}>Open the overview of {cluster.name}</LinkButton>
+              </>
+            )}
           </Step>
         )}
       </ol>

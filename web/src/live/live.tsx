@@ -175,8 +175,14 @@ export const useLiveList = <Data, Variables extends object, Item extends { id: s
   {
     partialTopic,
     minItems = Number.POSITIVE_INFINITY,
+    countItems = (items) => items.length,
     ...options
-  }: LiveQueryOptions & { partialTopic?: Topic; minItems?: number },
+  }: LiveQueryOptions & {
+    partialTopic?: Topic;
+    minItems?: number;
+    /** Counts towards `minItems`, for a list that shows several items in one row. */
+    countItems?: (items: readonly Item[]) => number;
+  },
 ): Omit<LiveQueryResult<readonly Item[]>, 'data'> & { items: readonly Item[] | undefined } => {
   const { store } = useLiveContext();
   const getChangedIds = (cached: readonly Item[] | undefined): string[] | null => {
@@ -209,7 +215,7 @@ export const useLiveList = <Data, Variables extends object, Item extends { id: s
       if (!page)
         return { data: response.errors.length > 0 ? undefined : buildResult(), errors: response.errors };
       for (const { node } of page.edges) items.push(node);
-      if (!page.pageInfo.hasNextPage || items.length >= minItems)
+      if (!page.pageInfo.hasNextPage || countItems(items) >= minItems)
         return { data: buildResult(), errors: response.errors };
       after = page.pageInfo.endCursor;
     }

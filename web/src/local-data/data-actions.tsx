@@ -1,6 +1,7 @@
 // The actions on the local data of a service, for its menu and its Volumes card.
 import type { ComponentType } from 'react';
-import type { ServiceSummary } from '../services/service-actions.ts';
+import { useActionFromUrl } from '../actions/use-action-from-url.ts';
+import type { dataActions, ServiceSummary } from '../services/service-actions.ts';
 import { toServicePlace, wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -50,6 +51,23 @@ export const useDataActions = (): ((service: ServiceSummary) => DataAction[]) =>
       },
     ];
   };
+};
+
+const dialogs: Readonly<Record<keyof typeof dataActions, ComponentType<DataDialogProps>>> = {
+  pin: PinDialog,
+  unpin: UnpinDialog,
+  move: MoveDialog,
+};
+
+export const useDataActionFromUrl = (service: ServiceSummary): void => {
+  const openDialog = useDialog();
+  useActionFromUrl(dialogs, {
+    isTargetLoaded: true,
+    start: (name) => {
+      const Dialog = dialogs[name];
+      openDialog((close) => <Dialog service={service} onClose={close} />);
+    },
+  });
 };
 
 /** Accepting a copy is rare, so only the menu has it. */

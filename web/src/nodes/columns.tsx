@@ -4,7 +4,7 @@ import { ObservedState } from '../frame/staleness.tsx';
 import { State, UsageBar } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
-import { describeNodeRole, formatLabel, type NodeSummary } from './state.ts';
+import { describeLabel, describeNodeRole, formatLabel, type NodeSummary } from './state.ts';
 import { getUrgencyRank, type MachineRow } from './use-machines.ts';
 
 const toRatio = (used: number | null | undefined, total: number | null | undefined): number =>
@@ -17,7 +17,7 @@ const maxLabelCharacters = 24;
 const LeadingLabels = ({ labels }: { labels: NodeSummary['labels'] }) => {
   let characters = 0;
   const end = labels.findIndex((label) => {
-    characters += formatLabel(label).length;
+    characters += describeLabel(label).length;
     return characters > maxLabelCharacters;
   });
   const visible = end < 0 ? labels : labels.slice(0, Math.max(1, end));
@@ -25,7 +25,7 @@ const LeadingLabels = ({ labels }: { labels: NodeSummary['labels'] }) => {
     <span className="tags" title={labels.map(formatLabel).join('\n')}>
       {visible.map((label) => (
         <span key={label.key} className="tag">
-          {formatLabel(label)}
+          {describeLabel(label)}
         </span>
       ))}
       {visible.length < labels.length && <span className="quiet">+{labels.length - visible.length}</span>}

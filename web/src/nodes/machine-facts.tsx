@@ -4,7 +4,7 @@ import type { HostPageQuery, NodePageQuery } from '../../generated/documents.ts'
 import { capitalize, formatBytes, formatEnum, plural } from '../ui/format.ts';
 import { DescriptionList, Section } from '../ui/page.tsx';
 import { Timestamp } from '../ui/time.tsx';
-import { formatLabel } from './state.ts';
+import { describeLabel, formatLabel } from './state.ts';
 
 export type NodeDetails = NonNullable<NodePageQuery['node']>;
 export type HostDetails = NonNullable<HostPageQuery['host']>;
@@ -56,7 +56,7 @@ const RenameList = ({ renames }: Pick<HostDetails, 'renames'>) => (
 
 export const LabelsSection = ({ node: { labels } }: { node: NodeDetails }) => (
   <Section title="Labels">
-    {labels.length === 0 ? <p className="quiet">None.</p> : <Tags tags={labels.map(formatLabel)} />}
+    {labels.length === 0 ? <p className="quiet">None.</p> : <Tags tags={labels.map(describeLabel)} />}
   </Section>
 );
 

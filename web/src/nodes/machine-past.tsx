@@ -2,7 +2,7 @@
 import { Section } from '../ui/page.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import type { HostDetails } from './machine-facts.tsx';
-import { formatLabel } from './state.ts';
+import { describeLabel } from './state.ts';
 
 const maxRows = 5;
 
@@ -15,7 +15,7 @@ export const MachinePastSection = ({ host: { memberships, replaces } }: { host: 
         <p key={nodeId} className="small">
           {role === 'MANAGER' ? 'Manager' : 'Node'} <code>{nodeId.slice(0, 12)}</code>, left{' '}
           <Timestamp at={leftAt} />
-          {labels.length > 0 && <span className="quiet"> ({labels.map(formatLabel).join(', ')})</span>}
+          {labels.length > 0 && <span className="quiet"> ({labels.map(describeLabel).join(', ')})</span>}
         </p>
       ))}
       {earlier.length > maxRows && <p className="small quiet">And {earlier.length - maxRows} more.</p>}

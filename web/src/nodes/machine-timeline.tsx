@@ -16,9 +16,9 @@ import { Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { formatTimeWithDay } from '../ui/time.tsx';
 import type { NodeDetails } from './machine-facts.tsx';
-import { mergeTimeline } from './timeline-items.ts';
+import { foldOperations, mergeTimeline } from './timeline-items.ts';
 
-const firstRowCount = 12;
+const firstRowCount = 6;
 const moreRowCount = 50;
 
 /** No event reports an outage or a gap itself, and the summary of an ongoing one ages. */
@@ -33,6 +33,18 @@ const useLastItems = <Item,>(items: readonly Item[] | undefined): readonly Item[
   return last.current;
 };
 
+const Steps = ({ steps }: { steps: readonly { id: string; at: string; summary: string }[] }) =>
+  steps.length > 0 && (
+    <details className="small quiet">
+      <summary>{steps.length} changes</summary>
+      {steps.map(({ id, at, summary }) => (
+        <p key={id}>
+          {formatTimeWithDay(at)} {summary}
+        </p>
+      ))}
+    </details>
+  );
+
 /** @param id the id of a node or host, also of one that is gone. */
 export const MachineTimeline = ({ id, node }: { id: string; node: NodeDetails | null }) => {
   const [rowCount, setRowCount] = useState(firstRowCount);
@@ -42,7 +54,10 @@ export const MachineTimeline = ({ id, node }: { id: string; node: NodeDetails | 
     onlyIds: node?.host ? [id, node.host.id] : [id],
     minItems: rowCount + 1,
   };
-  const changes = useLiveList(TimelineChangesDocument, variables, (data) => data.nodeHistory, options);
+  const changes = useLiveList(TimelineChangesDocument, variables, (data) => data.nodeHistory, {
+    ...options,
+    countItems: (entries) => foldOperations(entries).length,
+  });
   const outages = useLiveList(TimelineOutagesDocument, variables, (data) => data.outages, {
     ...options,
     pollSeconds,
@@ -52,7 +67,7 @@ export const MachineTimeline = ({ id, node }: { id: string; node: NodeDetails | 
     pollSeconds,
   });
   const items = mergeTimeline(
-    useLastItems(changes.items),
+    foldOperations(useLastItems(changes.items)),
     useLastItems(outages.items),
     useLastItems(gaps.items),
     node && { clusterId: node.cluster.id, at: node.joinedAt },
@@ -82,6 +97,7 @@ export const MachineTimeline = ({ id, node }: { id: string; node: NodeDetails | 
                 key={`${item.type} ${item.id}`}
                 at={item.at}
                 reason={item.reason}
+                below={<Steps steps={item.steps} />}
                 end={item.operationId && <Link href={`/activity/${item.operationId}`}>Details</Link>}
               >
                 {formatActor(item.actor)} {item.summary}

@@ -1,4 +1,4 @@
-// The page of a machine: its health, tasks, resource usage, agent and history. The URL has the id of its node,
+// The page of a machine: its health, history, tasks, resource usage and agent. The URL has the id of its node,
 // or of its host while it is in no swarm.
 
 import { useRef } from 'react';
@@ -145,6 +145,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           {needsRestart && stateName !== 'off' && !isBeingMaintained && !node.isSuperseded && (
             <NodeRecoveryGuide address={getNodeAddress(node)} hasAgent={host?.status === 'CONNECTED'} />
           )}
+          <MachineTimeline id={machine.id} node={node} />
           {node ? (
             <>
               <NodeTasks id={node.id} cluster={node.cluster.id} isDown={isDown} />
@@ -158,7 +159,6 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
             <MachineSection node={null} host={host} />
           )}
           {host?.status === 'CONNECTED' && <DiskUsage hostId={host.id} />}
-          <MachineTimeline id={machine.id} node={node} />
         </div>
         <aside>
           {node && <LabelsSection node={node} />}

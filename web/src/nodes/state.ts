@@ -1,4 +1,5 @@
 // Derives a node's display state and formats its role and labels.
+import { getPinnedNameOfLabel } from '../../../shared/service-pins.ts';
 import type { NodeSummaryFragment, UsagePartsFragment } from '../../generated/documents.ts';
 import type { StateName } from '../ui/state.tsx';
 import { getUsageState } from '../ui/state.tsx';
@@ -64,3 +65,9 @@ export const describeNodeRole = ({ role, observedRole, managerStatus, stale }: N
 
 export const formatLabel = ({ key, value }: { key: string; value: string }): string =>
   value === '' ? key : `${key}=${value}`;
+
+/** Skep's own label for a pin is shown by its meaning. */
+export const describeLabel = (label: { key: string; value: string }): string => {
+  const service = getPinnedNameOfLabel(label);
+  return service === null ? formatLabel(label) : `Holds the data of ${service}`;
+};

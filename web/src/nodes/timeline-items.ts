@@ -1,4 +1,10 @@
 // Merges the changes and outages of a machine, and the gaps that concern it, into one list.
+import {
+  getRootOperationId,
+  type HistoryEntry,
+  withoutJoinLabels,
+} from '../../../shared/activity/join-labels.ts';
+import { groupBy } from '../../../shared/group-by.ts';
 
 type Dated = { at: string; clusterId: string };
 type Period = Dated & { endedAt: string | null };
@@ -40,3 +46,27 @@ export const mergeTimeline = <Change extends Dated, Outage extends Period, Gap e
     ...gaps.filter(concernsMachine).map((gap) => ({ ...gap, type: 'gap' as const })),
   ].sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
 };
+
+type Summarized = { summary: string };
+type Entry = HistoryEntry &
+  Summarized & { id: string; operation: Summarized | null; parentOperation: Summarized | null };
+
+/**
+ * Returns one row for each operation with all its steps, at the place of its newest entry. A row of several entries
+ * has the sentence of the operation, or that of its newest entry once the operation is deleted.
+ * @param entries newest first. The `steps` of a row are oldest first.
+ */
+export const foldOperations = <Item extends Entry>(entries: readonly Item[]): (Item & { steps: Item[] })[] =>
+  [...groupBy(withoutJoinLabels(entries), (entry) => getRootOperationId(entry) ?? entry.id).values()].flatMap(
+    (group): (Item & { steps: Item[] })[] => {
+      const [newest] = group;
+      if (!newest) return [];
+      if (group.length === 1) return [{ ...newest, steps: [] }];
+      // The steps of one child, such as a move onto this node, are about that child and not about its parent.
+      const isOneOperation = group.every(({ operationId }) => operationId === newest.operationId);
+      const usesParent = newest.parentOperationId !== null && !isOneOperation;
+      const { summary } = (usesParent ? newest.parentOperation : newest.operation) ?? newest;
+      const operationId = usesParent ? newest.parentOperationId : newest.operationId;
+      return [{ ...newest, summary, operationId, steps: group.toReversed() }];
+    },
+  );

@@ -1,4 +1,4 @@
-// The Overview page: problems, stacks, nodes and recent changes.
+// The Overview page: problems, nodes, stacks and recent changes.
 
 import { Link, useSearchParams } from 'wouter';
 import { OverviewQuorumDocument } from '../../generated/documents.ts';
@@ -66,6 +66,7 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
       {urgent.length === 0 && !outage && <FirstStackBanner cluster={cluster} />}
       <MaintenanceBanner cluster={id} />
       <ProblemsSection problems={urgent} />
+      <ClusterHealth cluster={cluster} nodeList={nodeList} />
       {stacks.loading && <Loading what="stacks" />}
       <StacksSection title="Stacks" stacks={stacks} />
       {!stacks.services && stacks.errors.length > 0 && (
@@ -75,7 +76,6 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
           </p>
         </Section>
       )}
-      <ClusterHealth cluster={cluster} nodeList={nodeList} />
       <RecentChanges cluster={id} />
       {advice.length > 0 && (
         <Section title="Advice" text="Not urgent">
@@ -83,9 +83,11 @@ const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
         </Section>
       )}
       <ReplacedClusters successor={id} />
-      <section className="small quiet">
-        <LastBackup />
-      </section>
+      {!problems.some(({ kind }) => kind === 'NO_BACKUP') && (
+        <section className="small quiet">
+          <LastBackup />
+        </section>
+      )}
     </Page>
   );
 };

@@ -23,6 +23,9 @@ export const serviceActions: Record<ServiceActionName, { title: string; text?: s
     remove: { title: 'Remove', isRisky: true },
   };
 
+/** The actions on local data that the search offers. */
+export const dataActions = { pin: { title: 'Pin' }, unpin: { title: 'Unpin' }, move: { title: 'Move' } };
+
 /** @returns null unless the service is pinned. */
 export const formatPinnedHosts = ({ pin }: ServiceSummary): string | null =>
   pin && formatItemNames(pin.hosts, 'host');

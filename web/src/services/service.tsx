@@ -7,6 +7,7 @@ import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { StaleBanner } from '../frame/staleness.tsx';
 import { useLiveQuery } from '../live/live.tsx';
+import { useDataActionFromUrl } from '../local-data/data-actions.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { ProblemsSection } from '../overview/problems.tsx';
 import { toServicePlace } from '../session/grants.ts';
@@ -66,6 +67,7 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
     start: (action) =>
       openDialog((close) => <ServiceActionDialog name={action} services={[service]} onClose={close} />),
   });
+  useDataActionFromUrl(service);
   const openEditor = (): void =>
     openDialog((close) => <EditServiceDialog service={service} onClose={close} />);
   useActionFromUrl({ edit: true }, { isTargetLoaded: true, start: openEditor });

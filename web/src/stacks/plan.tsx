@@ -1,13 +1,13 @@
 // Shows a deployment's plan: the changes to each service, network, secret and config, what it overwrites, and
 // what would fail to start.
 
+import { formatFileKeys, toFileKey } from '../../../shared/activity/file-keys.ts';
 import { type Change, toValueChanges } from '../../../shared/activity/value-changes.ts';
 import type { PlanStackQuery, StackStepFieldsFragment } from '../../generated/documents.ts';
 import { capitalize, formatEnum, plural } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
 import { labelMessage } from '../ui/label-message.ts';
 import { FieldDiff, ValueChanges } from '../versions/diff.tsx';
-import { toFileKey } from './file-keys.ts';
 
 export type StackPlan = NonNullable<PlanStackQuery['planStack']>;
 type Step = StackStepFieldsFragment;
@@ -109,6 +109,23 @@ export const PlanSteps = ({
   );
 };
 
+/** The step above it has the values, so the warning only names the fields. */
+const OverwriteWarning = ({ step: { name, action, overwrites } }: { step: Step }) => {
+  const isWholeService = overwrites.some(({ path }) => path === 'Name');
+  const verb = !isWholeService ? 'changed' : action === 'CREATE' ? 'removed' : 'created';
+  return (
+    <div className="warning" data-overwrites={name}>
+      <b>
+        {name} was {verb} outside the file
+      </b>
+      <p>
+        Deploying reverts {isWholeService ? 'this' : <code>{formatFileKeys(overwrites)}</code>}. To keep the
+        change, make it in the file too.
+      </p>
+    </div>
+  );
+};
+
 /** @param hasSeveralFiles whether a line number needs the name of its file. */
 export const StackPlanView = ({
   plan: { steps, warnings, clusterWarnings, refusalHint },
@@ -124,12 +141,8 @@ export const StackPlanView = ({
       <PlanSteps steps={steps} />
       {steps
         .filter(({ overwrites }) => overwrites.length > 0)
-        .map(({ kind, name, overwrites }) => (
-          <div key={name} className="warning" data-overwrites={name}>
-            <b>{name} was changed outside the file</b>
-            <p>Deploying reverts this. To keep it, add it to the file.</p>
-            <StepDiff kind={kind} changes={overwrites} />
-          </div>
+        .map((step) => (
+          <OverwriteWarning key={step.name} step={step} />
         ))}
       {steps
         .filter(({ problems, waits }) => problems.length > 0 || waits)

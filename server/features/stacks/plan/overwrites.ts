@@ -1,3 +1,4 @@
+import { formatFileKeys } from '../../../../shared/activity/file-keys.ts';
 import type { Json } from '../../../../shared/json.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { namespaceLabel } from '../../../../stack-file/conversion.ts';
@@ -38,7 +39,7 @@ export const describeOverwrites = ({ name, does, overwrites }: StackStep): strin
     ? `${name} was removed outside the stack file`
     : overwrites.some(({ path }) => path === 'Name')
       ? `${name} was created outside the stack file`
-      : `${name} was changed outside the stack file (${overwrites.map(({ path }) => path).join(', ')})`;
+      : `${name} was changed outside the stack file (${formatFileKeys(overwrites)})`;
 
 /** Warns for each scheduled service whose running task the deployment ends. */
 export const warnOfStoppedRuns = (

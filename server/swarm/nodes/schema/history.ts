@@ -120,6 +120,13 @@ const NodeHistoryEntryRef = builder.objectRef<HistoryEntry>('NodeHistoryEntry').
       description:
         'The fleet document, undo, rebuild, replacement or decommission of which the operation is a step.',
     }),
+    parentOperation: t.field({
+      type: OperationRef,
+      nullable: true,
+      description: 'The operation of `parentOperationId` as it is now. Null once it is deleted.',
+      extensions: { cost: 20 },
+      resolve: ({ parentOperationId }, _, context) => findVisibleOperation(context, parentOperationId),
+    }),
     summary: t.exposeString('summary', {
       description: 'What happened, without the actor, such as `drained web-1`. The wording may change.',
     }),

@@ -1,4 +1,5 @@
 // Names the changed fields of a service by their keys in a stack file: `working_dir` for Docker's `Dir`.
+import { type Change, toValueChanges } from './value-changes.ts';
 
 /** The first match applies. The names on the left are those of `toValueChanges`. */
 const fileKeys: readonly (readonly [field: string, key: string])[] = [
@@ -45,3 +46,7 @@ export const toFileKey = (field: string): string => {
   if (serviceFields.test(field)) return toSnakeCase(field);
   return deployFields.test(field) ? `deploy.${toSnakeCase(field)}` : field;
 };
+
+/** Returns text such as `deploy.replicas, environment.MODE`. */
+export const formatFileKeys = (changes: readonly Change[]): string =>
+  [...new Set(toValueChanges(changes).map(({ field }) => toFileKey(field)))].join(', ');
