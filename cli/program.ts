@@ -127,6 +127,8 @@ export const createProgram = (runtime: CliRuntime, firstArg?: string): Command =
     'after',
     '\nMore help: skep COMMAND --help, skep help exit-codes, skep help environment',
   );
+  // Without their arguments, the commands leave room for one line of description each.
+  program.configureHelp({ subcommandTerm: (command) => command.name() });
   configureErrorHandling(runtime, program);
   return program;
 };

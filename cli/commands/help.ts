@@ -4,6 +4,7 @@ import { usageError } from '../cli-error.ts';
 import { type CliRuntime, formatExamples } from '../command.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { formatTable } from '../output/print.ts';
+import { withFullHelp } from '../short-help.ts';
 import { findSubcommand, suggestCommand } from '../suggest-command.ts';
 
 const environmentVariables: readonly (readonly [string, string])[] = [
@@ -66,6 +67,6 @@ export const addHelp = (_: CliRuntime, program: Command): void => {
         }
         current = next;
       }
-      current.outputHelp();
+      withFullHelp(current).outputHelp();
     });
 };

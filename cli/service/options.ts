@@ -1,5 +1,6 @@
 // Converts the service flags to Commander options, and the parsed options back to flag values.
 import { type Command, Option } from 'commander';
+import { configureShortHelp } from '../short-help.ts';
 import { asText, collect } from '../values.ts';
 import type { FlagValues } from './flag.ts';
 import { getFlagGroups, getServiceFlags } from './flag-groups.ts';
@@ -10,7 +11,15 @@ import { getFlagGroups, getServiceFlags } from './flag-groups.ts';
  */
 const replaceListHeading = 'Replace a whole list:';
 
+const commonFlagPattern =
+  /^--(replicas|(constraint|env|mount|secret|network|publish)(-add|-rm)?|reason|dry-run|yes)$/;
+
+const isCommonOption = ({ long = '', helpGroupHeading = 'Options:' }: Option): boolean =>
+  helpGroupHeading === 'Options:' ||
+  (helpGroupHeading !== replaceListHeading && commonFlagPattern.test(long));
+
 export const addServiceFlags = (command: Command, commandName: 'create' | 'update'): Command => {
+  configureShortHelp(command, isCommonOption);
   const replacingOptions = [];
   for (const { title, flags } of getFlagGroups(commandName)) {
     command.optionsGroup(title);

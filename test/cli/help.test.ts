@@ -93,6 +93,21 @@ const expectValidCommands = (text: string): void => {
   }
 };
 
+it('describes the common flags of a service with --help, and all of them with skep help', () => {
+  const runtime = { exit: { status: 'succeeded' as const }, signal: new AbortController().signal, env: {} };
+  const own = createProgram(runtime);
+  const update = commandsOf(own).find((command) => formatCommandPath(command) === 'skep service update');
+  const short = update?.helpInformation() ?? '';
+  expect(short.split('\n').length).toBeLessThan(100);
+  expect(short).toMatch(/--env-add <.*> +add or change/);
+  expect(short).toContain('More options, described in skep help service update:');
+  expect(short).not.toContain('--ulimit-add <');
+  let full = '';
+  update?.configureOutput({ writeOut: (text) => (full += text) });
+  own.parse(['help', 'service', 'update'], { from: 'user' });
+  for (const { flags } of update?.options ?? []) expect(full).toContain(flags);
+});
+
 it('the help starts with five everyday commands', () => {
   const [, , section = ''] = helpOf(program).split('\n\n');
   expect(section).toMatch(/^Everyday commands:(\n {2}skep .+){5}$/);
