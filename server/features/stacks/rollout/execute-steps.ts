@@ -39,10 +39,10 @@ import { pruneFirst, pruneLast } from './prune.ts';
 import { removeStackObject } from './remove-object.ts';
 import { sendDeployCommand } from './send.ts';
 
-type TaskProgressListener = (id: string, done: number, total: number) => void;
+type TaskProgressListener = (name: string, done: number, total: number) => void;
 
-export const createTaskProgress = (run: Run): TaskProgressListener =>
-  createProgressAggregator((done, total) => run.progress({ done, total, unit: 'tasks' }));
+export const createTaskProgress = (run: Run, planned?: ReadonlyMap<string, number>): TaskProgressListener =>
+  createProgressAggregator((done, total) => run.progress({ done, total, unit: 'tasks' }), planned);
 
 /** A target for each step that is declared or that removes a service. */
 export const toTargets = (steps: readonly StackStep[]): Target[] =>
@@ -66,15 +66,16 @@ export const awaitTasks = async (
     'previousTaskIds' | 'unchanged' | 'resend' | 'wasPaused' | 'group' | 'earlyVerdict' | 'replicas'
   >,
   onProgress: TaskProgressListener,
+  startsTasks = !options.unchanged,
 ): Promise<void> => {
   const serviceId = target.id ?? '';
   if (deadline === null) return run.skip('converge', serviceId, 'the caller does not wait for tasks');
   const expected = { clusterId: plan.clusterId, serviceId, deadline, ...options };
-  // As in the plan, the tasks of an unchanged service do not count, unless the deployment has to wait for them.
-  let isCounted = !options.unchanged;
+  // As in the plan, tasks that keep running do not count, unless the deployment has to wait for them.
+  let isCounted = startsTasks;
   const reportProgress = (done: number, total: number): void => {
     isCounted ||= done < total;
-    if (isCounted) onProgress(serviceId, done, total);
+    if (isCounted) onProgress(target.name, done, total);
   };
   try {
     const rollout = { ...plan, mayRollBack: !options.unchanged };
@@ -185,6 +186,10 @@ type SharedRollout = {
 const getReplicas = ({ Mode }: ServiceSpec): number | undefined =>
   Mode?.Replicated ? (Mode.Replicated.Replicas ?? 1) : undefined;
 
+/** Returns how many tasks the step starts, as far as the plan knows. That of a new global service does not. */
+const countPlannedTasks = ({ does, write, restarts, stops }: StackStep): number =>
+  does === 'CREATE' && write ? (getReplicas(write.spec) ?? 0) : restarts - stops;
+
 const executeServiceStep = async (
   context: ExecutionContext,
   step: StackStep,
@@ -223,7 +228,7 @@ const executeServiceStep = async (
     earlyVerdict: getEarlyVerdict(step),
     replicas: write ? getReplicas(write.spec) : undefined,
   };
-  await awaitTasks(context, target, options, onProgress);
+  await awaitTasks(context, target, options, onProgress, does === 'CREATE' || countPlannedTasks(step) > 0);
 };
 
 /** The services run by now, so a failed removal is only a warning. */
@@ -273,10 +278,12 @@ export const executeSteps = async (
   const isAutomaticRollback = options.restoreAttempt !== undefined && run.operation.action === 'deployStack';
   const createEarlyVerdict = options.failsEarly ? createEarlyVerdicts(run, targets) : undefined;
   const isTakingOver = removedFirst.some(({ stops }) => stops > 0);
+  const deployed = services.filter(({ desired }) => desired !== null);
+  const planned = new Map(deployed.map((step) => [step.name, countPlannedTasks(step)]));
   const shared: SharedRollout = {
     versions: new Map(current.services.map(({ id, version }) => [id, version])),
     group: new Map(),
-    onProgress: isAutomaticRollback ? () => undefined : createTaskProgress(run),
+    onProgress: isAutomaticRollback ? () => undefined : createTaskProgress(run, planned),
     getEarlyVerdict: ({ name, does, restarts, stops }) =>
       createEarlyVerdict?.(name, {
         isWritten: does !== 'KEEP',
@@ -284,7 +291,6 @@ export const executeSteps = async (
         replacedTasks: Math.max(restarts - stops, isTakingOver ? 1 : 0),
       }),
   };
-  const deployed = services.filter(({ desired }) => desired !== null);
   await startInSlices(deployed, (step) =>
     runStep(step, (target) => executeServiceStep(context, step, target, shared)),
   );

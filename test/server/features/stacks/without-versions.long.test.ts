@@ -25,12 +25,17 @@ describe.concurrent('a stack on a server that stores no versions', () => {
       done: 1,
       total: 1,
     });
+    const labelled = service('1', { deploy: { labels: { team: 'a' } } });
+    expect(await readProgress(await lab.deploy('counted', { same: labelled, web: service('4') }))).toEqual({
+      done: 1,
+      total: 1,
+    });
     const unplaceable = service('3', {
       deploy: { replicas: 3, placement: { constraints: ['node.labels.no==such'] } },
     });
     const failed = await lab.tryDeploy(
       'counted',
-      { same, web: unplaceable },
+      { same: labelled, web: unplaceable },
       { rollbackOnFailure: true, deadlineSeconds: 30 },
     );
     expect(failed.state).toBe('FAILED');
