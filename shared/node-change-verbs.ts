@@ -1,4 +1,5 @@
 // The verb for each availability and role that a node can be given, for `skep` and the console.
+import { formatActor } from './activity/describe-record.ts';
 
 const verbs: Readonly<Record<string, string>> = {
   ACTIVE: 'Activated',
@@ -13,4 +14,4 @@ export const describeNodeChange = (change: {
   new: string | null;
   actor: { kind: string; name: string };
 }): string =>
-  `${verbs[change.new ?? ''] ?? 'Changed'} ${change.actor.kind === 'EXTERNAL' ? 'outside Skep' : `by ${change.actor.name}`}`;
+  `${verbs[change.new ?? ''] ?? 'Changed'} ${change.actor.kind === 'EXTERNAL' ? 'outside Skep' : `by ${formatActor(change.actor)}`}`;

@@ -30,7 +30,13 @@ export const formatManagerLines = ({ impact }: OperationFieldsFragment): string[
   return lines;
 };
 
-/** @param hasWarnings whether the warnings were printed, which say why a service stays down. */
+type Warning = OperationFieldsFragment['warnings'][number];
+
+const statesImpact = ({ code, message }: Warning, summary: string): boolean =>
+  code === 'SERVICE_STOPS' ||
+  (code === 'LOCAL_DATA' && message.toLowerCase().includes(summary.toLowerCase()));
+
+/** @param hasWarnings whether the warnings were printed, which say why a service stays down or misses its data. */
 const formatTaskLines = ({ impact, warnings }: OperationFieldsFragment, hasWarnings: boolean): string[] => {
   if (!impact) return [];
   const lines: string[] = [];
@@ -43,7 +49,7 @@ const formatTaskLines = ({ impact, warnings }: OperationFieldsFragment, hasWarni
     lines.push(`Standalone containers (not moved): ${impact.standaloneContainers}`);
   const services = (impact.services ?? []).map((service) =>
     hasWarnings &&
-    warnings.some(({ code, target }) => code === 'SERVICE_STOPS' && target === service.serviceId)
+    warnings.some((warning) => warning.target === service.serviceId && statesImpact(warning, service.summary))
       ? { ...service, summary: 'see the warning' }
       : service,
   );

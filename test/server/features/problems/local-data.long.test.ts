@@ -82,7 +82,8 @@ describe(`a service with local data (${enginesLabel})`, () => {
     const { hostname } = home.host;
     const data = `without its data: volume dbdata on ${hostname}`;
     const drain = await skep(`drain ${hostname} --dry-run`);
-    expect(drain.out).toMatch(/^db +leaves local data /m);
+    expect(drain.out).toMatch(/^db +leaves local data +see the warning$/m);
+    expect((drain.out + drain.err).split(data)).toHaveLength(2);
     expect(drain.err).toContain(`db starts on another node ${data}`);
     expect(drain.err).toContain('--graceful');
     const document = `{skepFleet: 1, cluster: ${cluster}, nodes: [{host: ${manager.hostname}, role: manager}, {host: ${hostname}, role: worker, availability: drain}]}`;
