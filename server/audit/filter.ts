@@ -27,11 +27,16 @@ export type RecordFilter = {
 /** A condition on `record`, a row of AuditRecord. Each `?` is a placeholder for one of the values. */
 export type SqlCondition = readonly [text: string, ...values: ColumnValue[]];
 
+export const allOf = (conditions: readonly SqlCondition[]): SqlCondition => [
+  conditions.map(([text]) => text).join(' AND ') || 'TRUE',
+  ...conditions.flatMap(([, ...values]) => values),
+];
+
 const oneOf = (column: string, values: readonly string[]): SqlCondition =>
   values.length === 0 ? ['FALSE'] : [`record."${column}" IN (${values.map(() => '?').join()})`, ...values];
 
 /**
- * Returns the conditions for everything but the target and the stack.
+ * Returns the conditions for everything but the target, the stack and the sequence numbers.
  * @param scope the ids of the visible clusters. Null means all, including records of no cluster.
  */
 export const buildConditions = (
@@ -52,7 +57,5 @@ export const buildConditions = (
   if (filter?.phase != null) conditions.push(oneOf('phase', filter.phase));
   if (filter?.from != null) conditions.push(['record."at" >= ?', filter.from]);
   if (filter?.to != null) conditions.push(['record."at" < ?', filter.to]);
-  if (filter?.fromSeq != null) conditions.push(['record."seq" >= ?', filter.fromSeq]);
-  if (filter?.toSeq != null) conditions.push(['record."seq" < ?', filter.toSeq]);
   return conditions;
 };

@@ -1,11 +1,13 @@
-// Reads audit records in sequence order, using the best index for the filter.
+// Reads a page of audit records in sequence order, and serves other callers while it searches.
 import type { AuditRecord } from '../../prisma/generated/client.ts';
 import { intersectStackScopes } from '../../shared/grants.ts';
-import type { ColumnValue, PreparedRead } from '../platform/database/prepared-sql.ts';
+import type { PreparedRead } from '../platform/database/prepared-sql.ts';
 import { toIndexedStack } from '../platform/indexed-stack.ts';
-import { mapInSlices } from '../platform/time-slices.ts';
-import { buildConditions, type RecordFilter, type SqlCondition } from './filter.ts';
-import { type AuditScope, listStackRecords, listWholeClusters, toStackCondition } from './scope.ts';
+import { createSlicer } from '../platform/time-slices.ts';
+import type { RecordFilter } from './filter.ts';
+import { type RecordRow, readBatch, type Search } from './record-batches.ts';
+import { type AuditScope, listStackRecords, listWholeClusters } from './scope.ts';
+import { narrowByTime, type SeqRange } from './time-blocks.ts';
 
 export type RecordQuery = {
   filter: RecordFilter | null | undefined;
@@ -17,126 +19,75 @@ export type RecordQuery = {
   take: number;
 };
 
-type RecordSource = { from: string; seq: string; joinConditions: SqlCondition[] };
-
-/**
- * Returns the FROM clause and its sequence number column. The target index is preferred, because one node has
- * few of all the records. Unless the target is rare, it is not used with an actor, action or operation filter,
- * which may match fewer still.
- */
-const chooseSource = (filter: RecordFilter | null | undefined, isRareTarget: boolean): RecordSource => {
-  const [target] = [filter?.target].flat();
-  const records = { from: '"AuditRecord" record', seq: 'record."seq"' };
-  if (target == null) return { ...records, joinConditions: [] };
-  if (!isRareTarget && (filter?.actor != null || filter?.action != null || filter?.operation != null))
-    return {
-      ...records,
-      joinConditions: [
-        [
-          'EXISTS (SELECT 1 FROM "AuditTarget" target WHERE target."targetId" = ? AND target."seq" = record."seq")',
-          target,
-        ],
-      ],
-    };
-  return {
-    // CROSS JOIN forces SQLite to use this table order (https://www.sqlite.org/lang_select.html).
-    from: '"AuditTarget" target CROSS JOIN "AuditRecord" record',
-    seq: 'target."seq"',
-    joinConditions: [
-      ['record."seq" = target."seq" AND target."targetId" = ?', target],
-      // A record can name the same id twice, as two kinds of target.
-      [
-        'NOT EXISTS (SELECT 1 FROM "AuditTarget" other WHERE other."seq" = target."seq" AND other."targetId" = target."targetId" AND other."kind" < target."kind")',
-      ],
-    ],
-  };
-};
-
-/** The stack index is preferred, unless a target or an operation matches fewer records. */
-const chooseStackSource = (
-  filter: RecordFilter | null | undefined,
-  stack: string,
-  isRareTarget: boolean,
-): RecordSource => {
-  const [text, ...values] = toStackCondition(stack);
-  const join = `record."seq" = owner."seq" AND ${text}`;
-  if (filter?.target == null && filter?.operation == null)
-    return {
-      from: '"AuditStack" owner CROSS JOIN "AuditRecord" record',
-      seq: 'owner."seq"',
-      joinConditions: [[join, ...values]],
-    };
-  const source = chooseSource(filter, isRareTarget);
-  const exists: SqlCondition = [`EXISTS (SELECT 1 FROM "AuditStack" owner WHERE ${join})`, ...values];
-  return { ...source, joinConditions: [...source.joinConditions, exists] };
-};
-
-/** Supports one target, and either whole clusters or one stack. `readRecords` splits other queries. */
-export const buildRecordQuery = (
-  { filter, scope, above, below, order, take }: RecordQuery,
-  isRareTarget = false,
-): { text: string; values: ColumnValue[] } => {
-  const [limit] = listStackRecords(scope);
-  const stacks = intersectStackScopes(
-    limit ? [limit.stack] : null,
-    filter?.stack == null ? null : [filter.stack],
-  );
-  const stack = toIndexedStack(stacks?.[0]);
-  const { from, seq, joinConditions } =
-    stack === null ? chooseSource(filter, isRareTarget) : chooseStackSource(filter, stack, isRareTarget);
-  const conditions = [
-    ...joinConditions,
-    ...buildConditions(filter, limit?.clusterIds ?? listWholeClusters(scope)),
-  ];
-  if (stacks !== null && stack === null) conditions.push(['FALSE']);
-  if (above !== null) conditions.push([`${seq} > ?`, above]);
-  if (below !== null) conditions.push([`${seq} < ?`, below]);
-  const where = conditions.map(([text]) => text).join(' AND ') || 'TRUE';
-  return {
-    text: `SELECT record.* FROM ${from} WHERE ${where} ORDER BY ${seq} ${order} LIMIT ?`,
-    values: [...conditions.flatMap(([, ...values]) => values), take],
-  };
-};
-
 /** An index returns records in order for one value only. With several, the database would sort all matches. */
-const splitFilter = (filter: RecordFilter): RecordFilter[] => {
+const splitFilter = (filter: RecordFilter): Pick<Search, 'filter' | 'target'>[] => {
   const { target, action, actions } = filter;
-  if (target != null) return [target].flat().map((id) => ({ ...filter, target: id }));
-  if (actions == null || action != null) return [filter];
-  return [...new Set(actions)].map((name) => ({ ...filter, action: name, actions: null }));
+  if (target != null) return [target].flat().map((id) => ({ filter, target: id }));
+  if (actions == null || action != null) return [{ filter, target: null }];
+  return [...new Set(actions)].map((name) => ({
+    filter: { ...filter, action: name, actions: null },
+    target: null,
+  }));
 };
 
-const splitScope = (scope: AuditScope): AuditScope[] => [
-  listWholeClusters(scope),
-  ...listStackRecords(scope).map((part) => [part]),
-];
+/** Leaves out the parts of the scope that cannot have a record of the filter's stack. */
+const splitScope = (scope: AuditScope, filter: RecordFilter): Pick<Search, 'stack' | 'clusterIds'>[] =>
+  [{ stack: null, clusterIds: listWholeClusters(scope) }, ...listStackRecords(scope)].flatMap((part) => {
+    const stacks = intersectStackScopes(
+      part.stack === null ? null : [part.stack],
+      filter.stack == null ? null : [filter.stack],
+    );
+    const stack = toIndexedStack(stacks?.[0]);
+    const isEmpty = part.clusterIds?.length === 0 || (stacks !== null && stack === null);
+    return isEmpty ? [] : [{ stack, clusterIds: part.clusterIds }];
+  });
 
-/** Reading this many scattered records takes a few milliseconds. */
-const maxRareRecords = 2_000;
-
-/** Returns false where the choice of the index does not depend on it. */
-const hasRareTarget = async (
-  sql: PreparedRead,
-  { target, actor, action, operation }: RecordFilter,
-): Promise<boolean> => {
-  const [id] = [target].flat();
-  if (id == null || operation != null || (actor == null && action == null)) return false;
-  const text = 'SELECT "seq" FROM "AuditTarget" WHERE "targetId" = ? LIMIT 1 OFFSET ?';
-  return (await sql.all(text, [id, maxRareRecords])).length === 0;
+/** Records that are appended during the search are left out, because only some of its parts would find them. */
+const findRange = async (sql: PreparedRead, { filter, above, below }: RecordQuery): Promise<SeqRange> => {
+  const [log] = await sql.all<{ first: number | null; last: number | null }>(
+    'SELECT (SELECT min("seq") FROM "AuditRecord") AS "first", (SELECT max("seq") FROM "AuditRecord") AS "last"',
+  );
+  const [first, end] = [log?.first ?? 1, (log?.last ?? 0) + 1];
+  return {
+    above: Math.max(first - 1, above ?? first - 1, (filter?.fromSeq ?? first) - 1),
+    below: Math.min(end, below ?? end, filter?.toSeq ?? end),
+  };
 };
 
 export const readRecords = async (sql: PreparedRead, query: RecordQuery): Promise<AuditRecord[]> => {
-  const bySeq = new Map<number, Omit<AuditRecord, 'at'> & { at: string }>();
-  const queries = splitFilter(query.filter ?? {}).flatMap((filter) =>
-    splitScope(query.scope).map((scope) => ({ ...query, filter, scope })),
+  const { order, take } = query;
+  const filter = query.filter ?? {};
+  const scopes = splitScope(query.scope, filter);
+  const searches = splitFilter(filter).flatMap((part) =>
+    scopes.map((scope) => ({ ...part, ...scope, order })),
   );
-  await mapInSlices(queries, async (part) => {
-    const { text, values } = buildRecordQuery(part, await hasRareTarget(sql, part.filter));
-    for (const row of await sql.all<Omit<AuditRecord, 'at'> & { at: string }>(text, values))
-      bySeq.set(row.seq, row);
-  });
-  return [...bySeq.values()]
-    .sort((a, b) => (query.order === 'asc' ? a.seq - b.seq : b.seq - a.seq))
-    .slice(0, query.take)
-    .map((row) => ({ ...row, at: new Date(row.at) }));
+  const yieldIfDue = createSlicer();
+  let page: RecordRow[] = [];
+
+  const addToPage = (rows: readonly RecordRow[]): void => {
+    page = [...new Map([...page, ...rows].map((row) => [row.seq, row])).values()]
+      .sort((a, b) => (order === 'asc' ? a.seq - b.seq : b.seq - a.seq))
+      .slice(0, take);
+  };
+
+  /** Once the page is full, only the records before its last one matter. Returns null if none is left. */
+  const trimToPage = (range: SeqRange | null): SeqRange | null => {
+    if (range === null) return null;
+    const lastSeq = page[take - 1]?.seq;
+    let { above, below } = range;
+    if (lastSeq !== undefined && order === 'asc') below = Math.min(below, lastSeq);
+    if (lastSeq !== undefined && order === 'desc') above = Math.max(above, lastSeq);
+    return below - above > 1 ? { above, below } : null;
+  };
+
+  const ranges = await narrowByTime(sql, await findRange(sql, query), filter);
+  for (const range of order === 'asc' ? ranges : ranges.toReversed())
+    for (const search of searches)
+      for (let remaining = trimToPage(range); remaining !== null; ) {
+        await yieldIfDue();
+        const { rows, rest } = await readBatch(sql, search, remaining, take);
+        if (rows.length > 0) addToPage(rows);
+        remaining = trimToPage(rest);
+      }
+  return page.map((row) => ({ ...row, at: new Date(row.at) }));
 };

@@ -10,6 +10,7 @@ import type { Actor } from './actor.ts';
 import { type ChainLink, chainStart, hashRecord } from './chain.ts';
 import { indexNames } from './names.ts';
 import { addClientToInput } from './record-client.ts';
+import { blockSize, insertBlockSql } from './time-blocks.ts';
 
 /**
  * INTENT: before an operation. OUTCOME: once it is final. SECRET_READ: a secret was read. AUDIT_EXPORT: the
@@ -116,6 +117,7 @@ export const createAudit = ({
       tx.$sql.insert('AuditTarget', { seq: row.seq, kind, targetId: id ?? '' }),
     );
     await indexNames(tx.$sql, row);
+    if (row.seq % blockSize === 0) tx.$sql.run(insertBlockSql, [row.seq - blockSize]);
     const stack = toIndexedStack(entry.stack);
     if (stack !== null) tx.$sql.insert('AuditStack', { seq: row.seq, stack });
     await emit({

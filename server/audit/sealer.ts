@@ -14,6 +14,7 @@ import type { AuditDeps } from './deps.ts';
 import { exportLines } from './export.ts';
 import { createAuditChecker } from './offline/check.ts';
 import { readExport } from './offline/read-lines.ts';
+import { readRecords } from './read-records.ts';
 import { type AuditSeal, formatSealText } from './seal.ts';
 import { hashFile, toUnsealedName } from './sealed-file.ts';
 import { toSharedFileRow } from './shared-files.ts';
@@ -182,11 +183,8 @@ export const createAuditSealer = ({
     findLastBefore: async (before: Date): Promise<number | null> => {
       const sealed = (await lastSeal())?.toSeq ?? 0;
       const newest = await db.read.auditRecord.findFirst({ orderBy: { seq: 'desc' }, select: { seq: true } });
-      const found = await db.read.auditRecord.findFirst({
-        where: { at: { lt: before }, seq: { gt: sealed, lt: newest?.seq ?? 0 } },
-        orderBy: { seq: 'desc' },
-        select: { seq: true },
-      });
+      const range = { above: sealed, below: newest?.seq ?? 0, order: 'desc', take: 1 } as const;
+      const [found] = await readRecords(db.sql, { filter: { to: before }, scope: null, ...range });
       return found?.seq ?? null;
     },
     /**

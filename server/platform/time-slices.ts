@@ -9,6 +9,16 @@ export const yieldToEventLoop = async (): Promise<void> => {
   await setImmediate();
 };
 
+/** Returns a function to await between the steps of a loop. It yields whenever a slice is used up. */
+export const createSlicer = (): (() => Promise<void>) => {
+  let sliceEndMs = performance.now() + sliceMs;
+  return async () => {
+    if (performance.now() < sliceEndMs) return;
+    await yieldToEventLoop();
+    sliceEndMs = performance.now() + sliceMs;
+  };
+};
+
 /** Prisma's queries have `then`, but are not instances of Promise. */
 const isPromiseLike = <Value>(value: Value | Promise<Value>): value is Promise<Value> =>
   typeof (value as Partial<Promise<Value>> | null | undefined)?.then === 'function';

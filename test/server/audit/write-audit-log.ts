@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { chainStart, hashRecord } from '../../../server/audit/chain.ts';
+import { blockSize, insertBlockSql } from '../../../server/audit/time-blocks.ts';
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { formatTimestamp } from '../../../server/platform/database/sqlite-queries.ts';
@@ -167,12 +168,14 @@ export const writeAuditLog = async (
     `INSERT INTO "AuditRecord" ("${columns.join('", "')}") VALUES (${placeholders})`,
   );
   const insertTarget = db.prepare('INSERT INTO "AuditTarget" ("seq", "kind", "targetId") VALUES (?, ?, ?)');
+  const insertBlock = db.prepare(insertBlockSql);
   db.exec('BEGIN');
   for (const { row, nodes } of generateRecords(count, subjects)) {
     // The timestamp has the format that Prisma's adapter writes.
     const values = { ...row, at: formatTimestamp(row.at) };
     insertRecord.run(...columns.map((column) => values[column] ?? null));
     for (const node of nodes) insertTarget.run(row.seq, 'NODE', node ?? null);
+    if (row.seq % blockSize === 0) insertBlock.run(row.seq - blockSize);
     if (row.seq % 50_000 === 0) db.exec('COMMIT; BEGIN');
   }
   db.exec('COMMIT');
