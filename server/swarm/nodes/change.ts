@@ -163,7 +163,7 @@ export const createNodeUpdater = ({
         const { outcome, seen: afterwards } = completion;
         isChanged = completion.outcome !== 'DONE' || completion.result?.changed !== false;
         if (change.role === undefined && afterwards !== undefined)
-          writtenNode = read.publishWrittenNode(clusterId, nodeId, afterwards);
+          writtenNode = await read.publishWrittenNode(clusterId, nodeId, afterwards);
         return outcome === 'UNKNOWN';
       });
       await run.step('observe', nodeId, async (setDetail) => {

@@ -41,6 +41,9 @@ export const createClusterReader = ({
   recordReadError: RecordReadError;
 }) => {
   const coalesce = createReadCoalescer(1);
+  const coalescePublication = createReadCoalescer(1);
+  /** The written nodes of each cluster that wait for the running publication to end. */
+  const unpublished = new Map<string, Map<string, NodeObservation>>();
   let paused = false;
 
   const readThrough = async (cluster: Cluster, host: Host): Promise<HostObservation> => {
@@ -99,6 +102,13 @@ export const createClusterReader = ({
 
   const fresh = (clusterId: string): Promise<FreshRead> => coalesce(clusterId, () => readOnce(clusterId));
 
+  const publishWaitingNodes = async (clusterId: string): Promise<void> => {
+    const nodes = [...(unpublished.get(clusterId)?.values() ?? [])];
+    unpublished.delete(clusterId);
+    // If they cannot be published on their own, a full read publishes them.
+    if (!(await publishNodes(clusterId, nodes))) await fresh(clusterId).catch(() => undefined);
+  };
+
   return {
     /**
      * Returns a read that starts after this call; callers that wait for the same read share it. The result is
@@ -130,20 +140,27 @@ export const createClusterReader = ({
     },
     /**
      * Returns the node as the agent read it after a write, and publishes it no later than the next database
-     * write.
+     * write. Nodes that arrive during a publication share the next one, because its cost grows with the cluster.
+     * They cannot join a queued one, which would attribute their changes before their commands' results are stored.
      * @returns null if a full read is required, because the agent did not return the node or it cannot be
      * published on its own.
      */
-    publishWrittenNode: (clusterId: string, nodeId: string, observed: unknown): SingleNodeRead | null => {
+    publishWrittenNode: async (
+      clusterId: string,
+      nodeId: string,
+      observed: unknown,
+    ): Promise<SingleNodeRead | null> => {
       const { data: node } = nodeObservationSchema.safeParse(observed);
       if (node?.id !== nodeId) return null;
       const at = clock.now();
       if (paused) return { node, at };
       if (!publish.canPublishNodes(clusterId, [node])) return null;
-      void publishNodes(clusterId, [node]).then((isPublished) => {
-        // The database write failed, so the next read publishes the node.
-        if (!isPublished) return fresh(clusterId).catch(() => undefined);
-      });
+      const waiting = unpublished.get(clusterId) ?? new Map<string, NodeObservation>();
+      if (node.version >= (waiting.get(nodeId)?.version ?? 0)) waiting.set(nodeId, node);
+      unpublished.set(clusterId, waiting);
+      const published = coalescePublication(clusterId, () => publishWaitingNodes(clusterId));
+      // A publication that is already queued needs no wait, so it can share a commit with the operation's outcome.
+      if (unpublished.has(clusterId)) await published;
       return { node, at };
     },
     /** Whether the cluster can be read now. */
