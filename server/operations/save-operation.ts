@@ -45,6 +45,8 @@ export const createOperationSaving = ({
       (operation.state === 'RUNNING' && active.lastSaved.state === 'QUEUED');
     let isDirty = false;
     let saving: Promise<void> | null = null;
+    /** The callers that wait for the next write, which is therefore not debounced. */
+    const waiters: (() => void)[] = [];
     let endDebounce = (): void => undefined;
     const debounce = (): Promise<void> =>
       new Promise((resolve) => {
@@ -63,22 +65,29 @@ export const createOperationSaving = ({
       await store.save(snapshot, { previous: active.lastSaved, unsaved, ended });
       active.lastSaved = snapshot;
     };
+    const saveWhileDirty = async (): Promise<void> => {
+      while (isDirty && !stopping.aborted) {
+        if (waiters.length === 0 && canDebounce()) await debounce();
+        if (!isDirty || stopping.aborted) break;
+        isDirty = false;
+        const served = waiters.splice(0);
+        await write(false).catch((error: unknown) =>
+          log.warn({ err: error, operation: operation.id }, 'progress not saved'),
+        );
+        for (const resolve of served) resolve();
+      }
+      for (const resolve of waiters.splice(0)) resolve();
+      // Reset synchronously, so that a later `save` starts a new loop.
+      saving = null;
+    };
+    /** With `now`, this resolves after the next write, and does not wait for progress that follows it. */
     const save = (now = false): Promise<void> => {
+      if (stopping.aborted) return saving ?? Promise.resolve();
       isDirty = true;
-      saving ??= (async () => {
-        while (isDirty && !stopping.aborted) {
-          if (canDebounce()) await debounce();
-          if (!isDirty || stopping.aborted) break;
-          isDirty = false;
-          await write(false).catch((error: unknown) =>
-            log.warn({ err: error, operation: operation.id }, 'progress not saved'),
-          );
-        }
-        // Reset synchronously, so that a later `save` starts a new loop.
-        saving = null;
-      })();
+      const written = now ? new Promise<void>((resolve) => waiters.push(resolve)) : null;
+      saving ??= saveWhileDirty();
       if (now || !canDebounce()) endDebounce();
-      return saving;
+      return written ?? saving;
     };
     /**
      * Writes the final state together with the outcome record. No progress is saved in between, so the state
