@@ -16,7 +16,7 @@ import type { MeasureContext } from './measure.ts';
 
 export type InstallationSize = { hosts: number; records: number };
 
-export const cacheFolder = fileURLToPath(new URL('./.data', import.meta.url));
+const cacheFolder = fileURLToPath(new URL('./.data', import.meta.url));
 const migrationsFolder = fileURLToPath(new URL('../prisma/migrations', import.meta.url));
 export const clusterId = 'c'.repeat(25);
 

@@ -3,6 +3,7 @@ import type { Measure } from './measure.ts';
 import { agentTraffic } from './measures/agent-traffic.ts';
 import { agentUsage } from './measures/agent-usage.ts';
 import { bootStorm } from './measures/boot-storm.ts';
+import { bulkLabels } from './measures/bulk-labels.ts';
 import { concurrentDeployments } from './measures/concurrent-deployments.ts';
 import { consoleFilter } from './measures/console-filter.ts';
 import { deathToProblem } from './measures/death-to-problem.ts';
@@ -31,7 +32,7 @@ import { whatIf } from './measures/what-if.ts';
 
 export const measuresBySubject: Readonly<Record<string, readonly Measure[]>> = {
   Footprint: [idleMemory, agentTraffic, agentUsage],
-  API: [engineToSubscriber, mutationMeasure, nodes, fanOut],
+  API: [engineToSubscriber, mutationMeasure, bulkLabels, nodes, fanOut],
   Deployments: [stackDeploy, pipelineWait, gitSync],
   Patching: [patching],
   'Moving data': [volumeCopy, volumeDistantCopy, volumeStreamMemory],

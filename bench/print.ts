@@ -23,7 +23,11 @@ const toCells = (row: RowResult) => {
     what,
     ours: `${formatNumber(ours)} ${unit}`,
     reference: compare === 'ours' && reference === 0 ? '' : `${formatNumber(reference)} ${unit}`,
-    compared: compare === 'ours' ? '' : withUnit(compare === 'ratio' ? ratio : ours - reference),
+    // A ratio of one round can be off by a factor of two.
+    compared:
+      compare === 'ours' || (compare === 'ratio' && row.rounds === 1)
+        ? ''
+        : withUnit(compare === 'ratio' ? ratio : ours - reference),
     spread:
       row.rounds === 1 ? 'one round' : spread.map((value) => formatCompared(value, compare)).join(' to '),
     goal: `≤ ${withUnit(goal)}`,

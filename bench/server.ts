@@ -4,7 +4,6 @@ import { callEngine } from '../lab/engines/engine-http.ts';
 import { type System, startSystem } from '../test/support/system.ts';
 import { until } from '../test/support/until.ts';
 import type { MeasureContext } from './measure.ts';
-import type { ReleasePrograms } from './release.ts';
 
 /** A running server with one cluster. */
 export type BenchServer = {
@@ -19,8 +18,11 @@ export type BenchServer = {
 };
 
 /** Joins machines directly through the Docker API, so that they need no agent. */
-const joinWithoutAgents = async (system: System, count: number): Promise<void> => {
-  const [manager] = system.machines.hosts;
+export const joinWithoutAgents = async (
+  system: System,
+  count: number,
+  manager = system.machines.hosts[0],
+): Promise<void> => {
   if (!manager) throw new Error('no host');
   const swarm = JSON.parse((await callEngine(manager.socketPath, { path: '/swarm' })).text);
   const body = {
@@ -40,20 +42,14 @@ const joinWithoutAgents = async (system: System, count: number): Promise<void> =
  * has an agent. Everything stops when the measure ends. Once the nodes have been observed, the watcher polls
  * only once a minute, so that polling does not distort the measurement.
  * @param env additional server settings.
- * @param programs those of a release. The default is this build.
  */
 export const startBenchServer = async (
   context: MeasureContext,
-  {
-    nodes,
-    env = {},
-    programs,
-  }: { nodes: number; env?: NodeJS.ProcessEnv; programs?: ReleasePrograms | undefined },
+  { nodes, env = {} }: { nodes: number; env?: NodeJS.ProcessEnv },
 ): Promise<BenchServer> => {
   const system = await context.manage(
     () =>
       startSystem({
-        ...programs,
         processes: 'all',
         syncClocks: false,
         engines: { kind: 'simulated', version: '28.5', speed: 50 },

@@ -4,7 +4,6 @@ import Docker from 'dockerode';
 import { findRealEngineBlocker } from '../lab/machines.ts';
 import { type System, startSystem } from '../test/support/system.ts';
 import type { MeasureContext } from './measure.ts';
-import type { ReleasePrograms } from './release.ts';
 
 export type ThreeEngines = {
   system: System;
@@ -18,14 +17,10 @@ export type ThreeEngines = {
 };
 
 /**
- * @param programs those of a release. The default is this build.
  * @throws Error if real engines cannot run, because timings of simulated engines are meaningless. A `short`
  * run falls back to simulated engines and logs why.
  */
-export const startThreeEngines = async (
-  context: MeasureContext,
-  programs?: ReleasePrograms,
-): Promise<ThreeEngines> => {
+export const startThreeEngines = async (context: MeasureContext): Promise<ThreeEngines> => {
   const unavailableReason = findRealEngineBlocker();
   if (unavailableReason !== null && !context.short)
     throw new Error(`needs real engines: ${unavailableReason}`);
@@ -33,7 +28,6 @@ export const startThreeEngines = async (
   const system = await context.manage(
     () =>
       startSystem({
-        ...programs,
         processes: 'all',
         syncClocks: false,
         engines:
@@ -56,30 +50,6 @@ export const startThreeEngines = async (
   const engineNodes = (await docker.listNodes()) as { ID: string; Spec: { Role: string } }[];
   const nodes = engineNodes.sort((a) => (a.Spec.Role === 'manager' ? -1 : 1)).map(({ ID }) => ID);
   return { system, nodes, docker };
-};
-
-type EngineNode = { Version: { Index: number }; Spec: { Labels: Record<string, string> } };
-
-/**
- * Sets a label as a typical script would: reads the node, updates it with that version, and retries on a
- * version conflict.
- */
-export const setLabelWithDocker = async (
-  docker: Docker,
-  id: string,
-  key: string,
-  value: string,
-): Promise<void> => {
-  const node = docker.getNode(id);
-  for (;;) {
-    const { Version, Spec } = (await node.inspect()) as EngineNode;
-    try {
-      await node.update({ version: Version.Index, ...Spec, Labels: { ...Spec.Labels, [key]: value } });
-      return;
-    } catch (error) {
-      if (!String(error).includes('out of sequence')) throw error;
-    }
-  }
 };
 
 export const median = (values: readonly number[]): number =>

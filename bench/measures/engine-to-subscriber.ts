@@ -2,8 +2,9 @@
 // of the engine's event stream.
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
+import { setLabelWithDocker } from '../docker-label.ts';
 import type { Measure, Sample } from '../measure.ts';
-import { median, setLabelWithDocker, startThreeEngines } from '../three-engines.ts';
+import { median, startThreeEngines } from '../three-engines.ts';
 
 const timeoutMs = 10_000;
 

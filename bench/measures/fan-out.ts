@@ -1,15 +1,14 @@
 // Measures sending one event to many subscribers over graphql-ws, compared with sending the same bytes with
-// plain ws, and with an earlier release. Skep's event is caused by a mutation, so the cost of the same mutation
-// without subscribers is subtracted.
+// plain ws. Skep's event is caused by a mutation, so the cost of the same mutation without subscribers is
+// subtracted.
 import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
 import { measureCpuMs } from '../cpu.ts';
-import type { Measure, MeasureContext, Sample } from '../measure.ts';
+import type { Measure, MeasureContext } from '../measure.ts';
 import { startPeer } from '../peer.ts';
-import { getReleasePrograms, type ReleasePrograms } from '../release.ts';
+import { runAlternating } from '../rounds.ts';
 import { startBenchServer } from '../server.ts';
 import { startSubscribers } from '../subscriber-group.ts';
 
-const release = '0.3.0';
 const query =
   'subscription($filter: AuditFilter) { auditRecorded(filter: $filter) { cursor record { seq at phase action outcome actor { kind id name } reason operationId hash } } }';
 const createKeyMutation =
@@ -40,11 +39,9 @@ const createCostSampler =
 const startSkepSide = async (
   context: MeasureContext,
   subscribers: number,
-  programs?: ReleasePrograms,
 ): Promise<{ cost: CostSampler; sample: string }> => {
   const server = await startBenchServer(context, {
     nodes: 1,
-    programs,
     env: { SKEP_SOCKETS: '20000', SKEP_SOCKETS_PER_ADDRESS: '20000' },
   });
   const keys = [];
@@ -89,9 +86,7 @@ const startSkepSide = async (
     sample,
     cost: async () => {
       const [total, baseline] = [await measureWatched(), await measureUnwatched()];
-      context.log(
-        `${programs ? release : 'this build'}: ${total.toFixed(2)} µs, of which ${baseline.toFixed(2)} without subscribers`,
-      );
+      context.log(`${total.toFixed(2)} µs, of which ${baseline.toFixed(2)} without subscribers`);
       return total - baseline;
     },
   };
@@ -120,31 +115,13 @@ export const fanOut: Measure = {
       compare: 'ratio',
       goal: 2,
     },
-    {
-      id: 'fanOutRelease',
-      what: `One event to 1,000 subscribers of one document, against release ${release}`,
-      unit: 'µs CPU/subscriber',
-      compare: 'ratio',
-      goal: 1,
-    },
   ],
   run: async (context) => {
-    const programs = getReleasePrograms(context, release);
     const subscribers = context.short ? 20 : 1_000;
     const { cost: ours, sample } = await startSkepSide(context, subscribers);
     const reference = await startPeerSide(context, { text: sample }, subscribers);
-    const { cost: released } = await startSkepSide(context, subscribers, programs);
-    const samples = { fanOut1000: [] as Sample[], fanOutRelease: [] as Sample[] };
-    // All sides do the same number of rounds, so that the JIT compiler favours none. Round -1 is the warm-up.
-    for (let round = context.short ? 0 : -1; round < context.rounds; round += 1) {
-      const costs = new Map<CostSampler, number>();
-      const sides = [reference, ours, released];
-      for (const side of round % 2 === 0 ? sides : sides.toReversed()) costs.set(side, await side());
-      const [plain = 0, current = 0, earlier = 0] = sides.map((side) => costs.get(side));
-      if (round < 0) continue;
-      samples.fanOut1000.push({ ours: current, reference: plain });
-      samples.fanOutRelease.push({ ours: current, reference: earlier });
-    }
-    return samples;
+    // Both sides warm up with one round, so that the JIT compiler favours neither.
+    if (!context.short) await runAlternating(1, { ours, reference });
+    return { fanOut1000: await runAlternating(context.rounds, { ours, reference }, 1) };
   },
 };

@@ -12,6 +12,7 @@ import {
   seedOutages,
 } from '../large-installation.ts';
 import type { Measure, Sample } from '../measure.ts';
+import { startOtherCaller } from '../other-caller.ts';
 import { median } from '../rounds.ts';
 
 /** The filters in `matching` must find something, and those in `empty` nothing. */
@@ -116,12 +117,43 @@ const createListings = ({ hosts }: InstallationSize) => {
     },
     auditScan: {
       ...auditLog,
-      filters: { matching: [], empty: [{ from: daysAgo(-1) }] },
+      filters: {
+        matching: [
+          { from: early },
+          { to: early },
+          { from: early, to: '2026-01-01T06:01:00Z' },
+          { from: '2026-01-02T00:00:00Z' },
+          { to: early, cluster: clusterId },
+        ],
+        empty: [{ from: daysAgo(-1) }, { to: '2025-01-01T00:00:00Z' }],
+      },
     },
   } satisfies Record<string, Listing>;
 };
 
 const repetitions = 9;
+
+/** No index helps with these filters of the audit log, and no record matches, so each reads many or all records. */
+const scanningFilters: readonly object[] = [
+  { outcome: 'CANCELLED' },
+  { phase: ['DENIED'] },
+  { cluster: clusterId, from: early, phase: ['DENIED'] },
+  { actor: 'key-0', outcome: 'CANCELLED' },
+  { actor: 'key-0', action: 'updateNodeLabels', cluster: clusterId, outcome: 'CANCELLED' },
+  { actions: ['updateNodeLabels', 'setNodeAvailability', 'drainNodes'], phase: ['DENIED'] },
+];
+
+const scanAuditLog = async (graphql: GraphQLRequester, log: (line: string) => void): Promise<void> => {
+  for (const filter of scanningFilters) {
+    const startedAt = performance.now();
+    const { auditLog } = await graphql(
+      'query($filter: AuditFilter) { auditLog(filter: $filter) { edges { cursor } } }',
+      { filter },
+    );
+    if (auditLog.edges.length > 0) throw new Error(`auditLog has records for ${JSON.stringify(filter)}`);
+    log(`auditWait: ${Math.round(performance.now() - startedAt)} ms ${JSON.stringify(filter)}`);
+  }
+};
 
 /** @returns the median time of the first page or of a late one, whichever is slower, in ms. */
 const timeFilter = async (
@@ -165,7 +197,14 @@ export const history: Measure = {
       'auditPage',
       'A page of 50 of a million audit records with their summaries, p50 of the slowest filter',
     ),
-    createRow('auditScan', 'A search of a million audit records by time alone that finds none'),
+    createRow('auditScan', 'A search of a million audit records by time, p50 of the slowest period'),
+    {
+      ...createRow(
+        'auditWait',
+        'Longest wait of another caller while searches read a million audit records; reference: CPU in one wait',
+      ),
+      goal: 200,
+    },
   ],
   maxRounds: 3,
   run: async (context) => {
@@ -196,6 +235,10 @@ export const history: Measure = {
       }
       samples[id] = rounds;
     }
-    return samples;
+    const measureWait = await startOtherCaller(context, { url: server.url, adminKey, pid: server.pid() });
+    const auditWait: Sample[] = [];
+    while (auditWait.length < context.rounds)
+      auditWait.push(await measureWait(() => scanAuditLog(graphql, context.log)));
+    return { ...samples, auditWait };
   },
 };

@@ -1,21 +1,16 @@
 // Measures a label change through the API, including its audit records and confirmation, compared with the
-// same change by dockerode on the same engine, and with an earlier release on engines of its own.
+// same change by dockerode on the same engine.
+
+import { setLabelWithDocker } from '../docker-label.ts';
 import { runLoad } from '../load.ts';
 import type { Measure, MeasureContext, Sample } from '../measure.ts';
-import { getReleasePrograms, type ReleasePrograms } from '../release.ts';
-import { runAlternating } from '../rounds.ts';
-import { median, setLabelWithDocker, startThreeEngines } from '../three-engines.ts';
+import { median, startThreeEngines } from '../three-engines.ts';
 
-const release = '0.4.0';
 const mutation =
   'mutation($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { state failure { code message } } }';
 
-/** Starts a swarm and compares Skep with dockerode on it. `measureSkep` returns the median time of a change. */
-const compareWithDocker = async (
-  context: MeasureContext,
-  programs?: ReleasePrograms,
-): Promise<{ samples: Sample[]; measureSkep: (repetitions: number) => Promise<number> }> => {
-  const { system, nodes, docker } = await startThreeEngines(context, programs);
+const compareWithDocker = async (context: MeasureContext): Promise<Sample[]> => {
+  const { system, nodes, docker } = await startThreeEngines(context);
   let count = 0;
   const nextChange = (): { id: string; value: string } => {
     count += 1;
@@ -63,7 +58,7 @@ const compareWithDocker = async (
   const samples: Sample[] = [];
   for (let round = 0; round < context.rounds; round += 1)
     samples.push(await takeSample(context.short ? 2 : 20));
-  return { samples, measureSkep };
+  return samples;
 };
 
 export const mutationMeasure: Measure = {
@@ -75,24 +70,6 @@ export const mutationMeasure: Measure = {
       compare: 'ratio',
       goal: 3,
     },
-    {
-      id: 'mutationRelease',
-      what: `A label change, audited and observed, p50, against release ${release}; 3 real engines each`,
-      unit: 'ms',
-      compare: 'ratio',
-      goal: 1,
-    },
   ],
-  run: async (context) => {
-    const programs = getReleasePrograms(context, release);
-    const current = await compareWithDocker(context);
-    // The release makes as many changes first, so that both are equally warm.
-    const released = await compareWithDocker(context, programs);
-    const repetitions = context.short ? 2 : 100;
-    const mutationRelease = await runAlternating(context.rounds, {
-      ours: () => current.measureSkep(repetitions),
-      reference: () => released.measureSkep(repetitions),
-    });
-    return { mutation1: current.samples, mutationRelease };
-  },
+  run: async (context) => ({ mutation1: await compareWithDocker(context) }),
 };

@@ -1,5 +1,5 @@
-// Measures a server to which 5,000 hosts report their usage, against release 0.2.0, which stores none. The servers run
-// one after the other. No manager has an agent, so tasks are added up, but only the hosts get a history.
+// Measures a server to which 5,000 hosts report their usage. No manager has an agent, so tasks are added up, but only
+// the hosts get a history.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,16 +11,14 @@ import { createUsageAmounts } from '../../test/support/usage-week.ts';
 import { readPeakMemoryMb } from '../cpu.ts';
 import { sendFleetCommand } from '../fleet-server.ts';
 import { seedWorkers } from '../large-installation.ts';
-import type { Measure, MeasureContext } from '../measure.ts';
+import type { Measure, MeasureContext, Sample } from '../measure.ts';
 import { startOtherCaller } from '../other-caller.ts';
 import { startPeer } from '../peer.ts';
-import { getReleasePrograms, type ReleasePrograms } from '../release.ts';
 
-const release = '0.2.0';
 /** Each round contains one flush, which writes a fifth of the hosts. */
 const roundMs = 60_000;
 
-/** Disposes of the resources of `run` when it ends, so that they do not slow down the other side. */
+/** Disposes of the resources of `run` when it ends, so that the other caller stops before the server does. */
 const runScoped = async <Result>(
   context: MeasureContext,
   run: (scoped: MeasureContext) => Promise<Result>,
@@ -42,11 +40,7 @@ const runScoped = async <Result>(
   return result;
 };
 
-/** @param programs those of the release. The default is this build. */
-const measureServer = async (
-  context: MeasureContext,
-  programs?: ReleasePrograms,
-): Promise<{ waitsMs: number[]; memoryMb: number }> => {
+const measureServer = async (context: MeasureContext): Promise<{ waits: Sample[]; memoryMb: number }> => {
   const { short, rounds, log } = context;
   const [count, intervalMs] = short ? [50, 500] : [5_000, 10_000];
   const dir = await context.manage(
@@ -54,7 +48,7 @@ const measureServer = async (
     (path) => rmSync(path, { recursive: true, force: true }),
   );
   const server = await context.manage(
-    () => (programs?.launch ?? startServer)({ dir }),
+    () => startServer({ dir }),
     (started) => started.stop(),
   );
   await server.stop();
@@ -71,50 +65,47 @@ const measureServer = async (
   await sendFleetCommand(fleet, 'dial');
   const countReports = (): Promise<number> => sendFleetCommand<number>(fleet, 'usage-reports');
   const checkStoredHosts = async (expected: number): Promise<void> => {
-    if (programs) return;
     const { length } = await queryDatabase(dir, 'SELECT DISTINCT "subject" FROM "UsageBlock"');
     log(`${length} hosts are stored`);
     if (length < expected) throw new Error(`expected ${expected} stored hosts`);
   };
 
-  const { waitsMs, memoryMb } = await runScoped(context, async (scoped) => {
+  const result = await runScoped(context, async (scoped) => {
     const measureWait = await startOtherCaller(scoped, { ...server, pid: server.pid() });
     // A flush writes only completed minutes, so one that comes earlier could find nothing.
     await delay(short ? intervalMs : intervalMs + roundMs - ((Date.now() + intervalMs) % roundMs));
-    const waits: number[] = [];
+    const waits: Sample[] = [];
     const durationMs = short ? 4 * intervalMs : roundMs;
     while (waits.length < rounds) {
       const reportsBefore = await countReports();
-      const { ours: waitMs, reference: cpuMs } = await measureWait(() => delay(durationMs));
+      const wait = await measureWait(() => delay(durationMs));
       const reports = (await countReports()) - reportsBefore;
-      log(
-        `${programs ? release : 'this build'}: ${reports} reports, longest wait ${Math.round(waitMs)} ms, most CPU in a wait ${Math.round(cpuMs)} ms`,
-      );
+      log(`${reports} reports, most CPU in a wait ${Math.round(wait.reference)} ms`);
       if (reports < (short ? count : (0.9 * count * durationMs) / intervalMs))
         throw new Error('too few reports were accepted');
-      waits.push(waitMs);
+      waits.push({ ours: wait.ours, reference: 0 });
     }
-    return { waitsMs: waits, memoryMb: readPeakMemoryMb(server.pid()) };
+    return { waits, memoryMb: readPeakMemoryMb(server.pid()) };
   });
   // The last flush may still be running.
   if (!short) await checkStoredHosts(((rounds - 1) * count) / 5 + 1);
   await server.stop();
   await checkStoredHosts(count);
-  return { waitsMs, memoryMb };
+  return result;
 };
 
 export const usageFleet: Measure = {
   rows: [
     {
       id: 'usageWait5000',
-      what: `Longest wait of a caller in a minute while 5,000 hosts report 20,000 tasks, against release ${release}`,
+      what: 'Longest wait of a caller in a minute while 5,000 hosts report 20,000 tasks',
       unit: 'ms',
-      compare: 'ratio',
-      goal: 1,
+      compare: 'ours',
+      goal: 200,
     },
     {
       id: 'usageMemory5000',
-      what: `Peak memory (RSS) of the server while 5,000 hosts report usage; reference: release ${release}`,
+      what: 'Peak memory (RSS) of the server while 5,000 hosts report usage',
       unit: 'MB',
       compare: 'ours',
       goal: 1_000,
@@ -122,15 +113,7 @@ export const usageFleet: Measure = {
   ],
   maxRounds: 2,
   run: async (context) => {
-    const programs = getReleasePrograms(context, release);
-    const ours = await runScoped(context, measureServer);
-    const reference = await runScoped(context, (scoped) => measureServer(scoped, programs));
-    return {
-      usageWait5000: ours.waitsMs.map((waitMs, round) => ({
-        ours: waitMs,
-        reference: reference.waitsMs[round] ?? 0,
-      })),
-      usageMemory5000: [{ ours: ours.memoryMb, reference: reference.memoryMb }],
-    };
+    const { waits, memoryMb } = await measureServer(context);
+    return { usageWait5000: waits, usageMemory5000: [{ ours: memoryMb, reference: 0 }] };
   },
 };

@@ -91,15 +91,18 @@ describe('npm run bench', () => {
 describe('bench/README.md', () => {
   const readme = readFileSync(`${checkout}bench/README.md`, 'utf8');
 
-  it('has a place for the table', () => {
+  it.each([
+    [1, '|  | one round'],
+    [2, '| 0.5 × | 0.5 to 0.5'],
+  ])('has a place for the table, and shows a ratio only of several rounds: %i', (rounds, cells) => {
     const results: BenchResults = {
       at: '2026-11-28T10:00:00.000Z',
       node: 'v20.19.0',
       cpus: 2,
-      measures: [summarizeSamples(row('ratio', 2), [{ ours: 1, reference: 2 }])],
+      measures: [summarizeSamples(row('ratio', 2), Array(rounds).fill({ ours: 1, reference: 2 }))],
     };
     expect(replaceResultsTable(readme, results)).toContain(
-      '| **Footprint** | | | | | | |\n| x | 1 ms | 2 ms | 0.5 × | one round | ≤ 2 × | yes |',
+      `| **Footprint** | | | | | | |\n| x | 1 ms | 2 ms ${cells} | ≤ 2 × | yes |`,
     );
   });
 
