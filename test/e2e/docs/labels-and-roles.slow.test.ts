@@ -17,6 +17,6 @@ it('docs/nodes/labels-and-roles.md and docs/nodes/tokens.md', async () => {
   );
   expect(clusters).toEqual([{ settings: { autolock: true, certificateExpirySeconds: 2_592_000 } }]);
   expect(await prepare(shell, 'skep cluster show')).toMatch(
-    /Manager token: +rotated .* by first admin, never revealed/,
+    /Manager token:\s+rotated .* by first admin, never revealed/,
   );
 });
