@@ -39,11 +39,14 @@ describe('CHANGELOG.md', () => {
     // Only the newest release may still lack its fixture.
     expect(versions.slice(1, 3)).toContain(newestRelease);
     for (const { version, date } of sections.slice(1)) {
-      expect(version).toMatch(/^(\d+\.\d+\.\d+|[0-9a-f]{7})$/);
+      expect(version).toMatch(/^\d+\.\d+\.\d+(\+[0-9a-f]{7})?$/);
       expect(date).toMatch(/^\d{4}-\d\d-\d\d$/);
     }
     expect(versions.find((version) => version.includes('.'))).toBe(JSON.parse(read('package.json')).version);
-    expect(versions).toEqual(expect.arrayContaining([...releases]));
+    // The fixtures of the two releases that kept the version 0.1.0 are named after their commits.
+    expect(versions.map((version) => version.replace(/^.*\+/, ''))).toEqual(
+      expect.arrayContaining([...releases]),
+    );
   });
 
   it('marks every breaking change of the API', async () => {
