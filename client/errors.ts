@@ -22,6 +22,8 @@ export class SkepError extends Error {
   readonly retryAfter: number | null;
   /** The id of the request in the audit log, or null if the response has none. */
   readonly requestId: string | null;
+  /** For BAD_USER_INPUT: the invalid value, such as `['input', 'set', 0, 'key']`. Null if the server names none. */
+  readonly inputPath: readonly (string | number)[] | null;
   /** All errors of the response. The other fields describe the first one. */
   readonly errors: readonly ApiError[];
   /** The data that was returned with the errors, or null. */
@@ -32,12 +34,13 @@ export class SkepError extends Error {
   constructor(errors: readonly ApiError[], data: unknown = null, status: number | null = null) {
     const [first = { message: 'the server returned neither data nor errors' }] = errors;
     super(first.message);
-    const { code, hint, retryable, retryAfter, requestId } = first.extensions ?? {};
+    const { code, hint, retryable, retryAfter, requestId, inputPath } = first.extensions ?? {};
     this.code = toStringOrNull(code) ?? 'INTERNAL';
     this.hint = toStringOrNull(hint);
     this.retryable = retryable === true;
     this.retryAfter = typeof retryAfter === 'number' ? retryAfter : null;
     this.requestId = toStringOrNull(requestId);
+    this.inputPath = Array.isArray(inputPath) ? inputPath : null;
     this.errors = errors;
     this.data = data;
     this.status = status;

@@ -6,7 +6,7 @@ import { sh } from '../../shared/shell-quote.ts';
 import { defineAction, type Run } from '../operations/action.ts';
 import { optional } from '../operations/input.ts';
 import { defineMutation } from '../operations/mutation.ts';
-import { Failure, interrupted, nameTaken } from '../platform/failure.ts';
+import { interrupted, invalidInput, nameTaken } from '../platform/failure.ts';
 import { referenceSchema } from '../platform/reference-schema.ts';
 import { type Account, newAccountId } from './accounts.ts';
 import { assertCanGrant, getOwnCluster } from './delegation.ts';
@@ -110,8 +110,8 @@ const readChangedGrants = (
   if (grants) throw createMixedGrantsFailure();
   const simple = findSimpleGrant(current);
   if (!simple)
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'input',
       `${accountName} has several grants or one for stacks, so it is unclear which to change`,
       `replace them: ${sh`skep account update ${accountName}`} ${current.map((grant) => sh`--grant ${formatGrant(grant)}`).join(' ')}`,
     );

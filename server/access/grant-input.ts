@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { roleNames } from '../../shared/grants.ts';
 import { isPermission, permissions } from '../../shared/permissions.ts';
 import { optional } from '../operations/input.ts';
-import { Failure } from '../platform/failure.ts';
+import { type Failure, invalidInput } from '../platform/failure.ts';
 import { referenceSchema } from '../platform/reference-schema.ts';
 import { type Grant, type Grants, includesOwner, ownerGrants } from './grants.ts';
 import { stackPermissions } from './permissions.ts';
@@ -36,15 +36,15 @@ export const grantsSchema = z.array(grantSchema).min(1, 'must have a grant').max
 
 const validateGrant = ({ role, permissions: extra, clusters, stacks }: Grant): void => {
   if (role === 'owner' && (clusters || stacks))
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'input',
       'an owner cannot be limited to clusters or stacks',
       'remove the limit, or use the role admin and add permissions by name',
     );
   const unsupported = stacks && extra.find((permission) => !stackPermissions.includes(permission));
   if (unsupported)
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'input',
       `a grant for stacks cannot have the permission ${unsupported}`,
       `it can have ${stackPermissions.join(', ')}`,
     );
@@ -68,8 +68,8 @@ const hasSingleGrantFields = ({ role, permissions: extra, clusters, stacks }: Si
   !!(role || extra?.length || clusters || stacks);
 
 export const createMixedGrantsFailure = (): Failure =>
-  new Failure(
-    'BAD_USER_INPUT',
+  invalidInput(
+    'input.grants',
     'input.grants cannot be used together with role, permissions, clusters or stacks',
     'put them into a grant',
   );
@@ -82,7 +82,7 @@ export const readNewGrants = ({
   if (grants && hasSingleGrantFields(fields)) throw createMixedGrantsFailure();
   if (grants) return normalizeGrants(grants);
   const { role, permissions: extra, clusters, stacks } = fields;
-  if (!role) throw new Failure('BAD_USER_INPUT', 'input needs role or grants');
+  if (!role) throw invalidInput('input.role', 'input needs role or grants');
   return normalizeGrants([
     { role, permissions: extra ?? [], clusters: clusters ?? null, stacks: stacks ?? null },
   ]);

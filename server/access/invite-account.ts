@@ -6,7 +6,7 @@ import { defineAction } from '../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
 import { optional } from '../operations/input.ts';
 import { defineMutation } from '../operations/mutation.ts';
-import { Failure } from '../platform/failure.ts';
+import { Failure, invalidInput } from '../platform/failure.ts';
 import { referenceSchema } from '../platform/reference-schema.ts';
 import { newAccountId } from './accounts.ts';
 import { assertCanGrant } from './delegation.ts';
@@ -38,7 +38,7 @@ export const inviteAccountMutation = defineMutation(
 /** @throws Failure BAD_USER_INPUT */
 const parseNewName = (text: string): string => {
   const { data, error } = accountNameSchema.safeParse(text);
-  if (error) throw new Failure('BAD_USER_INPUT', `name: ${error.issues[0]?.message}`, 'choose another name');
+  if (error) throw invalidInput('input.name', `name: ${error.issues[0]?.message}`, 'choose another name');
   return data;
 };
 

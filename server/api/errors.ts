@@ -1,11 +1,13 @@
 // Converts errors to what clients receive: a code and a message. Unexpected errors are masked and logged.
+
 import { GraphQLError } from 'graphql';
 import { toSingleLine } from '../../shared/printable.ts';
 import { redactText } from '../../shared/redact.ts';
-import { Failure, toFailureInfo } from '../platform/failure.ts';
+import { Failure, type InputPath, toFailureInfo } from '../platform/failure.ts';
 import type { FindingDetails } from '../platform/finding.ts';
 import type { Log } from '../platform/log.ts';
 import { completeMutation, type NextStep } from '../platform/next-step.ts';
+import { findInputPath } from './input-path.ts';
 
 type HttpExtension = { status: number; headers?: Record<string, string> };
 
@@ -42,6 +44,12 @@ const toFindingExtensions = ({ title, subjects, nextSteps }: FindingDetails) => 
   }),
   ...(nextSteps && { nextSteps: nextSteps.map(toStepExtension) }),
 });
+
+/** A step can be a key that the caller chose, so it is treated like a message. */
+const toInputPathExtension = (path: InputPath | null) =>
+  path && {
+    inputPath: path.map((step) => (typeof step === 'string' ? redactText(step).slice(0, 255) : step)),
+  };
 
 const toGraphqlError = (failure: Failure): GraphQLError => {
   const info = toFailureInfo(failure);
@@ -105,9 +113,12 @@ const createMask =
   (error: unknown): GraphQLError => {
     const failure = findFailure(error);
     const location = error instanceof GraphQLError ? { nodes: error.nodes, path: error.path } : {};
+    const inputPath = toInputPathExtension(
+      error instanceof GraphQLError ? findInputPath(error, failure?.details.inputPath) : null,
+    );
     if (failure) {
       const { message, extensions } = toGraphqlError(failure);
-      return new GraphQLError(message, { ...location, extensions });
+      return new GraphQLError(message, { ...location, extensions: { ...inputPath, ...extensions } });
     }
     if (error instanceof GraphQLError && !error.originalError) {
       // Yoga uses its own codes for documents that fail to parse or validate.
@@ -121,14 +132,14 @@ const createMask =
       const errorLocation = error.nodes ? location : { source, positions, path: error.path };
       return new GraphQLError(sanitizeMessage(error.message), {
         ...errorLocation,
-        extensions: { ...error.extensions, code },
+        extensions: { ...inputPath, ...error.extensions, code },
       });
     }
     // A scalar rejected a value, and graphql wrapped its error.
     if (error instanceof GraphQLError && error.originalError instanceof GraphQLError)
       return new GraphQLError(sanitizeMessage(error.message), {
         ...location,
-        extensions: { code: 'BAD_USER_INPUT' },
+        extensions: { ...inputPath, code: 'BAD_USER_INPUT' },
       });
     log.error({ err: error }, 'a request failed unexpectedly');
     return new GraphQLError('an error in Skep; see the server’s log', {

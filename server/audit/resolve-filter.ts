@@ -4,7 +4,7 @@ import { finalStates, isFinal } from '../../shared/operation-states.ts';
 import { redactText } from '../../shared/redact.ts';
 import { suggestName } from '../../shared/similar-names.ts';
 import type { Database } from '../platform/database/database.ts';
-import { Failure } from '../platform/failure.ts';
+import { Failure, invalidInput } from '../platform/failure.ts';
 import { looksLikeId } from '../platform/ids.ts';
 import type { AuditBackfill } from './backfill.ts';
 import { actorKind, findByName, maxMatches, type NamedObject } from './names.ts';
@@ -47,8 +47,8 @@ const maxListed = 10;
 const parseOutcome = (text: string): string => {
   const outcome = text.toUpperCase();
   if (isFinal(outcome)) return outcome;
-  throw new Failure(
-    'BAD_USER_INPUT',
+  throw invalidInput(
+    'filter.outcome',
     `there is no outcome ${redactText(text.slice(0, 255))}`,
     `use one of ${finalStates.join(', ')}`,
   );
@@ -221,8 +221,8 @@ export const createResolveAuditFilter = ({
     const part = action.toLowerCase();
     const similar =
       suggestName(action, actionNames) ?? actionNames.find((name) => name.toLowerCase().includes(part));
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'filter.action',
       `there is no action ${redactText(action.slice(0, 255))}`,
       similar ? `did you mean ${similar}?` : 'the enum AuditAction lists all actions',
     );
@@ -230,7 +230,7 @@ export const createResolveAuditFilter = ({
 
   return async ({ machine, ...filter }, scope) => {
     if (machine != null && filter.target != null)
-      throw new Failure('BAD_USER_INPUT', 'the filter has both machine and target', 'use only one of them');
+      throw invalidInput('filter.machine', 'the filter has both machine and target', 'use only one of them');
     if (filter.action != null) await checkAction(filter.action);
     const outcome = filter.outcome == null ? undefined : parseOutcome(filter.outcome);
     const [cluster] = filter.cluster == null ? [] : await resolveIds('cluster', filter.cluster, scope);

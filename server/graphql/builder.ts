@@ -79,7 +79,7 @@ builder.addScalarType('DateTime', DateTimeISOResolver, {
 builder.addScalarType('JSON', JSONResolver, { description: 'Any JSON value.' });
 builder.scalarType('NodeRef', {
   description:
-    'A node: its full id, exact hostname, or unique id prefix, tried in this order. Otherwise a unique match for its host’s name, or for its hostname ignoring case and domain. Without a cluster, mutations take only full ids, unless you can see exactly one cluster.',
+    'A node: its full id, exact hostname, or unique id prefix, tried in this order. Otherwise a unique match for its host’s name, or for its hostname ignoring case and domain. Without a cluster, mutations take only full ids, unless you can see exactly one cluster that is not dissolved.',
   serialize: (ref) => ref,
   parseValue: (ref) => {
     if (typeof ref !== 'string' || ref.trim() === '' || ref.length > maxReferenceLength)

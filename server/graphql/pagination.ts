@@ -1,6 +1,6 @@
 // Pagination for Relay connections. A page size outside the limits is an error and is never clamped. See
 // https://relay.dev/graphql/connections.htm
-import { Failure } from '../platform/failure.ts';
+import { type Failure, invalidInput } from '../platform/failure.ts';
 import { createComparator, type Order } from '../platform/order.ts';
 
 type Edge<T> = { readonly cursor: string; readonly node: T };
@@ -18,26 +18,26 @@ export type Page<T> = {
 /** @throws Failure BAD_USER_INPUT if the size is not between 1 and `maxSize`. */
 export const validatePageSize = (name: 'first' | 'last', size: number, maxSize: number): number => {
   if (size < 1 || size > maxSize)
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      name,
       `${name} is ${size}, but must be between 1 and ${maxSize}`,
       'request more pages instead',
     );
   return size;
 };
 
-const invalidCursorError = (): Failure =>
-  new Failure(
-    'BAD_USER_INPUT',
+const invalidCursorError = (argument: string): Failure =>
+  invalidInput(
+    argument,
     'this cursor does not belong to this list',
     'use endCursor or startCursor from a page',
   );
 const encodeCursor = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
-const decodeCursor = (cursor: string): unknown => {
+const decodeCursor = (argument: string, cursor: string): unknown => {
   try {
     return JSON.parse(Buffer.from(cursor, 'base64url').toString());
   } catch {
-    throw invalidCursorError();
+    throw invalidCursorError(argument);
   }
 };
 
@@ -95,8 +95,8 @@ export const paginateSorted = <T extends { id: string }>(
   const compare = createComparator(descending);
   let start = 0;
   if (after != null) {
-    const position = decodeCursor(after);
-    if (!Array.isArray(position) || position.length !== 2) throw invalidCursorError();
+    const position = decodeCursor('after', after);
+    if (!Array.isArray(position) || position.length !== 2) throw invalidCursorError('after');
     start = sorted.findIndex((item) => compare(getKey(item), item.id, position[0], position[1]) > 0);
     if (start === -1) start = sorted.length;
   }
@@ -135,17 +135,17 @@ export const paginateByKeyset = async <T, Key extends string | number>(
   }) => Promise<T[]>,
 ): Promise<Page<T>> => {
   if (first != null && last != null)
-    throw new Failure('BAD_USER_INPUT', 'first and last cannot be used together', 'leave one out');
-  const decodeKey = (cursor: string | null | undefined): Key | null => {
+    throw invalidInput('last', 'first and last cannot be used together', 'leave one out');
+  const decodeKey = (argument: string, cursor: string | null | undefined): Key | null => {
     if (cursor == null) return null;
-    const value = decodeCursor(cursor);
-    if (!isKey(value)) throw invalidCursorError();
+    const value = decodeCursor(argument, cursor);
+    if (!isKey(value)) throw invalidCursorError(argument);
     return value;
   };
   const backwards = last != null;
   const size = validatePageSize(backwards ? 'last' : 'first', last ?? first ?? 50, maxSize);
   // The newest rows come first, so the rows after a cursor have smaller keys.
-  const range = { below: decodeKey(after), above: decodeKey(before) };
+  const range = { below: decodeKey('after', after), above: decodeKey('before', before) };
   const rows = await read({ ...range, order: backwards ? 'asc' : 'desc', take: size + 1 });
   const hasMore = rows.length > size;
   const items = rows.slice(0, size);

@@ -7,7 +7,7 @@ import { defineAction, type ValidationResult } from '../operations/action.ts';
 import { optional } from '../operations/input.ts';
 import { defineMutation, type Mutation } from '../operations/mutation.ts';
 import type { Operation } from '../operations/operation.ts';
-import { Failure, nameTaken } from '../platform/failure.ts';
+import { Failure, invalidInput, nameTaken } from '../platform/failure.ts';
 import { referenceSchema } from '../platform/reference-schema.ts';
 import { remedies } from '../platform/remedies.ts';
 import type { AgentConnections } from './agents/agent-connections.ts';
@@ -61,8 +61,8 @@ export const findHostsOfOneCluster = (
   const found = [...new Set(ids)].map((id) => findHost(hosts, id, scope));
   const [clusterId = null, ...others] = new Set(found.map(getHostClusterId).filter((id) => id !== null));
   if (others.length > 0)
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'input.hosts',
       'input.hosts has hosts of several clusters',
       'use one request per cluster',
     );

@@ -2,7 +2,7 @@
 import { createHash, createHmac } from 'node:crypto';
 import * as z from 'zod';
 import { redactedValue } from '../../shared/redact.ts';
-import { Failure } from '../platform/failure.ts';
+import { type Failure, invalidInput } from '../platform/failure.ts';
 import { nextStep } from '../platform/next-step.ts';
 import { guardNames } from './operation.ts';
 
@@ -35,8 +35,8 @@ export const omitCommonInput = (raw: Record<string, unknown>): Record<string, un
 
 const toInputFailure = (error: z.ZodError): Failure => {
   const issue = error.issues[0];
-  return new Failure(
-    'BAD_USER_INPUT',
+  return invalidInput(
+    ['input', ...(issue?.path ?? [])],
     `input.${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'is not valid'}`,
   );
 };
@@ -55,8 +55,8 @@ export const parseInput = <T>(
   const parsed = schema.safeParse(actionFields);
   if (!parsed.success) throw toInputFailure(parsed.error);
   if (parsedCommon.data.override.length > 0 && parsedCommon.data.reason === null)
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'input.reason',
       'input.override requires input.reason',
       'say why you skip this safety check',
       {
@@ -65,8 +65,8 @@ export const parseInput = <T>(
       },
     );
   if (parsedCommon.data.dryRun && parsedCommon.data.idempotencyKey !== null)
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'input.idempotencyKey',
       'input.idempotencyKey and input.dryRun cannot be used together',
       'leave one out',
     );

@@ -12,7 +12,7 @@ import { formatNextStep, type NextStep } from './next-step.ts';
  */
 export const failureCodes = {
   // Requests
-  BAD_USER_INPUT: 'The input is invalid. Nothing was changed or recorded.',
+  BAD_USER_INPUT: 'The input is invalid; `extensions.inputPath` says where. Nothing was changed or recorded.',
   UNAUTHENTICATED: 'The API key or session is missing or no longer valid.',
   RATE_LIMITED: 'Too many requests. Wait `extensions.retryAfter` seconds.',
   OVERLOADED:
@@ -217,6 +217,9 @@ export type MissingAccess = {
 /** The task that made a change fail. `exitCode` is null if its program never started. */
 export type FailedTask = { id: string; serviceId: string; serviceName: string; exitCode: number | null };
 
+/** An argument of a field, followed by input fields and list indexes, such as `['input', 'set', 0, 'key']`. */
+export type InputPath = readonly (string | number)[];
+
 /**
  * Facts of a failure that other code needs, so that it does not have to read them from the message. Only the finding,
  * `task` and `missingAccess` are stored.
@@ -234,6 +237,8 @@ export type FailureDetails = FindingDetails & {
   isImageMissing?: true;
   /** A retry cannot help, although the code is a retryable one. */
   isPermanent?: boolean;
+  /** For BAD_USER_INPUT: the value that is invalid. */
+  inputPath?: InputPath;
   /** The errors in stack files, one for each line of the message. */
   stackErrors?: readonly { file: string; line: number; path: string; message: string }[];
 };
@@ -279,6 +284,23 @@ export class Failure extends Error {
     this.details = isRemedy ? { ...details, nextSteps: hint.nextSteps } : details;
   }
 }
+
+/** @param text such as `input.set[0].key` */
+export const parseInputPath = (text: string): InputPath =>
+  (text.match(/\w+/g) ?? []).map((step) => (/^\d+$/.test(step) ? Number(step) : step));
+
+/** @param path the invalid value of a GraphQL request, as a list or as text such as `input.nodes`. */
+export const invalidInput = (
+  path: string | readonly PropertyKey[],
+  message: string,
+  hint: string | Remedy | null = null,
+  details: FailureDetails = {},
+): Failure =>
+  new Failure('BAD_USER_INPUT', message, hint, {
+    ...details,
+    inputPath:
+      typeof path === 'string' ? parseInputPath(path) : path.filter((step) => typeof step !== 'symbol'),
+  });
 
 /** @param subject what could not be recorded, and the consequence: `the export, so it sent nothing`. */
 export const auditUnavailable = (subject: string): Failure =>

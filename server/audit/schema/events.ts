@@ -3,7 +3,7 @@ import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder, withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { createChangeStream, type EventOrFailure, unwrapEvent } from '../../graphql/event-stream.ts';
-import { AuditFilter, matchesAuditFilter } from './filter.ts';
+import { AuditFilter, matchesAuditFilter, toRecordFilter } from './filter.ts';
 import { AuditRecordRef } from './record.ts';
 import { getAuditScope } from './visible-records.ts';
 
@@ -24,7 +24,7 @@ builder.subscriptionField('auditRecorded', (t) =>
       // The position is taken first, so that no record is missed while the names are resolved.
       const after = args.after ?? context.events.head();
       const scope = getAuditScope(context, 'audit:read');
-      const filter = args.filter && (await context.resolveAuditFilter(args.filter, scope));
+      const filter = args.filter && (await toRecordFilter(context, args.filter, scope));
       const targetIds = [filter?.target ?? []].flat();
       const hostIds = targetIds.filter((id) => id !== args.filter?.target && context.hosts.find(id));
       // A machine can become another node while the subscription is open.

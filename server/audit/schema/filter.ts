@@ -1,9 +1,13 @@
 // The audit record filter: its GraphQL input type and its predicate.
+
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { isInStackScope } from '../../../shared/grants.ts';
 import { builder } from '../../graphql/builder.ts';
+import type { Context } from '../../graphql/context.ts';
+import { nodeFilterField, resolveNodeFilter } from '../../graphql/node-filter.ts';
 import type { RecordFilter } from '../filter.ts';
 import type { AuditTarget } from '../record.ts';
+import type { AuditScope } from '../scope.ts';
 import { getActionEnum } from './actions.ts';
 import { AuditPhase } from './enums.ts';
 
@@ -12,6 +16,7 @@ export const AuditFilter = builder.inputType('AuditFilter', {
     'All conditions must match. Names ignore case. NOT_FOUND: an unknown name. AMBIGUOUS_REFERENCE: a name fits several objects.',
   fields: (t) => ({
     cluster: t.id(),
+    node: t.field(nodeFilterField),
     stack: t.string({ description: 'The exact name of a stack, or a pattern such as `shop-*`.' }),
     actor: t.id({ description: 'Id or name of a key, user or host.' }),
     action: t.string({ description: 'A value of `AuditAction`.' }),
@@ -29,12 +34,35 @@ export const AuditFilter = builder.inputType('AuditFilter', {
         'Id or name of a host or of one of its nodes, also if it is gone. It means the host, all nodes that it has been, and the hosts that it replaced with theirs. A name also finds the machines that had it before. Not together with `target`.',
     }),
     operation: t.id(),
-    from: t.field({ type: 'DateTime', description: 'At or after this time.' }),
-    to: t.field({ type: 'DateTime', description: 'Before this time.' }),
+    since: t.field({ type: 'DateTime', description: 'At or after this time.' }),
+    until: t.field({ type: 'DateTime', description: 'Before this time.' }),
+    from: t.field({
+      type: 'DateTime',
+      description: 'The older name of `since`, which wins if both are set.',
+    }),
+    to: t.field({ type: 'DateTime', description: 'The older name of `until`, which wins if both are set.' }),
     fromSeq: t.int({ description: 'This sequence number or higher.' }),
     toSeq: t.int({ description: 'Below this sequence number.' }),
   }),
 });
+
+/** @throws Failure those of `resolveNodeFilter` and `ResolveAuditFilter` */
+export const toRecordFilter = (
+  context: Context,
+  { node, since, until, ...filter }: typeof AuditFilter.$inferInput,
+  scope: AuditScope,
+): Promise<RecordFilter> => {
+  const { cluster, machine, target, from, to } = filter;
+  return context.resolveAuditFilter(
+    {
+      ...filter,
+      machine: resolveNodeFilter(context, { node, cluster }, { machine, target }) ?? machine,
+      from: since ?? from ?? null,
+      to: until ?? to ?? null,
+    },
+    scope,
+  );
+};
 
 export const matchesAuditFilter = (
   filter: RecordFilter | null | undefined,

@@ -3,7 +3,7 @@ import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder, keysetArgs, withPermission } from '../../graphql/builder.ts';
 import { paginateByKeyset } from '../../graphql/pagination.ts';
 import { readRecords } from '../read-records.ts';
-import { AuditFilter } from './filter.ts';
+import { AuditFilter, toRecordFilter } from './filter.ts';
 import { SignedHeadRef } from './head.ts';
 import { AuditRecordRef } from './record.ts';
 import { VerificationRef } from './verification.ts';
@@ -28,9 +28,9 @@ builder.queryFields((t) => ({
       ...keysetArgs(t.arg),
     },
     resolve: async (_, { filter: named, ...page }, context) => {
-      const { db, resolveAuditFilter } = context;
+      const { db } = context;
       const scope = getAuditScope(context, 'audit:read');
-      const filter = named && (await resolveAuditFilter(named, scope));
+      const filter = named && (await toRecordFilter(context, named, scope));
       return paginateByKeyset(
         page,
         100,

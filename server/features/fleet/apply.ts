@@ -9,7 +9,7 @@ import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { writesThroughChildren } from '../../operations/writes.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, invalidInput } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import { type StepValidationDeps, validateSteps } from '../child-operations/validate-steps.ts';
 import { describeDifferences } from './describe-differences.ts';
@@ -86,8 +86,8 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
       // Parsing comes first, because it rejects a document that is too long to scan for secrets.
       const parsed = await planFleet.parse(document);
       if (scrubSecrets(document) !== document)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          'input.document',
           'input.document seems to contain a token, key or enrolment secret',
           'remove it; everyone who can read the cluster can see the document',
         );

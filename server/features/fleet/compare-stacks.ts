@@ -2,7 +2,7 @@
 
 import { wholeCluster } from '../../../shared/grants.ts';
 import type { Requester } from '../../audit/actor.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, invalidInput } from '../../platform/failure.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { formatApproveVersionCommand } from '../stacks/approvals/approve-command.ts';
@@ -66,8 +66,8 @@ export const compareStacks = async (
       const { name, line, prune } = entry;
       const stackFiles = files?.get(name);
       if (files && !stackFiles)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          'stacks',
           `line ${line}: the files of the stack ${name} were not sent`,
           'send them in `stacks`, as skep fleet does',
         );

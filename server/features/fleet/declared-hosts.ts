@@ -2,7 +2,7 @@
 // match it.
 import { isSameMachine, suggestName } from '../../../shared/similar-names.ts';
 import { type Host, isRetiredAndOffline } from '../../hosts/host.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, invalidInput } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { FleetDocument, NodeEntry } from './document.ts';
 
@@ -59,8 +59,8 @@ const findConflict = (entry: NodeEntry, other: NodeEntry): string | null => {
 const mergeEntries = (host: Host, entry: NodeEntry, other: NodeEntry): NodeEntry => {
   const conflict = findConflict(entry, other);
   if (conflict)
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'document',
       `document: lines ${entry.line} and ${other.line} both match host ${host.name}, but differ in ${conflict}`,
       'add an entry with `host` for it; it overrides `match`',
     );
@@ -117,8 +117,8 @@ export const resolveDeclaredHosts = ({ nodes }: FleetDocument, hosts: readonly H
     const { id, name } = host;
     const earlier = namedEntries.get(id);
     if (earlier)
-      throw new Failure(
-        'BAD_USER_INPUT',
+      throw invalidInput(
+        'document',
         `document: line ${entry.line} repeats host ${name} from line ${earlier.line}`,
         'remove one of them',
       );

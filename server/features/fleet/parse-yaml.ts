@@ -8,7 +8,7 @@ import {
 } from '../../../stack-file/bounded-yaml.ts';
 import { createFleetBudget, fleetLimits, LimitError } from '../../../stack-file/limits.ts';
 import { findPasteArtifact } from '../../../stack-file/yaml.ts';
-import { Failure, type Remedy } from '../../platform/failure.ts';
+import { Failure, invalidInput, type Remedy } from '../../platform/failure.ts';
 
 export type DocumentPath = readonly (string | number)[];
 
@@ -29,7 +29,7 @@ export type ParsedYaml = {
 };
 
 const invalidDocument = (message: string, hint: string | Remedy | null = null): Failure =>
-  new Failure('BAD_USER_INPUT', `document: ${message}`, hint);
+  invalidInput('document', `document: ${message}`, hint);
 
 /** Creates the failure for an invalid value at a path. */
 export const invalidValueAt = (

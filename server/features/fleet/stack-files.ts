@@ -1,6 +1,6 @@
 // Parses the files of the stacks in a fleet document. They are sent with the request and never stored.
 import * as z from 'zod';
-import { Failure } from '../../platform/failure.ts';
+import { invalidInput } from '../../platform/failure.ts';
 import { type StackSource, stackNameSchema, stackSourceFields } from '../stacks/source.ts';
 
 const stackFilesSchema = z.object({ stack: stackNameSchema, ...stackSourceFields });
@@ -21,6 +21,9 @@ export const parseStackFiles = (text: string): StackFiles =>
       const { data, error } = stackFilesSchema.safeParse(input);
       if (data) return [data.stack, { input, source: data }];
       const [issue] = error.issues;
-      throw new Failure('BAD_USER_INPUT', `input.stacks.${issue?.path.join('.')} ${issue?.message}`);
+      throw invalidInput(
+        ['input', 'stacks', ...(issue?.path ?? [])],
+        `input.stacks.${issue?.path.join('.')} ${issue?.message}`,
+      );
     }),
   );

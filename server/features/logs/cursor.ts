@@ -1,7 +1,7 @@
 // Encodes the position of a log stream as an opaque cursor that callers pass back.
 import * as z from 'zod';
 import type { LogPosition } from '../../../protocol/streams.ts';
-import { Failure } from '../../platform/failure.ts';
+import { invalidInput } from '../../platform/failure.ts';
 
 /** `startedAt` is in milliseconds since the epoch. Tasks created after it are read from their first line. */
 export type LogCursor = { startedAt: number; positions: ReadonlyMap<string, LogPosition> };
@@ -27,6 +27,6 @@ export const decodeLogCursor = (text: string): LogCursor => {
     );
     return { startedAt, positions: new Map(positions) };
   } catch {
-    throw new Failure('BAD_USER_INPUT', 'this cursor does not belong to logs', 'use the cursor of a batch');
+    throw invalidInput('after', 'this cursor does not belong to logs', 'use the cursor of a batch');
   }
 };

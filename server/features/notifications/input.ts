@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import { isLoopbackHost } from '../../../shared/loopback.ts';
 import { optional } from '../../operations/input.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, invalidInput } from '../../platform/failure.ts';
 import { isLinkLocal, parseOutboundUrl } from '../../platform/outbound-url.ts';
 import { stackNameSchema } from '../stacks/source.ts';
 import type { ChannelSettings, ChannelType } from '../webhooks/channel.ts';
@@ -54,7 +54,7 @@ export const channelFields = {
 };
 
 export const inputError = (field: string, message: string): Failure =>
-  new Failure('BAD_USER_INPUT', `input.${field}: ${message}`);
+  invalidInput(`input.${field}`, `input.${field}: ${message}`);
 
 /** Recognizes the hosted services, and SMTP. */
 export const detectChannelType = (text: string): ChannelType | null => {

@@ -7,7 +7,7 @@ import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/action-result.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, invalidInput } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
@@ -132,7 +132,7 @@ export const createSilenceAction = (deps: SilenceDeps) =>
     },
     validate: async (_, { reason, dryRun, actor, clusterId }) => {
       if (reason === null && !dryRun)
-        throw new Failure('BAD_USER_INPUT', 'a silence requires a reason', 'say why notifications are muted');
+        throw invalidInput('input.reason', 'a silence requires a reason', 'say why notifications are muted');
       assertRoomForSilence(deps, actor, clusterId);
     },
     execute: (run, plan) =>

@@ -8,7 +8,7 @@ import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { writesTargetServices } from '../../operations/writes.ts';
 import type { Database } from '../../platform/database/database.ts';
-import { Failure, interrupted } from '../../platform/failure.ts';
+import { type Failure, interrupted, invalidInput } from '../../platform/failure.ts';
 import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
@@ -145,8 +145,8 @@ export const deployStackAction = (
         baseVersion,
       } = input;
       if (detach && rollbackOnFailure)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          'input.rollbackOnFailure',
           'rollbackOnFailure waits for the tasks, and detach does not',
           'leave one of them out',
         );

@@ -9,7 +9,7 @@ import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, invalidInput } from '../../platform/failure.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
@@ -221,11 +221,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
   resolve: async (input, requester) => {
     const isOnlyLogs = input.logs.length > 0;
     if (isOnlyLogs && (input.allImages || input.volumes.length > 0))
-      throw new Failure(
-        'BAD_USER_INPUT',
-        'logs cannot be removed together with images or volumes',
-        'prune twice',
-      );
+      throw invalidInput('input', 'logs cannot be removed together with images or volumes', 'prune twice');
     const scope = deps.scopeOf(requester);
     const found = [...new Set(input.hosts)].map((id) => findHost(deps.hosts, id, scope));
     const unlimited = await Promise.all(found.map((host) => planHostPrune(deps, host, input)));

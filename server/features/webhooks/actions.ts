@@ -7,7 +7,7 @@ import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/action-result.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import { Failure, interrupted, nameTaken, remedy } from '../../platform/failure.ts';
+import { Failure, interrupted, invalidInput, nameTaken, remedy } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { mutationStep, repeatStep } from '../../platform/next-step.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
@@ -267,8 +267,8 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
       checkName(deps, plan.name, plan.id);
       const webhook = deps.webhooks.find(plan.id);
       if (webhook && (plan.alarms ?? webhook.alarms).length + (plan.changes ?? webhook.changes).length === 0)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          'input',
           `webhook ${webhook.name} would get neither alarms nor changes`,
           remedy(
             'keep one of them, or run updateWebhook(enabled: false)',

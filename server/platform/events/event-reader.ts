@@ -1,7 +1,7 @@
 // Reads the event sequence by cursor: recent events from memory, older ones page by page from the table.
 
 import type { Database } from '../database/database.ts';
-import { Failure } from '../failure.ts';
+import { Failure, invalidInput } from '../failure.ts';
 import type { EventPage, EventSubscription, FollowOptions, StoredEvent, Topic } from './event.ts';
 import { readBlockPage } from './event-blocks.ts';
 import { createFollowers } from './followers.ts';
@@ -32,7 +32,7 @@ export const createEventReader = async ({ db, generation }: { db: Database; gene
   const parseCursor = (cursor: string): number => {
     const [cursorGeneration, seq] = Buffer.from(cursor, 'base64url').toString().split(':');
     if (seq === undefined || !/^\d{1,15}$/.test(seq))
-      throw new Failure('BAD_USER_INPUT', 'this is not an event cursor', 'use eventCursor from a query');
+      throw invalidInput('after', 'this is not an event cursor', 'use eventCursor from a query');
     if (cursorGeneration !== generation || Number(seq) > headSeq)
       throw new Failure(
         'CURSOR_TOO_OLD',

@@ -1,7 +1,7 @@
 // Resolves the way a caller names a cluster: by id, by name, or not at all if there is only one.
 import { redactText } from '../../../shared/redact.ts';
 import { suggestName } from '../../../shared/similar-names.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, invalidInput } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -46,8 +46,8 @@ export const requireOnlyCluster = (visible: readonly Cluster[]): Cluster => {
   const active = visible.filter(({ dissolvedAt }) => dissolvedAt === null);
   const [only, other] = active;
   if (only && !other) return only;
-  throw new Failure(
-    'BAD_USER_INPUT',
+  throw invalidInput(
+    'cluster',
     only
       ? `cluster is required, because there are ${active.length}: ${formatClusters(active)}`
       : 'cluster is required, and you can see none',

@@ -14,7 +14,7 @@ import { checkGuards } from '../../operations/validation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { writesWhileDraining } from '../../operations/writes.ts';
 import { listDecommissionPermissions } from '../../platform/additional-permissions.ts';
-import { Failure, ignoreFailure, remedy } from '../../platform/failure.ts';
+import { ignoreFailure, invalidInput, remedy } from '../../platform/failure.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
@@ -238,14 +238,14 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
       requester,
     ): Promise<ResolvedAction<Plan>> => {
       if (leaveData.length > 0 && !moveData)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          'input.leaveData',
           'data can be left only if the rest is moved',
           remedy('use leaveData together with moveData', moveDataStep),
         );
       if (replaceConstraints && !moveData)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          'input.replaceConstraints',
           'constraints are replaced only if the data is moved',
           remedy('use replaceConstraints together with moveData', moveDataStep),
         );

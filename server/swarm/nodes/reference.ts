@@ -4,7 +4,7 @@
 import { isSameMachine } from '../../../shared/similar-names.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { Failure, remedy } from '../../platform/failure.ts';
+import { Failure, invalidInput, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
@@ -130,7 +130,10 @@ export const createFindNodes = ({
       const node = cluster.nodes.get(ref);
       if (node) return { cluster, node };
     }
-    if (searched.length !== 1 && !acrossClusters && ref.length !== idLength)
+    // A dissolved cluster stays listed, as after a rebuild, but has no node that a change could reach.
+    const activeCount = searched.filter(({ dissolvedAt }) => dissolvedAt === null).length;
+    const isOnlyCluster = searched.length === 1 || activeCount === 1;
+    if (!isOnlyCluster && !acrossClusters && ref.length !== idLength)
       throw new Failure(
         'NOT_FOUND',
         `no node with the id ${ref}`,
@@ -159,11 +162,9 @@ export const createFindNodes = ({
           'AMBIGUOUS_REFERENCE',
           `${ref} fits ${found.length} nodes: ${found
             .slice(0, 10)
-            .map(
-              ({ cluster, node }) => `${describe(node)}${searched.length > 1 ? ` in ${cluster.name}` : ''}`,
-            )
+            .map(({ cluster, node }) => `${describe(node)}${activeCount > 1 ? ` in ${cluster.name}` : ''}`)
             .join('; ')}`,
-          searched.length > 1
+          activeCount > 1
             ? 'name the cluster, or use the full id'
             : isRemoval
               ? suggestRemovalById(found)
@@ -192,10 +193,10 @@ export const createFindNodes = ({
     ): { cluster: Cluster; nodes: ObservedNode[] } => {
       const found = refs.map((ref) => findOne(ref, clusterId, requester, options));
       const [first] = found;
-      if (!first) throw new Failure('BAD_USER_INPUT', 'input.nodes is empty', 'name at least one node');
+      if (!first) throw invalidInput('input.nodes', 'input.nodes is empty', 'name at least one node');
       if (found.some(({ cluster }) => cluster.id !== first.cluster.id))
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          'input.nodes',
           'input.nodes has nodes of several clusters',
           'use one request per cluster',
         );

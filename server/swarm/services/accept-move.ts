@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { defineAction, type ResolvedAction, type Run } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { markUnchanged, predictUnchanged } from '../../operations/unchanged.ts';
-import { Failure, remedy } from '../../platform/failure.ts';
+import { Failure, invalidInput, remedy } from '../../platform/failure.ts';
 import { nextStep } from '../../platform/next-step.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { skep } from '../../platform/steps/skep.ts';
@@ -72,7 +72,7 @@ export const acceptDataMoveAction = (deps: AcceptDeps & { find: FindNodes }) => 
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async (input, requester): Promise<ResolvedAction<Plan>> => {
       if (input.from && !input.to)
-        throw new Failure('BAD_USER_INPUT', 'the node with the copy is missing', 'name it too');
+        throw invalidInput('input.to', 'the node with the copy is missing', 'name it too');
       const resolved = await resolveService(deps, input, requester, {});
       if (!input.to) return resolved;
       const { plan, targets } = resolved;

@@ -9,7 +9,7 @@ import { serviceFields } from '../../../shared/spec-policy/fields.ts';
 import { optional } from '../../operations/input.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
-import { Failure } from '../../platform/failure.ts';
+import { invalidInput } from '../../platform/failure.ts';
 import { createSpecInputSchema } from '../clusters/object-rules/spec-input.ts';
 import {
   emptyOptionsInput,
@@ -32,8 +32,8 @@ export const specInputSchema = optional(rawSpecSchema);
 export const assertSpecOnly = (fields: Readonly<Record<string, unknown>>): void => {
   const conflicting = Object.entries(fields).find(([, value]) => value !== null);
   if (conflicting)
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'input.spec',
       `input.spec and input.${conflicting[0]} cannot be used together`,
       `put ${conflicting[0]} into spec`,
     );

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, invalidInput } from '../../platform/failure.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
@@ -58,7 +58,7 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       );
       const ids = new Set(found.map(({ service }) => service.id));
       if (ids.size < found.length)
-        throw new Failure('BAD_USER_INPUT', 'input.services names a service twice', 'name each once');
+        throw invalidInput('input.services', 'input.services names a service twice', 'name each once');
       return {
         clusterId: cluster.id,
         stacks: found.map(({ service }) => getStackName(service)),

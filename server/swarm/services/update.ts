@@ -12,7 +12,7 @@ import { hasPlacement, withPlacement } from '../../../shared/spec-policy/placeme
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
-import { Failure, interrupted } from '../../platform/failure.ts';
+import { Failure, interrupted, invalidInput } from '../../platform/failure.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
 import { getApprovedAccess } from '../approvals/approved-findings.ts';
 import { getWritableCluster } from '../clusters/find.ts';
@@ -135,8 +135,8 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         credentials !== null ||
         changesSettings({ given: options, edit, envGiven: env !== null });
       if (!hasChange)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          'input',
           'input has no change',
           'set at least one field, or forceUpdate to restart its tasks',
         );

@@ -1,6 +1,6 @@
 // Shows what following some stacks would do, and what they need first.
 import type { Actor } from '../../../audit/actor.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { invalidInput } from '../../../platform/failure.ts';
 import type { Approval } from '../../../swarm/approvals/approval.ts';
 import type { Requirement } from '../../stacks/approvals/requirements.ts';
 import { listDependencies, orderStacks, toObjectKey } from '../../stacks/order.ts';
@@ -59,24 +59,17 @@ const findStacks = async (
 ): Promise<PatternMatch[]> => {
   const [first = ''] = paths;
   if (stack !== null && paths.some(isPattern))
-    throw new Failure(
-      'BAD_USER_INPUT',
-      'a pattern names its stacks itself',
-      'leave out the name of the stack',
-    );
+    throw invalidInput('input.stack', 'a pattern names its stacks itself', 'leave out the name of the stack');
   if (stack !== null) return [{ stack, paths }];
   if (!isPattern(first))
-    throw new Failure(
-      'BAD_USER_INPUT',
+    throw invalidInput(
+      'input.stack',
       'the stack has no name',
       "name it, or use a pattern such as 'apps/*/compose.yml'",
     );
   const matches = await expandPattern(reader, paths, exclude);
   if (matches.length > maxStacks)
-    throw new Failure(
-      'BAD_USER_INPUT',
-      `${first} matches ${matches.length} stacks; the limit is ${maxStacks}`,
-    );
+    throw invalidInput('input.paths', `${first} matches ${matches.length} stacks; the limit is ${maxStacks}`);
   if (matches.length > 0) return matches;
   const hint = 'paths start at the root of the repository, and their letter case counts';
   throw new Failure(

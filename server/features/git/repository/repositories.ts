@@ -5,7 +5,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isShortCommitId } from '../../../../shared/git-wording.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, invalidInput } from '../../../platform/failure.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import type { Seal } from '../../../platform/seal.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
@@ -27,7 +27,7 @@ const maxConcurrentScans = 4;
 
 /** Lists what a name may mean, in the order in which it is tried. */
 const listRefCandidates = (ref: string): string[] => {
-  if (!isValidRef(ref)) throw new Failure('BAD_USER_INPUT', 'the ref is not a valid name of a branch or tag');
+  if (!isValidRef(ref)) throw invalidInput('input.ref', 'the ref is not a valid name of a branch or tag');
   if (isCommitId(ref)) return [ref.toLowerCase()];
   return toFullRef(ref) === ref ? [ref] : [toFullRef(ref), `refs/tags/${ref}`];
 };

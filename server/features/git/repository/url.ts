@@ -1,6 +1,6 @@
 // Validates the URL of a repository and the names of its refs, before any of them reaches git.
 import { isLoopbackHost } from '../../../../shared/loopback.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { type Failure, invalidInput } from '../../../platform/failure.ts';
 import { isLinkLocal } from '../../../platform/outbound-url.ts';
 
 export type RepositoryUrl = {
@@ -18,7 +18,7 @@ const scpPattern = /^((?:[^@/:]+@)?(?:\[[\da-f:.]+\]|[^@/:[\]]+)):(?![:]|\/\/)(.
 
 /** The URL may contain a token, so the message does not repeat it. */
 const invalidUrl = (problem: string, hint: string | null = null): Failure =>
-  new Failure('BAD_USER_INPUT', `the URL ${problem}`, hint);
+  invalidInput('input.url', `the URL ${problem}`, hint);
 
 const parseHost = (url: URL): string => {
   // Only the parser for HTTP normalizes the other notations of an IP address.

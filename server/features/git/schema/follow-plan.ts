@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { optional } from '../../../operations/input.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { invalidInput } from '../../../platform/failure.ts';
 import { listQueriedClusters } from '../../../swarm/clusters/query-scope.ts';
 import { RequirementRef } from '../../stacks/schema/requirements.ts';
 import { sensitiveFields, stackOptionFields } from '../follow/follow-input.ts';
@@ -124,8 +124,8 @@ builder.queryField('planFollow', (t) =>
       if (!cluster) return null;
       const { data, error } = inputSchema.safeParse(input);
       if (!data)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          ['input', ...(error.issues[0]?.path ?? [])],
           error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
         );
       const repository = findRepository(context.repositories, [cluster.id], input.repository);

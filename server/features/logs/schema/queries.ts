@@ -1,7 +1,7 @@
 // The query for past log lines, paginated from newest to oldest.
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { validatePageSize } from '../../../graphql/pagination.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { invalidInput } from '../../../platform/failure.ts';
 import type { LogEntry } from '../read-logs.ts';
 import type { LogNotice } from '../task-log.ts';
 import { isClusterVisible, LogLineRef, LogNoticeRef, logSelectionArgs, toLogQuery } from './logs.ts';
@@ -40,7 +40,7 @@ builder.queryField('logs', (t) =>
       if (!isClusterVisible(context, args.cluster)) return null;
       const size = validatePageSize('last', last ?? 200, 1_000);
       if (before != null && !isEngineTimestamp(before))
-        throw new Failure('BAD_USER_INPUT', 'this cursor does not belong to logs', 'use before from a page');
+        throw invalidInput('before', 'this cursor does not belong to logs', 'use before from a page');
       const { query, access } = toLogQuery(context, args);
       await (before == null ? context.recordAccess : context.recordAccess.unlessRecent)(
         context.requester,

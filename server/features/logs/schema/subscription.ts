@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { createAccessEndFailure, onAccessEnd } from '../../../graphql/access-end.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, invalidInput } from '../../../platform/failure.ts';
 import { decodeLogCursor } from '../cursor.ts';
 import type { LogBatch, LogQuery } from '../read-logs.ts';
 import { isClusterVisible, LogLineRef, LogNoticeRef, logSelectionArgs, toLogQuery } from './logs.ts';
@@ -79,7 +79,7 @@ builder.subscriptionField('logLines', (t) =>
     subscribe: async (_, { tail, follow, after, ...args }, context: Context) => {
       if (!isClusterVisible(context, args.cluster)) return yieldNull();
       if (tail != null && (tail < 0 || tail > 1_000_000))
-        throw new Failure('BAD_USER_INPUT', 'tail must be between 0 and 1,000,000', 'leave it out for all');
+        throw invalidInput('tail', 'tail must be between 0 and 1,000,000', 'leave it out for all');
       const { query, access } = toLogQuery(context, args);
       const cursor = after ? decodeLogCursor(after) : null;
       await (cursor ? context.recordAccess.unlessRecent : context.recordAccess)(context.requester, access);

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { findStepCluster } from '../../../graphql/step-cluster.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { invalidInput } from '../../../platform/failure.ts';
 import { nameClusterInSteps } from '../../../platform/finding.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
@@ -75,8 +75,8 @@ builder.queryFields((t) => ({
       if (!found || !place) return null;
       const parsed = sourceSchema.safeParse(input);
       if (!parsed.success)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          ['input', ...(parsed.error.issues[0]?.path ?? [])],
           parsed.error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
         );
       const deps = { ...context, authorize: principals.authorize };

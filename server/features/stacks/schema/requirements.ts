@@ -5,7 +5,7 @@ import { isInStackScope } from '../../../../shared/grants.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { optional } from '../../../operations/input.ts';
 import { needsPermission } from '../../../operations/needs-permission.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { invalidInput } from '../../../platform/failure.ts';
 import { listQueriedClusters } from '../../../swarm/clusters/query-scope.ts';
 import { type Requirement, readRequirements } from '../approvals/requirements.ts';
 import type { StackContent } from '../approvals/resources.ts';
@@ -122,8 +122,8 @@ builder.queryField('stackRequirements', (t) =>
       if (!cluster) return null;
       const { data, error } = inputSchema.safeParse(input);
       if (!data)
-        throw new Failure(
-          'BAD_USER_INPUT',
+        throw invalidInput(
+          ['input', ...(error.issues[0]?.path ?? [])],
           error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
         );
       const { stack, files, version } = data;

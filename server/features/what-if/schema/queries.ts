@@ -4,7 +4,7 @@ import { builder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { ServiceImpactRef } from '../../../operations/schema/impact.ts';
 import { listUnchecked } from '../../../operations/task-effect.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, invalidInput } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { adviseOnCount } from '../../../swarm/clusters/health/advice.ts';
 import type { Quorum } from '../../../swarm/clusters/health/quorum.ts';
@@ -149,7 +149,7 @@ builder.queryFields((t) => ({
     resolve: (_, args, context) => {
       const first = args.first ?? 20;
       if (first < 1 || first > maxListLength)
-        throw new Failure('BAD_USER_INPUT', `first must be between 1 and ${maxListLength}`);
+        throw invalidInput('first', `first must be between 1 and ${maxListLength}`);
       const cluster = findVisibleCluster(context, args.cluster);
       return cluster && context.whatIf.rank(cluster, first);
     },

@@ -10,7 +10,7 @@ import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, invalidInput } from '../../../platform/failure.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { checkWritable, findCluster, requireCluster } from '../find.ts';
@@ -95,7 +95,7 @@ export const updateClusterAction = (deps: UnlockKeyDeps, warnAboutUnpinned: Warn
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async ({ cluster: id, externalCas, protectData, ...desired }, requester) => {
       if (protectData === null && !changesSwarm(desired, externalCas))
-        throw new Failure('BAD_USER_INPUT', 'input has no setting to change', 'set at least one');
+        throw invalidInput('input', 'input has no setting to change', 'set at least one');
       const cluster = findCluster(deps.clusters, id, deps.scopeOf, requester);
       return {
         clusterId: id,

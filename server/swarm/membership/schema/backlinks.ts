@@ -1,7 +1,7 @@
 // The Cluster.cleanup field, which lists leftover nodes and hosts.
 
 import { builder } from '../../../graphql/builder.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { invalidInput } from '../../../platform/failure.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { getCleanupAdvice } from '../cleanup.ts';
 import { CleanupAdviceRef } from './cleanup.ts';
@@ -20,7 +20,7 @@ builder.objectField(ClusterRef, 'cleanup', (t) =>
     resolve: (cluster, { downForSeconds }, { clusters, hosts, clock }) => {
       const seconds = downForSeconds ?? 3_600;
       if (seconds < 0)
-        throw new Failure('BAD_USER_INPUT', '`downForSeconds` must not be negative', 'use 0 or more');
+        throw invalidInput('downForSeconds', '`downForSeconds` must not be negative', 'use 0 or more');
       return getCleanupAdvice({ clusters, hosts }, cluster, seconds, clock.now()).map((advice) => ({
         ...advice,
         clusterId: cluster.id,

@@ -1,9 +1,11 @@
 // Finds the hosts and nodes that machines are or were, for the filters of the nodes' history and of outages.
+
 import { redactText } from '../../../../shared/redact.ts';
 import { readRecords } from '../../../audit/read-records.ts';
 import type { Context } from '../../../graphql/context.ts';
+import { resolveNodeFilter } from '../../../graphql/node-filter.ts';
 import { isHostInScope } from '../../../hosts/actions.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, invalidInput } from '../../../platform/failure.ts';
 import { remedies } from '../../../platform/remedies.ts';
 import { readHistoryRows } from '../history-query.ts';
 
@@ -21,7 +23,7 @@ export const assertMaxLength = (
   max: number,
 ): void => {
   if (values && values.length > max)
-    throw new Failure('BAD_USER_INPUT', `${field} has more than ${max} values`, 'send several queries');
+    throw invalidInput(['filter', field], `${field} has more than ${max} values`, 'send several queries');
 };
 
 const toScope = (clusterIds: ClusterIds) => (clusterIds ? { clusterId: { in: [...clusterIds] } } : {});
@@ -76,15 +78,22 @@ const resolveMachine = async (
   throw new Failure('NOT_FOUND', `no host or node ${redactText(machine.slice(0, 255))}`, remedies.listNodes);
 };
 
+type MachineFilter = Parameters<typeof resolveNodeFilter>[1] & {
+  machines?: readonly string[] | null | undefined;
+};
+
 /**
- * Returns the ids of all hosts and nodes of the machines.
+ * Returns the ids of all hosts and nodes of the machines that the filter names, or null if it selects all.
  * @throws Failure NOT_FOUND, also if a machine was never in these clusters; AMBIGUOUS_REFERENCE; BAD_USER_INPUT.
  */
 export const listMachineIds = async (
   context: Context,
-  machines: readonly string[],
+  { machines, ...filter }: MachineFilter,
   clusterIds: ClusterIds,
-): Promise<string[]> => {
+): Promise<string[] | null> => {
+  const node = resolveNodeFilter(context, filter, { machines });
+  if (node !== null) return resolveMachine(context, node, clusterIds);
+  if (machines == null) return null;
   assertMaxLength('machines', machines, maxMachines);
   const ids: string[] = [];
   for (const machine of new Set(machines)) ids.push(...(await resolveMachine(context, machine, clusterIds)));

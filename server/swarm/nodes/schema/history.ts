@@ -5,6 +5,7 @@ import { externalActor } from '../../../audit/actor.ts';
 import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
+import { nodeFilterField } from '../../../graphql/node-filter.ts';
 import { paginateByKeyset } from '../../../graphql/pagination.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { findVisibleOperation } from '../../../operations/schema/visible-operations.ts';
@@ -33,6 +34,7 @@ const NodeHistoryFilter = builder.inputType('NodeHistoryFilter', {
     'All conditions must match. Names ignore case. NOT_FOUND: an unknown name or machine. AMBIGUOUS_REFERENCE: a name fits several objects.',
   fields: (t) => ({
     cluster: t.id(),
+    node: t.field(nodeFilterField),
     machines: t.stringList({ description: machinesDescription }),
     kinds: t.field({ type: [NodeHistoryKindEnum], description: 'Any of these kinds.' }),
     labelKeys: t.stringList({ description: `Changes of any of these labels; at most ${maxValues}.` }),
@@ -167,7 +169,7 @@ const resolveActorIds = async (
 
 const resolveFilter = async (
   context: Context,
-  { cluster, machines, actors, kinds, ...rest }: typeof NodeHistoryFilter.$inferInput,
+  { cluster, node, machines, actors, kinds, ...rest }: typeof NodeHistoryFilter.$inferInput,
 ): Promise<HistoryFilter> => {
   for (const [field, values] of Object.entries({
     actors,
@@ -181,7 +183,7 @@ const resolveFilter = async (
   return {
     ...rest,
     clusterIds,
-    machineIds: machines && (await listMachineIds(context, machines, clusterIds)),
+    machineIds: await listMachineIds(context, { node, machines, cluster: clusterId }, clusterIds),
     actorIds: actors && (await resolveActorIds(context, actors, scope)),
     fields: kinds?.map((kind) => (kind === 'LABEL' ? 'LABELS' : kind)),
   };

@@ -1,5 +1,7 @@
 // The query that lists the periods in which nodes were down.
+
 import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';
+import { nodeFilterField } from '../../../graphql/node-filter.ts';
 import { listMachineIds, machinesDescription } from '../../nodes/schema/find-machines.ts';
 import { getDurationMs, type Outage, outageCauses, outageEndReasons } from '../period.ts';
 import { summarizeOutage } from '../summary.ts';
@@ -58,6 +60,7 @@ const OutageFilter = builder.inputType('OutageFilter', {
   description: 'Selects outages. All fields must match.',
   fields: (t) => ({
     cluster: t.id({ description: periodFilterDescriptions.cluster }),
+    node: t.field(nodeFilterField),
     machines: t.stringList({ description: machinesDescription }),
     since: t.field({ type: 'DateTime', description: periodFilterDescriptions.since }),
     until: t.field({ type: 'DateTime', description: periodFilterDescriptions.until }),
@@ -75,9 +78,8 @@ builder.queryField('outages', (t) =>
     extensions: { cost: 200 },
     args: { filter: t.arg({ type: OutageFilter }), ...keysetArgs(t.arg) },
     resolve: async (_, { filter, ...page }, context) => {
-      const { machines, ongoing, cluster } = filter ?? {};
-      const ids =
-        machines && (await listMachineIds(context, machines, listVisibleClusterIds(context, cluster)));
+      const { ongoing, cluster } = filter ?? {};
+      const ids = await listMachineIds(context, filter ?? {}, listVisibleClusterIds(context, cluster));
       const conditions = {
         ...(ids && { nodeId: { in: ids } }),
         ...(ongoing != null && { endedAt: ongoing ? null : { not: null } }),
