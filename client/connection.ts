@@ -35,6 +35,8 @@ export type Connection = {
 };
 
 const ackTimeoutMs = 10_000;
+/** After these the server is still there: a normal close, and a change of grants or a rebuild. */
+const reachableCloseCodes: readonly number[] = [1000, 4205];
 
 /** Returns the error that ends a subscription, or null if it should be retried. */
 const toFatalError = (cause: unknown, isToken: boolean): unknown => {
@@ -128,7 +130,8 @@ export const createConnection = ({
         setConnected(true);
       },
       closed: (event) => {
-        if (!isCloseEvent(event) || event.code !== 1000) addresses.markFailed(connectedUrl);
+        if (!isCloseEvent(event) || !reachableCloseCodes.includes(event.code))
+          addresses.markFailed(connectedUrl);
         openSocket = null;
         setConnected(false);
       },

@@ -110,7 +110,7 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
           if (entry) entry.key = { ...entry.key, grants };
         },
       );
-      expiryNotifier.notifyEnded(id);
+      expiryNotifier.notifyEnded(id, 'GRANTS_CHANGED');
     },
     revoke: async (id: string): Promise<void> => {
       const revokedAt = clock.now();

@@ -10,7 +10,7 @@ import type { AuditDeps } from '../audit/deps.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import { auditUnavailable, type Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
-import { createExpiryNotifier } from './expiry-notifier.ts';
+import { createExpiryNotifier, type EndListener } from './expiry-notifier.ts';
 import { type Principal, type PrincipalStore, toActor } from './principals.ts';
 import { createRateLimiter } from './rate-limits.ts';
 
@@ -240,16 +240,16 @@ export const createSessions = async ({
      * Calls the listener once when the session or its principal ends.
      * @returns a function that unsubscribes.
      */
-    onEnd: (id: string, listener: () => void): (() => void) => {
+    onEnd: (id: string, listener: EndListener): (() => void) => {
       const holderId = byId.get(id)?.session.holderId;
       // The session may have ended since the caller checked it.
       if (holderId === undefined) {
-        const immediate = setImmediate(listener);
+        const immediate = setImmediate(listener, 'ENDED' as const);
         return () => clearImmediate(immediate);
       }
-      const end = (): void => {
+      const end: EndListener = (reason) => {
         unsubscribe();
-        listener();
+        listener(reason);
       };
       const unsubscribers = [expiryNotifier.onEnd(id, end), principals.onEnd(holderId, end)];
       const unsubscribe = (): void => {

@@ -65,7 +65,7 @@ export const createUsers = async ({ db, events, clock }: Omit<Platform, 'log'>) 
           if (user) users.set(id, { ...user, grants });
         },
       );
-      expiryNotifier.notifyEnded(id);
+      expiryNotifier.notifyEnded(id, 'GRANTS_CHANGED');
     },
     /** Revokes the user's access until the next sign-in. */
     end: async (id: string): Promise<void> => {

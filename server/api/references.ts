@@ -26,7 +26,7 @@ import {
 type Input = GraphQLArgument | GraphQLInputField;
 type Values = Record<string, unknown>;
 /** `isStrict`: an unknown name of a cluster is an error. Otherwise the resolver gets it as if it were an id. */
-type Request = { context: Context; isStrict: boolean };
+type Request = { context: Context; isStrict: boolean } & Pick<Context, 'onClusterResolved'>;
 type Resolve<Value> = (value: Value, request: Request) => Value;
 
 /** References by the name of an argument or input field, or by `owner.name` where the name is ambiguous. */
@@ -54,11 +54,12 @@ const explicitInputs: ReadonlySet<string> = new Set([
 /** These filters look up the remaining names in the audit log, which also has forgotten clusters. */
 const auditFilters: ReadonlySet<string> = new Set(['AuditFilter', 'OperationFilter', 'NodeHistoryFilter']);
 
-const resolveCluster: Resolve<string> = (reference, { context, isStrict }) => {
+const resolveCluster: Resolve<string> = (reference, { context, isStrict, onClusterResolved }) => {
   const visible = listVisibleClusters(context);
   const cluster = findClusterByReference(visible, reference);
   // An unknown id matches nothing, as programs that were written against earlier releases expect.
   if (!cluster && isStrict && !looksLikeId(reference)) throw clusterNotFoundError(visible, reference);
+  if (cluster && cluster.id !== reference) onClusterResolved?.(cluster.id);
   return cluster?.id ?? reference;
 };
 
@@ -94,8 +95,12 @@ const createReferenceResolver = (owner: string, input: Input): Resolve<unknown> 
   if (input.name !== 'cluster' || !isNonNullType(input.type) || explicitInputs.has(owner)) return resolve;
   input.type = input.type.ofType;
   addDescription(input, 'Required unless you can see exactly one cluster.');
-  return (value, request) =>
-    value == null ? requireOnlyCluster(listVisibleClusters(request.context)).id : resolve(value, request);
+  return (value, request) => {
+    if (value != null) return resolve(value, request);
+    const { id } = requireOnlyCluster(listVisibleClusters(request.context));
+    request.onClusterResolved?.(id);
+    return id;
+  };
 };
 
 /** Changes the arguments, input types and resolvers of the schema in place. */
@@ -145,7 +150,9 @@ export const acceptNames = (schema: GraphQLSchema): GraphQLSchema => {
         permission !== 'unknown' &&
         !context.principals.authorize(context.requester.actor, permission, 'anywhere');
       if (isForbidden) return next(source, args, context, info);
-      const resolved = resolveArgs(args, { context, isStrict });
+      const { onClusterResolved } = context;
+      const listeners = hook === 'subscribe' && onClusterResolved && { onClusterResolved };
+      const resolved = resolveArgs(args, { context, isStrict, ...listeners });
       if (isMutation) resolved.references = pickReplaced(args.input as Values, resolved.input as Values);
       const { cluster } = (resolved.input ?? resolved) as Values;
       return nameClusterInFailure(context, cluster, () => next(source, resolved, context, info));

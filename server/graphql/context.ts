@@ -127,4 +127,6 @@ export type Context = Deps &
      * @returns false if the connection is busy.
      */
     sendCursor?: (cursor: string) => boolean;
+    /** Receives the id of each cluster that a subscription selects by its name or by default. */
+    onClusterResolved?: (id: string) => void;
   };

@@ -74,8 +74,8 @@ export const createChangeStream = <Scalars>(
   const open = (): void => {
     state = 'open';
     counts.subscribed(topic);
-    removeAccessListener = onAccessEnd(context, context, () => {
-      finalFailure = createAccessEndFailure(context);
+    removeAccessListener = onAccessEnd(context, context, (reason) => {
+      finalFailure = createAccessEndFailure(context, reason);
       follower.stop();
     });
   };

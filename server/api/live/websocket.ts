@@ -42,6 +42,9 @@ export const clientSocketLimits = { unidentified: 40, operations: 50 } as const;
 
 const keepAliveMs = 12_000;
 
+/** graphql-ws reconnects and subscribes again after this close code, and so does every release of Skep's client. */
+const subscribeAgain = 4205;
+
 /** `reservation` and `requestId` are set once the message has turned out to be an authenticated request. */
 type MessageState = { bytes: number; reservation?: Reservation; requestId?: string };
 
@@ -96,6 +99,14 @@ export const createSocketEndpoint = ({
   const maskResult = (result: ExecutionResult): ExecutionResult =>
     result.errors ? { ...result, errors: result.errors.map(mask) } : result;
 
+  /** A rebuild passes a name on to another cluster, so a subscription that used the name would fall silent. */
+  const followedClusters = new WeakMap<WebSocket, Set<string>>();
+  deps.rebuilds.onChange(() => {
+    for (const socket of sockets.clients)
+      if ([...(followedClusters.get(socket) ?? [])].some((id) => deps.rebuilds.find(id)?.isTakenOver))
+        socket.close(subscribeAgain, 'Cluster rebuilt');
+  });
+
   const server = makeServer<Record<string, unknown>, Connection>({
     connectionInitWaitTimeout: 5_000,
     execute: async (args) => maskResult(await execute(args)),
@@ -111,7 +122,11 @@ export const createSocketEndpoint = ({
         extra.requester = caller.requester;
         socket.once(
           'close',
-          onAccessEnd(deps, caller, () => socket.close(CloseCode.Forbidden, 'Forbidden')),
+          onAccessEnd(deps, caller, (reason) =>
+            reason === 'GRANTS_CHANGED'
+              ? socket.close(subscribeAgain, 'Grants changed')
+              : socket.close(CloseCode.Forbidden, 'Forbidden'),
+          ),
         );
         return true;
       } catch (error) {
@@ -156,7 +171,12 @@ export const createSocketEndpoint = ({
           document,
           operationName,
           variableValues: variables,
-          contextValue: { ...deps, ...caller },
+          contextValue: {
+            ...deps,
+            ...caller,
+            onClusterResolved: (id: string) =>
+              followedClusters.set(socket, (followedClusters.get(socket) ?? new Set()).add(id)),
+          },
           wantsCursors: payload.extensions?.cursorUpdates === true,
           send: (payload) => {
             if (stream.writableNeedDrain || socket.readyState !== socket.OPEN) return false;

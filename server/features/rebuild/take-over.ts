@@ -136,10 +136,11 @@ export const takeOver = async (deps: RebuildDeps, run: Run, context: RebuildCont
   await moveApprovals(deps, context);
   await movePins(deps, run, context);
   await extendWebhooks(deps, run, context);
-  await moveGrants(deps, run, context);
   await moveRepositories(deps, run, context);
   await moveJoinLines(deps, context);
   await takeName(deps, run, context);
+  // Subscribers reconnect as soon as their grants change, and must find the new cluster under the old name.
+  await moveGrants(deps, run, context);
   await deps.rebuilds.update(
     from.id,
     (record) => record && { ...record, isTakenOver: true, followUps: listFollowUps(deps, context, record) },

@@ -39,21 +39,21 @@ async function* streamBatches(
   controller: AbortController,
 ): AsyncGenerator<Item> {
   const { principals, requester } = context;
-  let hasAccessEnded = false;
-  const unsubscribe = onAccessEnd(context, context, () => {
-    hasAccessEnded = true;
+  let accessFailure: Failure | null = null;
+  const unsubscribe = onAccessEnd(context, context, (reason) => {
+    accessFailure = createAccessEndFailure(context, reason);
     controller.abort();
   });
   try {
     for await (const batch of context.readLogs(query, controller.signal)) {
-      if (hasAccessEnded) break;
+      if (accessFailure) break;
       // The grants can change between the selection and the first read, before anything listens for that.
       const stacks = principals.getStackScope(requester.actor, 'log:read', query.clusterId);
       if (!isDeepStrictEqual(stacks, query.selection.stacks))
-        throw new Failure('FORBIDDEN', 'your grants have changed', 'subscribe again');
+        throw createAccessEndFailure(context, 'GRANTS_CHANGED');
       yield batch;
     }
-    if (hasAccessEnded) yield createAccessEndFailure(context);
+    if (accessFailure) yield accessFailure;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     yield error;

@@ -30,6 +30,6 @@ addChangeSubscription('problemChanged', {
     const event = unwrapEvent(item);
     const visible = toVisibleEvent(context, event);
     // The grants can change between the selection of an event and its delivery.
-    return toChangeEvent(visible ?? createAccessEndFailure(context), context);
+    return toChangeEvent(visible ?? createAccessEndFailure(context, 'GRANTS_CHANGED'), context);
   },
 });
