@@ -57,13 +57,16 @@ const formatTaskLines = ({ impact, warnings }: OperationFieldsFragment, hasWarni
   return lines;
 };
 
-/** Lists the resolved targets, because a short name can also be a prefix of another object's id. */
+/** Each target of these actions is a step, which has no id if its object does not exist yet. */
+const actionsWithSteps: readonly string[] = ['applyFleet', 'undoOperation', 'replaceHost'];
+
+/** Lists every step, and the resolved targets, because a short name can also be a prefix of another object's id. */
 const formatTargetLines = ({ targets, action }: OperationFieldsFragment): string[] =>
   targets
-    .filter(({ id }) => id !== null)
+    .filter(({ id }) => id !== null || actionsWithSteps.includes(action))
     .map(
       ({ kind, id, name }) =>
-        `${capitalize(kind)}: ${name === id ? id : `${formatTargetName(name, action)} (${id})`}`,
+        `${capitalize(kind)}: ${formatTargetName(name, action)}${id === null || id === name ? '' : ` (${id})`}`,
     );
 
 export const describeDryRun = (operation: OperationFieldsFragment, hasWarnings = true): string =>

@@ -36,6 +36,7 @@ export const warningCodes = {
   DATA_PATH_INCONCLUSIVE: 'The test of the overlay port had no clear result.',
   DATA_PATH_NOT_TESTED: 'The agent of a host cannot test the overlay port.',
   DATA_STAYS: 'Data stays on a host that leaves the cluster.',
+  DEADLINE_TOO_SHORT: 'The deadline ends before a new task has stayed up for its monitor period.',
   DEPLOY_KEY_NEEDED: 'The repository can be fetched once you add its deploy key on the git server.',
   ENGINE_FAULT: 'The version of the engine has a known fault.',
   ENGINE_NOT_SEEN: 'The agent last reported another engine, so the host may return to quarantine.',

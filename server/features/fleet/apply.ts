@@ -3,6 +3,9 @@
 
 import * as z from 'zod';
 import { scrubSecrets } from '../../../shared/secrets.ts';
+import { suggestName } from '../../../shared/similar-names.ts';
+import type { Requester } from '../../audit/actor.ts';
+import { getHostClusterId } from '../../hosts/host.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { getRequester } from '../../operations/child.ts';
 import { defineMutation } from '../../operations/mutation.ts';
@@ -11,6 +14,8 @@ import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { writesThroughChildren } from '../../operations/writes.ts';
 import { Failure, invalidInput } from '../../platform/failure.ts';
 import { remedies } from '../../platform/remedies.ts';
+import { listClustersInScope } from '../../swarm/clusters/find.ts';
+import { clusterNotFoundError } from '../../swarm/clusters/reference.ts';
 import { type StepValidationDeps, validateSteps } from '../child-operations/validate-steps.ts';
 import { describeDifferences } from './describe-differences.ts';
 import {
@@ -21,10 +26,11 @@ import {
   type StepDeps,
   waitForConvergence,
 } from './execute-step.ts';
+import type { FleetStep } from './fleet-plan.ts';
 import { warnAboutSkippedHosts } from './skipped-hosts.ts';
 import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
 
-const inputSchema = z.object({ document: z.string().min(1), stacks: stackFilesInputSchema });
+const inputSchema = z.object({ document: z.string(), stacks: stackFilesInputSchema });
 
 /**
  * Prevents concurrent applies to one cluster. The key uses the name, because the cluster may not exist yet.
@@ -70,6 +76,23 @@ const executeSteps = async (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<
   skipPendingTargets(run);
 };
 
+/**
+ * An unknown name creates a cluster. It is a typing error if the first manager is in a cluster with a similar name.
+ * @throws Failure NOT_FOUND
+ */
+const assertNoSimilarCluster = (
+  { clusters, hosts, scopeOf }: ApplyFleetDeps,
+  [first]: readonly FleetStep[],
+  requester: Requester,
+): void => {
+  if (first?.mutation !== 'initCluster') return;
+  const host = hosts.find(first.input.host);
+  const current = listClustersInScope(clusters, scopeOf(requester)).find(
+    ({ id, dissolvedAt }) => host && id === getHostClusterId(host) && !dissolvedAt,
+  );
+  if (current && suggestName(first.name, [current.name])) throw clusterNotFoundError([current], first.name);
+};
+
 export const applyFleetMutation = defineMutation('applyFleet', 'fleet:apply', inputSchema);
 
 export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
@@ -95,6 +118,7 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
         throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, remedies.listClusters);
       const stackFiles = parseStackFiles(stacks);
       const { clusterId, steps } = await planFleet.plan(parsed, requester, stackFiles);
+      assertNoSimilarCluster(deps, steps, requester);
       const plan: ApplyPlan = { document, clusterId, keys: steps.map(({ key }) => key) };
       return {
         clusterId,

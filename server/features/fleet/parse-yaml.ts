@@ -102,6 +102,7 @@ const compose = (text: string, lines: LineCounter): Document.Parsed => {
 export const parseYaml = (text: string): ParsedYaml => {
   if (text.length > fleetLimits.fileCharacters)
     throw invalidDocument(`it has ${text.length} characters`, `use at most ${fleetLimits.fileCharacters}`);
+  if (text.trim() === '') throw invalidDocument('the file is empty', 'check that it is the right file');
   const lines = new LineCounter();
   try {
     const parsed = compose(text, lines);

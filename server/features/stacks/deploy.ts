@@ -213,7 +213,7 @@ export const deployStackAction = (
       plan.fromVersion = planned.baseline.restore.number;
       operation.report = createReport(operation, steps);
       return {
-        effect: await predictStackEffect(deps, cluster, planned, listPlanWarnings(planned)),
+        effect: await predictStackEffect(deps, cluster, planned, listPlanWarnings(planned), plan),
         warnings: [...toStackFileWarnings(planned.stack), ...warnOfMixedEngines(cluster)],
       };
     },

@@ -276,7 +276,7 @@ export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
         ...checkSwapSupport(cluster, plan.spec),
         ...findIpvsWarnings(deps, clusterId, networking),
       ];
-      return { warnings, effect: await predictServiceEffect(deps, cluster, [{ read: null, spec }]) };
+      return { warnings, effect: await predictServiceEffect(deps, cluster, [{ read: null, spec }], plan) };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

@@ -75,7 +75,7 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
     interrupts: isStuck(deps),
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     writes: (_, { targets }) => ({ services: { targets, isEdit: true } }),
-    validate: async ({ clusterId, replicas }, { dryRun, actor, targets }) => {
+    validate: async ({ clusterId, replicas, deadlineSeconds, detach }, { dryRun, actor, targets }) => {
       const cluster = getWritableCluster(deps, clusterId);
       const warnings: Warning[] = [];
       const writes: ServiceWrite[] = [];
@@ -105,7 +105,7 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       }
       findSuitableManagers(deps.managers, cluster, ['UpdateService']);
       return {
-        effect: await predictServiceEffect(deps, cluster, writes),
+        effect: await predictServiceEffect(deps, cluster, writes, { deadlineSeconds, detach }),
         warnings: [
           ...warnings,
           ...getSubnetWarnings(deps.state, cluster, scaled),

@@ -265,7 +265,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         ...(networkingChange === null ? [] : findIpvsWarnings(deps, clusterId, networking)),
       ];
       const write = { read, spec, restarts: restarts || restartsMovedTasks };
-      return { warnings, effect: await predictServiceEffect(deps, cluster, [write]) };
+      return { warnings, effect: await predictServiceEffect(deps, cluster, [write], plan) };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

@@ -5,6 +5,7 @@ import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { LocalDataDeps } from '../../../swarm/services/plan/local-data-warnings.ts';
 import { predictSpecChanges, type SpecChange } from '../../../swarm/services/plan/service-effect.ts';
+import type { TaskWait } from '../../../swarm/services/plan/short-deadline.ts';
 import { indexByName } from '../by-name.ts';
 import { createNetworkNameResolver } from '../stack-state.ts';
 import { diffServiceSpec } from './compare.ts';
@@ -17,6 +18,7 @@ export const predictStackEffect = async (
   cluster: Cluster,
   { steps, current }: StackPlan,
   warnings: readonly Warning[],
+  wait?: TaskWait,
 ): Promise<TaskEffect> => {
   const [live, networkName] = [indexByName(current.services), createNetworkNameResolver(current)];
   const changes = await mapInSlices(
@@ -39,5 +41,5 @@ export const predictStackEffect = async (
       return [{ current: existing, spec: write.spec, replacesAll: replacesAll && !keepsTasks }];
     },
   );
-  return predictSpecChanges(deps, cluster, changes.flat(), warnings);
+  return predictSpecChanges(deps, cluster, changes.flat(), warnings, wait);
 };

@@ -16,6 +16,7 @@ import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import { warnAboutPinConflict } from '../pins/conflict-warning.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
 import { type LocalDataDeps, warnAboutServiceData } from './local-data-warnings.ts';
+import { type TaskWait, warnAboutShortDeadline } from './short-deadline.ts';
 
 export type SpecChange = {
   /** Null for a new service. */
@@ -81,15 +82,22 @@ const withDataFate = (service: ServiceImpact, dataWarnings: readonly Warning[]):
       }
     : service;
 
-/** @param dataWarnings what local-data-warnings.ts has found for the same changes. */
+/**
+ * @param dataWarnings what local-data-warnings.ts has found for the same changes.
+ * @param wait is set if the caller chooses how long the operation waits for the new tasks.
+ */
 export const predictSpecChanges = async (
   deps: LocalDataDeps,
   cluster: Cluster,
   changes: readonly SpecChange[],
   dataWarnings: readonly Warning[],
+  wait?: TaskWait,
 ): Promise<TaskEffect> => {
-  const rollouts = (await mapInSlices(changes, (change) => toRollouts(cluster, change))).flat();
-  const services = (await assessRollouts(deps, cluster, rollouts))
+  const rollouts = await mapInSlices(changes, (change) => toRollouts(cluster, change));
+  const started = changes.flatMap(({ current, spec }, index) =>
+    spec && rollouts[index]?.some(({ count }) => count > 0) ? [{ serviceId: current?.id ?? null, spec }] : [],
+  );
+  const services = (await assessRollouts(deps, cluster, rollouts.flat()))
     .map((service) => withDataFate(service, dataWarnings))
     .sort(compareServiceImpacts);
   const conflicts = await mapInSlices(changes, ({ current, spec }) =>
@@ -97,7 +105,7 @@ export const predictSpecChanges = async (
   );
   return {
     analysis: services.length === 0 ? null : { services, unchecked: [] },
-    warnings: [...conflicts.flat(), ...dataWarnings],
+    warnings: [...conflicts.flat(), ...dataWarnings, ...(wait ? warnAboutShortDeadline(started, wait) : [])],
     isVerified: true,
   };
 };
@@ -112,6 +120,7 @@ export const predictServiceEffect = async (
   deps: LocalDataDeps,
   cluster: Cluster,
   writes: readonly ServiceWrite[],
+  wait?: TaskWait,
 ): Promise<TaskEffect> => {
   const changes = writes.map(({ read, spec, restarts = false }) => ({
     read,
@@ -123,7 +132,7 @@ export const predictServiceEffect = async (
       !spec ||
       !isDeepStrictEqual(getTaskSettings(read.stored.spec), getTaskSettings(spec)),
   }));
-  return predictSpecChanges(deps, cluster, changes, await warnAboutServiceData(deps, cluster, changes));
+  return predictSpecChanges(deps, cluster, changes, await warnAboutServiceData(deps, cluster, changes), wait);
 };
 
 /** Reads the services, and predicts that all of their tasks restart or are removed. */

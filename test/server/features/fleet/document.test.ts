@@ -46,7 +46,8 @@ const bomb = `a0: &a0 [x]\n${[1, 2, 3, 4, 5, 6]
   .join('\n')}\n`;
 
 const refused: [what: string, text: string, message: RegExp][] = [
-  ['nothing', '', /line 1: has no skepFleet; use skepFleet: 1/],
+  ['nothing', '', /the file is empty/],
+  ['only a comment', '# a', /line 1: has no skepFleet; use skepFleet: 1/],
   [
     'a letter that was lost',
     without('team: a', 'team: Z\uFFFDrich'),
