@@ -12,7 +12,7 @@ it('docs/api/basics.md', async () => {
   const { system, shell, localize, webSocketImpl } = await startSecureManual(2);
   onTestFinished(() => system.stop());
   await prepare(shell, 'skep swarm init --host web-1 --name production\nskep swarm join --host web-2');
-  await checkConsoleExamples('docs/api/basics.md', shell);
+  await checkConsoleExamples('docs/api/basics.md', shell, { varying: [/(?<=^Key \S+ \()\w{8}/] });
   const key = (await prepare(shell, 'cat my-app.key')).trim();
   const graphql = system.as(key);
   const { eventCursor } = await graphql('{ eventCursor }');

@@ -19,7 +19,7 @@ it('docs/api/nodes.md', async () => {
     skep node update --label-add spare=yes web-2
     ${at(findCommands(at(readShellBlocks('docs/api/basics.md', '## Connect'), 0), 'skep key create'), 0)}`,
   );
-  await checkConsoleExamples('docs/api/nodes.md', shell);
+  await checkConsoleExamples('docs/api/nodes.md', shell, { varying: [/(?<=^Key \S+ \()\w{8}/] });
   const operatorKey = (await prepare(shell, 'cat my-app.key')).trim();
   const operator = system.as(operatorKey);
   const admin = system.as((await prepare(shell, 'cat fleet.key')).trim());
