@@ -38,9 +38,12 @@ export const startDemoMachines = async ({
         }),
       (machines) => machines.down(),
     );
-  const startSimulated = (reason: string): Promise<Machines> => {
+  const startSimulated = async (reason: string): Promise<Machines> => {
     print(`engines: SIMULATED, not real Docker Engines: ${reason}`);
-    return start({ kind: 'simulated', version: toSimulatedVersion(stableVersion) });
+    const machines = await start({ kind: 'simulated', version: toSimulatedVersion(stableVersion) });
+    // The tutorial moves a volume that a task has created.
+    machines.world?.createTaskVolumes();
+    return machines;
   };
   const reason = findRealEngineBlocker();
   if (reason !== null) return startSimulated(reason);

@@ -299,6 +299,8 @@ export type World = {
   readonly pushedImages: Set<string>;
   /** Whether the scheduler chooses among equal nodes by address, and not by their random ids. */
   placesByAddress?: boolean;
+  /** Whether a task that starts creates its named volumes. */
+  createsTaskVolumes?: boolean;
   readonly log: (message: string, fields: JsonObject) => void;
 };
 

@@ -109,6 +109,8 @@ export type SimulatedWorld = {
   pushImage(image: string): void;
   /** Makes the scheduler choose among equal nodes by address, so that a run can be repeated. */
   placeByAddress(): void;
+  /** Makes each task that starts create its named volumes, as in Docker. Tests write their volumes themselves. */
+  createTaskVolumes(): void;
   /** Drops a task from the history, as Docker does at its retention limit. */
   forgetTask(id: string): void;
   /** Closes all sockets and stops the clock. */
@@ -359,6 +361,9 @@ export const createWorld = ({
     pushImage: (image) => void world.pushedImages.add(image),
     placeByAddress: () => {
       world.placesByAddress = true;
+    },
+    createTaskVolumes: () => {
+      world.createsTaskVolumes = true;
     },
     hold: (transition) => {
       world.held.add(transition);

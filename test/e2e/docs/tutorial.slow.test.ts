@@ -7,7 +7,6 @@ import { createRequester } from '../../../lab/client.ts';
 import { at } from '../../support/at.ts';
 import { startDemo } from '../../support/demo.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
-import { engines } from '../../support/engines.ts';
 import { createResponseChecker } from '../../support/graphql-examples.ts';
 import { snippet } from '../../support/snippets.ts';
 import { connect, type Subscriber, subscribe } from '../../support/ws-subscriber.ts';
@@ -16,7 +15,7 @@ import { connect, type Subscriber, subscribe } from '../../support/ws-subscriber
 const startDocumentedDemo = async (command: string) => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-tutorial-'));
   const options = /^npm run demo -- (.*)/.exec(command)?.[1]?.split(' ') ?? [];
-  const demo = startDemo(dir, options, { SKEP_ENGINES: engines.kind });
+  const demo = startDemo(dir, options, { SKEP_ENGINES: 'simulated' });
   onTestFinished(async () => {
     await demo.end('SIGINT');
     rmSync(dir, { recursive: true, force: true });
@@ -69,6 +68,7 @@ it('docs/start/tutorial.md', { timeout: 300_000 }, async () => {
   await run(graphql, snippet('docs/start/tutorial.md', 'Move'));
   expect((await graphql(drain)).drainNodes).toEqual({ state: 'SUCCEEDED', failure: null });
   await events.next(({ changes }) => changes[0]?.new === 'DRAIN', 'the drain');
-  await run(graphql, snippet('docs/start/tutorial.md', 'Leave'));
+  const { leaveSwarm } = await run(graphql, snippet('docs/start/tutorial.md', 'Leave'));
+  expect(leaveSwarm.state).toBe('SUCCEEDED');
   await run(graphql, snippet('docs/start/tutorial.md', 'WhoDidIt'));
 });
