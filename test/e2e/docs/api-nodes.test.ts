@@ -49,7 +49,7 @@ it('docs/api/nodes.md', async () => {
   await run(admin, snippet('docs/api/nodes.md', 'Rotate'));
   await run(admin, snippet('docs/api/nodes.md', 'Reveal'));
   await run(operator, snippet('docs/api/nodes.md', 'WhoDidIt'), { since });
-  await run(operator, snippet('docs/api/nodes.md', 'WhoChanged'), { node: 'web-4' });
+  await run(operator, snippet('docs/api/nodes.md', 'WhoChanged'), { node: 'web-4', since });
   await run(operator, snippet('docs/api/nodes.md', 'WhoRotated'), { since });
   await run(admin, snippet('docs/api/nodes.md', 'Leave'));
   await prepare(shell, 'skep node rm web-4');

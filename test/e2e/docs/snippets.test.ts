@@ -149,7 +149,9 @@ describe('snippets', () => {
     (_, { text }) => {
       expect(spawnSync('bash', ['-n'], { input: text, encoding: 'utf8' }).stderr).toBe('');
       const { scripts } = JSON.parse(read('package.json'));
-      for (const [, name = ''] of text.matchAll(/npm (?:run )?(?!run |ci\b|install\b|root\b)([\w:-]+)/g))
+      for (const [, name = ''] of text.matchAll(
+        /npm (?:run )?(?!run |ci\b|(?:un)?install\b|root\b)([\w:-]+)/g,
+      ))
         expect(Object.keys(scripts)).toContain(name);
     },
   );

@@ -9,6 +9,7 @@ import { startDemo } from '../../support/demo.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
 import { createResponseChecker } from '../../support/graphql-examples.ts';
 import { snippet } from '../../support/snippets.ts';
+import { until } from '../../support/until.ts';
 import { connect, type Subscriber, subscribe } from '../../support/ws-subscriber.ts';
 
 /** Starts the demo with the options of a documented command, until the current test ends. */
@@ -30,23 +31,33 @@ const startDocumentedDemo = async (command: string) => {
     onTestFinished(async () => void (await socket.dispose()));
     return subscribe(socket, request.replace('nodeChanged(', `nodeChanged(after: "${eventCursor}", `));
   };
-  return { graphql, follow };
+  // The history is written when Skep observes a change, which can be just after the operation has ended.
+  const waitForHistory = (summary: string): Promise<boolean> =>
+    until(
+      async () =>
+        JSON.stringify(await graphql('{ nodeHistory { edges { node { summary } } } }')).includes(summary),
+      `the history has "${summary}"`,
+    );
+  return { graphql, follow, waitForHistory };
 };
 
 const isLabelChange = ({ changes }: Record<string, any>): boolean => changes[0]?.path === 'labels.disk';
 
 it('README.md', { timeout: 300_000 }, async () => {
-  const { graphql, follow } = await startDocumentedDemo(at(readShellBlocks('README.md', '## Try it'), 0));
+  const { graphql, follow, waitForHistory } = await startDocumentedDemo(
+    at(readShellBlocks('README.md', '## Try it'), 0),
+  );
   const { run, check } = createResponseChecker('README.md');
   const subscription = snippet('README.md', 'Follow');
   const events = await follow(subscription);
   await run(graphql, snippet('README.md', 'Label'));
   check(subscription, { nodeChanged: await events.next(isLabelChange, 'the label') });
+  await waitForHistory('disk=ssd');
   await run(graphql, snippet('README.md', 'WhoDidIt'));
 });
 
 it('docs/start/tutorial.md', { timeout: 300_000 }, async () => {
-  const { graphql, follow } = await startDocumentedDemo(
+  const { graphql, follow, waitForHistory } = await startDocumentedDemo(
     at(readShellBlocks('docs/start/tutorial.md', '# Tutorial: manage a swarm with GraphQL'), 0),
   );
   const { run, check } = createResponseChecker('docs/start/tutorial.md');
@@ -70,5 +81,6 @@ it('docs/start/tutorial.md', { timeout: 300_000 }, async () => {
   await events.next(({ changes }) => changes[0]?.new === 'DRAIN', 'the drain');
   const { leaveSwarm } = await run(graphql, snippet('docs/start/tutorial.md', 'Leave'));
   expect(leaveSwarm.state).toBe('SUCCEEDED');
+  await waitForHistory('made web-4 leave');
   await run(graphql, snippet('docs/start/tutorial.md', 'WhoDidIt'));
 });
