@@ -40,6 +40,8 @@ it.skipIf(browserSkipReason)('leads from the install command to an adopted swarm
   await dialog.getByRole('textbox', { name: /^Name/ }).and(page.locator(':focus')).fill('production');
   await dialog.getByRole('button', { name: /^Adopt/ }).click();
   await page.getByRole('heading', { name: 'Add it to production' }).waitFor();
+  await page.getByRole('link', { name: 'Open the overview of production' }).waitFor();
+  await page.getByText(`${worker.hostname} is in production`).waitFor();
 
   await page.goto(new URL('/nodes', getConsoleUrl(system)).href);
   // On the fast clock, the line from the form could expire during the test.

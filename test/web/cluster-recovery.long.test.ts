@@ -138,9 +138,11 @@ describe.skipIf(browserSkipReason)(`cluster recovery (SIMULATED engines)${browse
   });
 
   it('shows the state of backups on Overview and in Settings', async () => {
-    for (const path of ['/', '/settings']) {
-      await fixture.goto(path);
-      await fixture.page.getByText('Skep’s own data has no backup. No backups are scheduled.').waitFor();
-    }
+    const { page, goto } = fixture;
+    await goto('/settings');
+    await page.getByText('Skep’s own data has no backup. No backups are scheduled.').waitFor();
+    await goto('/');
+    await page.getByRole('heading', { name: 'The server has no backup' }).waitFor();
+    expect(await page.getByText('has no backup').count()).toBe(1);
   });
 });
