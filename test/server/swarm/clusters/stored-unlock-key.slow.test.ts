@@ -123,18 +123,18 @@ describe(`an unlock key that its creator may not read (${enginesLabel})`, () => 
     await lockManager();
     await restartServer();
 
-    expect(await skep('swarm stored-key -q', asAdmin)).toMatchObject({ code: 5, out: '' });
+    expect(await skep('swarm unlock-key -q', asAdmin)).toMatchObject({ code: 5, out: '' });
     const refused = await skep(`swarm unlock --host ${manager.host.hostname}`);
     expect(listJournaledCommands([manager]).map(({ kind }) => kind)).not.toContain('UnlockSwarm');
     const problem = await waitForProblem(system, 'MANAGER_LOCKED');
-    const shown = await skep('swarm stored-key -q');
+    const shown = await skep('swarm unlock-key -q');
     expect(shown).toEqual({
       code: 0,
       out: `${key}\n`,
       err: expect.stringMatching(/cannot know whether it was changed after 20.*UNLOCK_KEY_NOT_CONFIRMED/),
     });
 
-    const command = 'skep swarm stored-key --cluster test';
+    const command = 'skep swarm unlock-key --cluster test';
     expect(enabled).toMatchObject({ code: 0, err: expect.stringContaining('Skep stores it encrypted') });
     expect(refused.err).toContain('UNLOCK_KEY_NEEDED');
     expect(refused.err).toContain(command);
