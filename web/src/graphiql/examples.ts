@@ -29,22 +29,31 @@ mutation DrainNode {
   }
 }
 `,
-  `# Sends an event when a node goes down or comes back, or is drained, paused or activated.
+  `# Sends an event when a node's health or
+# availability changes.
 subscription WatchNodes {
   nodeChanged(fields: [HEALTH, AVAILABILITY]) {
     at
-    node { id hostname availability health { state summary } }
+    node {
+      id hostname availability
+      health { state summary }
+    }
   }
 }
 `,
-  `# Shows who last drained, paused or activated each node, and who promoted or demoted it.
+  `# Shows who last changed the availability
+# and the role of each node.
 query WhoChangedNodes {
   nodes {
     edges {
       node {
         hostname
-        lastAvailabilityChange { new at actor { name } reason }
-        lastRoleChange { new at actor { name } reason }
+        lastAvailabilityChange {
+          new at actor { name } reason
+        }
+        lastRoleChange {
+          new at actor { name } reason
+        }
       }
     }
   }

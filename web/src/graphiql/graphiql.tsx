@@ -14,8 +14,10 @@ import { fetcher } from './fetcher.ts';
 const keyPrefix = 'skep-';
 const listKeys = (): string[] =>
   Object.keys(localStorage).filter((key) => key.startsWith(`${keyPrefix}graphiql`));
+/** GraphiQL has no property for the width of its editor in relation to the result. */
+const storageDefaults: Readonly<Record<string, string>> = { 'graphiql:editorFlex': '1.4' };
 const storage = {
-  getItem: (key: string) => localStorage.getItem(keyPrefix + key),
+  getItem: (key: string) => localStorage.getItem(keyPrefix + key) ?? storageDefaults[key] ?? null,
   // GraphiQL saves with a delay, which can end after the user has signed out.
   setItem: (key: string, value: string) =>
     hasBrowserStorageOwner() && localStorage.setItem(keyPrefix + key, value),
@@ -41,6 +43,7 @@ export default () => (
         storage={storage}
         defaultTabs={defaultTabs}
         forcedTheme={useTheme()}
+        schemaDescription
         isHeadersEditorEnabled={false}
       />
     </div>
