@@ -1,6 +1,7 @@
 // Decides which web pages may use the API: the console, and origins that exactly match an allowed one.
 // https://fetch.spec.whatwg.org/#http-cors-protocol
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Clock } from '../../shared/clock.ts';
 import { toSingleLine } from '../../shared/printable.ts';
 import type { Log } from '../platform/log.ts';
 
@@ -51,13 +52,13 @@ const logWindowMs = 3_600_000;
  * A browser hides from a page why its request failed, so the log explains it. Anyone can send any origin, so each is
  * logged once an hour, and only the first few.
  */
-const createRefusalLog = (log: Log): ((origin: string) => void) => {
+const createRefusalLog = (clock: Clock, log: Log): ((origin: string) => void) => {
   const logged = new Set<string>();
   let windowEndsAt = 0;
   return (header) => {
-    if (performance.now() >= windowEndsAt) {
+    if (clock.monotonicMs() >= windowEndsAt) {
       logged.clear();
-      windowEndsAt = performance.now() + logWindowMs;
+      windowEndsAt = clock.monotonicMs() + logWindowMs;
     }
     const origin = toSingleLine(header.slice(0, maxOriginLength));
     if (logged.has(origin) || logged.size >= maxLoggedOrigins) return;
@@ -73,10 +74,10 @@ const createRefusalLog = (log: Log): ((origin: string) => void) => {
 export const createOriginPolicy = (
   allowed: readonly string[],
   consoleOrigin: ConsoleOrigin,
-  log: Log,
+  { clock, log }: { clock: Clock; log: Log },
 ): OriginPolicy => {
   const isSameOrigin = createSameOriginCheck(consoleOrigin);
-  const logRefusal = createRefusalLog(log);
+  const logRefusal = createRefusalLog(clock, log);
   return {
     isSameOrigin,
     mayConnect: (request) => {

@@ -14,14 +14,14 @@ These fields come first in each root type. A mutation returns an operation, also
 const coreFields: Readonly<Record<'Query' | 'Mutation' | 'Subscription', readonly string[]>> = {
   Query: ['nodes', 'node', 'clusters', 'cluster', 'nodeHistory', 'auditLog'],
   Mutation: [
-    'joinHosts',
-    'revealJoinToken',
-    'rotateJoinToken',
     'updateNodeLabels',
     'promoteNodes',
     'demoteNodes',
     'drainNodes',
     'setNodeAvailability',
+    'revealJoinToken',
+    'rotateJoinToken',
+    'joinHosts',
   ],
   Subscription: ['nodeChanged', 'auditRecorded'],
 };

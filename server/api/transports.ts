@@ -59,7 +59,7 @@ export const createTransports = ({
       secure,
       origin: config.consoleUrl && new URL(config.consoleUrl).origin,
     },
-    log,
+    { clock, log },
   );
   const transportDeps = {
     deps,

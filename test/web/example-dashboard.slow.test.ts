@@ -13,6 +13,8 @@ import type { Member } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
+  const env: NodeJS.ProcessEnv = {};
+  let port: number;
   let swarm: DataSwarm;
   let dashboard: { stop(): Promise<void> };
   let browser: Browser;
@@ -33,11 +35,20 @@ describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
     await getDialog().getByLabel('Reason').fill(reason);
     await click(getDialog(), 'Confirm');
   };
+  const signIn = async (): Promise<void> => {
+    await click(page, 'Sign in');
+    await page.getByLabel('Name').fill('alice');
+    await page.getByLabel('Password').fill(password);
+    await click(page, 'Sign in');
+    await click(page, 'Allow');
+    await page.getByText('Live, as alice').waitFor();
+  };
 
   beforeAll(async () => {
-    const port = await reservePort();
+    port = await reservePort();
     const url = `http://localhost:${port}/`;
-    swarm = await startDataSwarm({ hosts: 3, env: { SKEP_REDIRECT_URLS: url } });
+    env.SKEP_REDIRECT_URLS = url;
+    swarm = await startDataSwarm({ hosts: 3, env });
     const { server, members } = swarm.system;
     [manager, home, spare] = [at(members, 0), at(members, 1), at(members, 2)];
     await swarm.createDatabase('db', home);
@@ -49,7 +60,7 @@ describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
     });
     dashboard = await startDashboard({ serverUrl: server.url, port });
     browser = await openBrowser();
-    ({ page, faults } = await openBrowserSession(browser));
+    ({ page, faults } = await openBrowserSession(browser, { ignoreHTTPSErrors: true }));
     // With two nodes on a page, three nodes need paging.
     await page.route('**/dashboard.js', async (route) => {
       const response = await route.fetch();
@@ -66,12 +77,7 @@ describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
   });
 
   it('signs in, and lists the nodes of all pages', async () => {
-    await click(page, 'Sign in');
-    await page.getByLabel('Name').fill('alice');
-    await page.getByLabel('Password').fill(password);
-    await click(page, 'Sign in');
-    await click(page, 'Allow');
-    await page.getByText('Live, as alice').waitFor();
+    await signIn();
     expect(await page.getByRole('cell', { name: 'HEALTHY' }).count()).toBe(3);
   });
 
@@ -150,5 +156,17 @@ describe.skipIf(browserSkipReason !== null)('the example dashboard', () => {
     await page.getByRole('button', { name: 'Sign in' }).waitFor();
     await expect(swarm.system.as(token)('{ viewer { name } }')).rejects.toThrow('UNAUTHENTICATED');
     expect(faults).toEqual([]);
+  });
+
+  it('works with a self-signed certificate that the browser accepts', async () => {
+    const { server } = swarm.system;
+    const serverUrl = server.url.replace('http:', 'https:');
+    await Promise.all([server.stop(), dashboard.stop()]);
+    env.SKEP_TLS = 'self-signed';
+    await server.start();
+    dashboard = await startDashboard({ serverUrl, port });
+    await page.reload();
+    await signIn();
+    await getRow(spare).getByRole('cell', { name: 'MANAGER', exact: true }).waitFor();
   });
 });

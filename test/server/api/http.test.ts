@@ -289,7 +289,7 @@ it('the served schema has a description, and lists the core first', async () => 
   expect(schema.description).toMatch(/^Skep manages the nodes/);
   expect(queries).toMatch(/^nodes node clusters cluster nodeHistory auditLog accounts /);
   expect(mutations).toMatch(
-    /^joinHosts revealJoinToken rotateJoinToken updateNodeLabels promoteNodes demoteNodes drainNodes /,
+    /^updateNodeLabels promoteNodes demoteNodes drainNodes setNodeAvailability revealJoinToken /,
   );
   expect(subscriptions).toMatch(/^nodeChanged auditRecorded /);
 });
