@@ -188,7 +188,7 @@ describe('server and agents that npm installed, on SIMULATED engines', () => {
     const result = page.getByRole('region', { name: 'Result Window' });
     const runExample = async (name: string): Promise<void> => {
       await page.locator('.graphiql-tab-button', { hasText: name }).click();
-      await page.getByRole('region', { name: 'Query Editor' }).getByText(name).waitFor();
+      await page.getByRole('region', { name: 'Query Editor' }).getByText(name, { exact: true }).waitFor();
       await page.locator('.graphiql-execute-button').click();
     };
     const { hostname } = at(system.members, 1).host;
