@@ -3,7 +3,7 @@
 
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
-import { findProtectedDataRefusal } from '../check-protected-data.ts';
+import { checkDeployment } from '../check-deployment.ts';
 import { clusterNotFoundError, notFoundError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
@@ -141,6 +141,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
           : undefined,
         ...source,
       };
+      const { detach, rollbackOnFailure, deadline: deadlineSeconds } = options;
       if (options.dryRun) {
         const { planStack: plan } = await session.request(PlanStackDocument, { input });
         if (!plan) await assertStackGranted(session, cluster, name, 'failed');
@@ -148,19 +149,23 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
         const { isDeployable, formatStackPlan, formatStackWarnings } = await import(
           '../output/format-stack-plan.ts'
         );
-        const refusal = isDeployable(plan)
-          ? await findProtectedDataRefusal(session, plan, input, options)
+        const dryRun = isDeployable(plan)
+          ? await checkDeployment(session, plan, { ...input, detach, deadlineSeconds }, options)
           : null;
+        const refusal = dryRun?.failure?.code === 'PROTECTED_DATA' ? dryRun : null;
+        const deadlineWarnings = dryRun?.warnings.filter(({ code }) => code === 'DEADLINE_TOO_SHORT') ?? [];
         if (session.format === 'json') session.out(formatJson(plan));
         else {
           if (!session.quiet) for (const line of formatStackWarnings(plan)) session.err(line);
-          printWarnings(session, refusal ? listWarningsToPrint(refusal) : plan.clusterWarnings);
+          printWarnings(
+            session,
+            refusal ? listWarningsToPrint(refusal) : [...plan.clusterWarnings, ...deadlineWarnings],
+          );
           session.out(formatStackPlan(plan));
         }
         if (refusal) session.err(describeFailure(refusal));
         return isDeployable(plan) && !refusal ? 'succeeded' : 'refused';
       }
-      const { detach, rollbackOnFailure, deadline: deadlineSeconds } = options;
       const deployInput = { ...input, detach, rollbackOnFailure, deadlineSeconds };
       const deploy = (queue?: true) =>
         performAction(session, DeployStackDocument, { ...deployInput, queue }, options);

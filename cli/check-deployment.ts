@@ -1,4 +1,4 @@
-// The plan of a stack has no safety checks, so a dry run of its deployment shows whether the cluster would refuse it.
+// The plan of a stack has no safety checks and no deadline, so a dry run of its deployment checks these.
 import { requiresConfirmation } from '../shared/confirmation.ts';
 import { CliError } from './cli-error.ts';
 import {
@@ -10,8 +10,8 @@ import {
 import { type ActionOptions, performAction } from './run-action.ts';
 import type { Session } from './session.ts';
 
-/** Returns the dry run if it fails PROTECTED_DATA. A caller who may only plan gets null. */
-export const findProtectedDataRefusal = async (
+/** Returns null if the dry run could add nothing to the plan, or if the caller may only plan. */
+export const checkDeployment = async (
   session: Session,
   { clusterWarnings, steps }: NonNullable<PlanStackQuery['planStack']>,
   input: DeployStackInput,
@@ -20,13 +20,14 @@ export const findProtectedDataRefusal = async (
   const mayContradictPin = steps.some(({ changes }) =>
     changes.some(({ path }) => path.includes('Constraints')),
   );
-  if (!mayContradictPin && !clusterWarnings.some(requiresConfirmation)) return null;
+  const mayRiskData = mayContradictPin || clusterWarnings.some(requiresConfirmation);
+  if (!mayRiskData && input.deadlineSeconds == null) return null;
   try {
     const { operation } = await performAction(session, DeployStackDocument, input, {
       ...options,
       dryRun: true,
     });
-    return operation.failure?.code === 'PROTECTED_DATA' ? operation : null;
+    return operation;
   } catch (error) {
     if (error instanceof CliError && error.code === 'FORBIDDEN') return null;
     throw error;
