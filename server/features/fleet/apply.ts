@@ -29,6 +29,7 @@ import {
 import type { FleetStep } from './fleet-plan.ts';
 import { warnAboutSkippedHosts } from './skipped-hosts.ts';
 import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
+import type { FleetDeps } from './state.ts';
 
 const inputSchema = z.object({ document: z.string(), stacks: stackFilesInputSchema });
 
@@ -81,7 +82,7 @@ const executeSteps = async (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<
  * @throws Failure NOT_FOUND
  */
 const assertNoSimilarCluster = (
-  { clusters, hosts, scopeOf }: ApplyFleetDeps,
+  { clusters, hosts, scopeOf }: Pick<FleetDeps, 'clusters' | 'hosts' | 'scopeOf'>,
   [first]: readonly FleetStep[],
   requester: Requester,
 ): void => {
@@ -95,7 +96,7 @@ const assertNoSimilarCluster = (
 
 export const applyFleetMutation = defineMutation('applyFleet', 'fleet:apply', inputSchema);
 
-export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
+export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps & Pick<FleetDeps, 'scopeOf'>) => {
   const { planFleet } = deps;
   return defineAction({
     ...applyFleetMutation,

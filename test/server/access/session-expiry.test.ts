@@ -100,7 +100,7 @@ it('a session expires after its lifetime, used or not, and listeners are notifie
   expect(sessions.authenticate(secret)).toBeNull();
   expect(ended).toBe(1);
   // A listener that is added afterwards is notified too.
-  await new Promise<void>((resolve) => void sessions.onEnd(session.id, resolve));
+  await new Promise((resolve) => void sessions.onEnd(session.id, resolve));
 });
 
 it('what cannot be recorded does not happen', async () => {

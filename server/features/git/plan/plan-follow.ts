@@ -1,6 +1,6 @@
 // Shows what following some stacks would do, and what they need first.
 import type { Actor } from '../../../audit/actor.ts';
-import { invalidInput } from '../../../platform/failure.ts';
+import { Failure, invalidInput } from '../../../platform/failure.ts';
 import type { Approval } from '../../../swarm/approvals/approval.ts';
 import type { Requirement } from '../../stacks/approvals/requirements.ts';
 import { listDependencies, orderStacks, toObjectKey } from '../../stacks/order.ts';
