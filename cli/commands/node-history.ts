@@ -73,7 +73,8 @@ const listChanges = (
     noun: 'changes',
     columns: [
       ['AT', ({ at }) => at],
-      ['WHO', ({ actor }) => formatActor(actor)],
+      // Scripts may read this column, so an install command keeps its stored name.
+      ['WHO', ({ actor }) => (actor.kind === 'INSTALL_LINE' ? actor.name : formatActor(actor))],
       ['CHANGE', ({ summary }) => summary],
       ['REASON', ({ reason }) => reason ?? ''],
     ],
