@@ -95,6 +95,7 @@ const inRealTime = [
   'server/api/certificate.ts',
   'server/swarm/clusters/managers/query-manager.ts',
   'server/commands.ts',
+  'server/main.ts',
   'server/features/move/check-source.ts',
   'server/api/live/slow-readers.ts',
   'server/api/upload-timeout.ts',

@@ -38,7 +38,7 @@ const schemaText = read('schema.graphql');
 const source = ['server', 'agent', 'cli', 'lab', 'demo'].flatMap((folder) => filesIn(folder, '.ts'));
 
 describe('snippets', () => {
-  // bash, js, python, ts and graphql are run, console is run and its output compared, yaml is a fleet or stack file; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; hcl is a file of docs/examples; nginx is run by nginx.long.test.ts, haproxy by mesh/load-balancer.long.real.test.ts; text is a drawing.
+  // bash, js, python, ts and graphql are run, console is run and its output compared, yaml is a fleet or stack file; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by nginx.long.test.ts, haproxy by mesh/load-balancer.long.real.test.ts; text is a drawing.
   it('are in a language that is checked', () => {
     expect([...new Set(snippets.map(({ language }) => language))].sort()).toEqual(
       expect.arrayContaining(['bash', 'graphql']),
@@ -58,7 +58,6 @@ describe('snippets', () => {
             'ini',
             'nginx',
             'haproxy',
-            'hcl',
             'text',
             'yaml',
           ].includes(language),
@@ -88,10 +87,6 @@ describe('snippets', () => {
     .filter(([, { text }]) => !examples.includes(text));
   it.each(programs)('%s is run by a test', (_, { path }) => {
     expect(tests.includes(`'${path}'`), `a test has readSnippets('${path}')`).toBe(true);
-  });
-
-  it.each(inLanguage('hcl'))('%s is a file of docs/examples', (_, { text }) => {
-    expect(examples).toContain(text);
   });
 
   it.each(inLanguage('console'))('%s has its output checked by a test', (_, { path, line }) => {
