@@ -8,7 +8,7 @@ import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import type { JoinHold } from '../../swarm/membership/line-join.ts';
+import type { JoinHold } from '../../swarm/membership/install-command-join.ts';
 import { createEmptyStartFinder, type EmptyStartDeps } from '../../swarm/services/inventory/empty-starts.ts';
 
 export type HoldDeps = Pick<ClusterDeps, 'clusters' | 'hosts'> & EmptyStartDeps;

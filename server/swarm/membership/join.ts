@@ -24,16 +24,16 @@ import { awaitWrites, orderPromotions, sortTargets } from '../nodes/roles.ts';
 import { authorizeJoinRole } from '../tokens/join-permissions.ts';
 import { readJoinToken } from '../tokens/join-tokens.ts';
 import { predictNode } from './future-node.ts';
-import { storeBlockedPaths } from './join-findings.ts';
-import { explainJoinError, listJoinManagers } from './join-managers.ts';
-import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
 import {
   findAttemptedNodeId,
   isFromEarlierAttempt,
   isInstallLine,
   joinByLine,
   passNodeToLine,
-} from './line-join.ts';
+} from './install-command-join.ts';
+import { storeBlockedPaths } from './join-findings.ts';
+import { explainJoinError, listJoinManagers } from './join-managers.ts';
+import { findMemberNodeId, type JoinPlan, joinInputSchema, type PlannedHost } from './join-plan.ts';
 import { listMembers, updateMember } from './repeated-join.ts';
 import { resolveJoin } from './resolve-join.ts';
 import { listUnfinishedJoins, warnAboutUnfinishedJoins } from './unfinished-joins.ts';
