@@ -11,7 +11,7 @@ import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { createLoop } from '../../platform/loop.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { isInstallLine } from '../../swarm/membership/install-command-join.ts';
+import { isInstallLine } from '../../swarm/membership/join-plan.ts';
 import { type DecisionDeps, decideNextStep } from './decide.ts';
 
 type Deps = DecisionDeps & Pick<Platform, 'clock' | 'log'> & { joinLines: JoinLines };

@@ -1,11 +1,8 @@
-// What joinHosts does differently for an install command. Its host is not trusted, so the line changes only a node that
-// appeared in its own join. That node joins drained, and a later attempt finishes what an earlier one began.
-import type { Actor } from '../../audit/actor.ts';
 import { findHost } from '../../hosts/actions.ts';
 import { maxQuietFailures, updateAutoJoin } from '../../hosts/auto-join.ts';
 import { type AutoJoin, type Host, hostOffline } from '../../hosts/host.ts';
 import type { JoinLines } from '../../hosts/join-lines.ts';
-import type { Run } from '../../operations/action.ts';
+import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
@@ -16,8 +13,14 @@ import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { toEngineAvailability } from '../nodes/availability.ts';
 import { hasLabels } from '../nodes/labels.ts';
 import type { MembershipDeps } from './deps.ts';
+import { predictNode } from './future-node.ts';
 import { selectHostWarnings, storeBlockedPaths } from './join-findings.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
+import { toLabelMap } from './join-plan.ts';
+import { waitForJoinedNode } from './observe-join.ts';
+import { correctJoinEntry, recordJoinSettings } from './record-join.ts';
+import type { JoinContext } from './send-join.ts';
+import { runJoinStep } from './send-join.ts';
 
 /** Why a node that has joined must stay drained. */
 export type JoinHold = Required<Pick<AutoJoin, 'cause' | 'heldFor'>>;
@@ -30,7 +33,7 @@ export type LineJoinDeps = MembershipDeps & {
   findJoinHold(run: Run, clusterId: string, host: Host, node: NodeObservation): Promise<JoinHold | null>;
 };
 
-/** The steps that a line shares with any other join. */
+/** The steps that an install command shares with any other join. */
 type JoinSteps = {
   /** Whether this operation makes the engine join. Otherwise an earlier one did. */
   isNew: boolean;
@@ -40,15 +43,13 @@ type JoinSteps = {
 
 const lockTimeoutMs = 10_000;
 
-export const isInstallLine = ({ kind }: Actor): boolean => kind === 'INSTALL_LINE';
-
 /** Returns the node that an earlier attempt has joined, or that the host says it has. */
 export const findAttemptedNodeId = ({ autoJoin, report }: Host): string | null =>
   autoJoin?.nodeId ??
   (autoJoin?.operationId && report?.swarm?.localState === 'ACTIVE' ? report.swarm.nodeId : null);
 
 /** An attempt that starts before the host has reported the node of an earlier one first takes itself for the join. */
-export const isFromEarlierAttempt = ({ knownNodeIds }: JoinPlan, nodeId: string): boolean =>
+const isFromEarlierAttempt = ({ knownNodeIds }: JoinPlan, nodeId: string): boolean =>
   knownNodeIds?.includes(nodeId) === true;
 
 /** @throws Failure FORBIDDEN, HOST_REVOKED */
@@ -144,7 +145,7 @@ const configureNode = async (
   isNew: boolean,
 ): Promise<void> => {
   const node = requireNode(deps, plan.cluster, nodeId);
-  const newLabels = { ...node.labels, ...Object.fromEntries(labels.map(({ key, value }) => [key, value])) };
+  const newLabels = { ...node.labels, ...toLabelMap(labels) };
   // If the node is no longer drained, an earlier attempt or a person has set its availability.
   const requested = node.availability === 'DRAIN' ? (plan.availability ?? 'ACTIVE') : 'DRAIN';
   const host = findHost(deps.hosts, hostId, null);
@@ -181,7 +182,7 @@ const configureNode = async (
 };
 
 /** @returns the id of the host's node. */
-export const joinByLine = async (
+const joinAndConfigure = async (
   deps: LineJoinDeps,
   run: Run,
   plan: JoinPlan,
@@ -204,8 +205,67 @@ export const joinByLine = async (
   return nodeId;
 };
 
-/** An ephemeral host that a user joins to the cluster of its line stays ephemeral, so the line gets the new node. */
-export const passNodeToLine = async (
+/** @param wasSent whether this operation sent the join before the server was restarted. */
+export const joinByInstallCommand = async (
+  deps: LineJoinDeps,
+  { run, plan, sendJoin }: JoinContext,
+  requested: PlannedHost,
+  wasSent: boolean,
+): Promise<void> => {
+  const { hosts, clusters, agentConnections } = deps;
+  const { host: hostId } = requested;
+  const availability = plan.availability ?? 'ACTIVE';
+  // The history already has the join of an earlier attempt, and gets the remaining changes one by one.
+  const isNew = wasSent || findAttemptedNodeId(findHost(hosts, hostId, null)) === null;
+  // Webhooks get the entry of the join before a hold is decided, so the entry must foresee that.
+  let isHoldExpected = false;
+  const connection = agentConnections.get(hostId);
+  const sendWithExpectedSettings = async (
+    updateStep: UpdateStep,
+    beforeSend: () => Promise<void>,
+  ): Promise<string> => {
+    const host = findHost(hosts, hostId, null);
+    // A correction of the entry has the labels in Docker's order.
+    const labels = requested.labels.toSorted((a, b) => (a.key < b.key ? -1 : 1));
+    const node = predictNode(host, { role: plan.role, labels });
+    isHoldExpected =
+      availability === 'ACTIVE' && (await deps.findJoinHold(run, plan.cluster, host, node)) !== null;
+    return sendJoin(
+      { ...requested, labels },
+      isHoldExpected ? 'DRAIN' : availability,
+      updateStep,
+      beforeSend,
+    );
+  };
+  try {
+    const nodeId = await joinAndConfigure(deps, run, plan, requested, {
+      isNew,
+      join: (beforeSend) =>
+        runJoinStep(run, hostId, (updateStep) => sendWithExpectedSettings(updateStep, beforeSend)),
+      waitUntilReady: (id) =>
+        run.step('observe', hostId, () => waitForJoinedNode(deps, run, plan, hostId, id)),
+    });
+    if (!isNew || isFromEarlierAttempt(plan, nodeId)) return;
+    const isHeld = hosts.find(hostId)?.autoJoin?.state === 'HELD';
+    // The join of a machine that seemed to have died is recorded as drained.
+    const wasInterrupted = wasSent || agentConnections.get(hostId) !== connection;
+    if (isHeld || isHoldExpected || wasInterrupted) await correctJoinEntry(deps, plan.cluster, nodeId);
+    const labels = toLabelMap(requested.labels);
+    recordJoinSettings(run, nodeId, {
+      labels,
+      role: plan.role,
+      availability: isHeld ? 'DRAIN' : availability,
+    });
+  } catch (error) {
+    const nodeId = hosts.find(hostId)?.report?.swarm?.nodeId;
+    const isOwn = nodeId && clusters.find(plan.cluster)?.nodes.get(nodeId)?.hostId === hostId;
+    if (isNew && isOwn && error instanceof Failure) await correctJoinEntry(deps, plan.cluster, nodeId);
+    throw error;
+  }
+};
+
+/** An ephemeral host that a user joins to the cluster of its install command stays ephemeral, with its new node. */
+export const passNodeToInstallCommand = async (
   deps: LineJoinDeps,
   { cluster, knownNodeIds }: JoinPlan,
   hostId: string,

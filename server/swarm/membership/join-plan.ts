@@ -1,6 +1,7 @@
 // The input of joinHosts, and the plan that is stored with its operation.
 
 import * as z from 'zod';
+import type { Actor } from '../../audit/actor.ts';
 import type { Host } from '../../hosts/host.ts';
 import { optional } from '../../operations/input.ts';
 import { referenceSchema } from '../../platform/reference-schema.ts';
@@ -58,3 +59,8 @@ export const findMemberNodeId = (host: Host, clusters: Clusters, clusterId: stri
 /** Returns the host's node as it was last read, if the host is a member of the cluster. */
 export const findMemberNode = (host: Host, clusters: Clusters, clusterId: string): ObservedNode | null =>
   clusters.find(clusterId)?.nodes.get(findMemberNodeId(host, clusters, clusterId) ?? '') ?? null;
+
+export const toLabelMap = (labels: PlannedHost['labels']): Record<string, string> =>
+  Object.fromEntries(labels.map(({ key, value }) => [key, value]));
+
+export const isInstallLine = ({ kind }: Actor): boolean => kind === 'INSTALL_LINE';

@@ -17,6 +17,7 @@ import { checkWritable } from '../clusters/find.ts';
 import { isReachable } from '../clusters/health/quorum.ts';
 import { assertNotCopied, hasRaftAddress, isNeededAsManager } from '../nodes/copied-nodes.ts';
 import type { MembershipDeps } from './deps.ts';
+import { leaveHost } from './send-leave.ts';
 
 /** `nodeId` is the host's node at the time of the request. Plans of 0.3.0 and earlier lack `sharesNode`. */
 export type LeavingMember = { hostId: string; nodeId: string | null; sharesNode?: boolean };
@@ -103,7 +104,7 @@ const handoverTimeoutMs = 30_000;
  * Waits until the node no longer has the hostname of the copy that left, because a command with that name would
  * reach the original. Only warns if the original does not take over, because the copy has left anyway.
  */
-export const awaitOriginal = async (
+const awaitOriginal = async (
   { hosts, read }: MembershipDeps,
   run: Run,
   clusterId: string,
@@ -125,4 +126,16 @@ export const awaitOriginal = async (
     subjects: [nodeSubject({ id: nodeId, hostname: hostname ?? nodeId }, 'waits for its other machine')],
     nextSteps: [nextStep('See what that machine needs', skep.listProblems())],
   });
+};
+
+/** Takes a clone out of the swarm. Its node stays, with the original. */
+export const leaveAsClone = async (
+  deps: LeaveAsCopyDeps,
+  run: Run,
+  clusterId: string,
+  { hostId, nodeId }: { hostId: string; nodeId: string },
+): Promise<void> => {
+  // The engine needs force if it considers itself a manager.
+  await leaveHost(deps, run, hostId, nodeId, true);
+  await awaitOriginal(deps, run, clusterId, { hostId, nodeId });
 };

@@ -4,6 +4,7 @@
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { toHostReference } from '../../hosts/host-reference.ts';
 import type { Hosts } from '../../hosts/registry.ts';
+import type { Run } from '../../operations/action.ts';
 import { Failure, type Remedy, remedy, remedyFromSteps } from '../../platform/failure.ts';
 import { mutationStep, nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
@@ -12,6 +13,7 @@ import { getClusterRemedy } from '../clusters/health/advice.ts';
 import { listManagers } from '../clusters/health/manager-states.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
 import type { MembershipDeps } from './deps.ts';
+import { awaitDown, leaveHost } from './send-leave.ts';
 
 export type ForcedLeaveDeps = {
   /** Whether a rebuild has replaced the cluster, so that nothing depends on it even if it works. */
@@ -105,4 +107,19 @@ export const checkForcedLeave = (
       `no manager with the state of ${cluster.name} would remain`,
       getLastManagerRemedy(cluster, deps.hosts),
     );
+};
+
+/** Leaves by force, then waits for Down if a readable cluster still lists the node. */
+export const leaveHostByForce = async (
+  deps: MembershipDeps & ForcedLeaveDeps,
+  run: Run,
+  clusterId: string | null,
+  { hostId, nodeId }: { hostId: string; nodeId: string },
+): Promise<void> => {
+  await leaveHost(deps, run, hostId, nodeId, true);
+  if (deps.isReplacedCluster(clusterId)) return;
+  const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
+  if (!cluster || cluster.dissolvedAt || cluster.split || cluster.readError || !cluster.nodes.has(nodeId))
+    return;
+  await awaitDown(deps, run, cluster.id, nodeId);
 };

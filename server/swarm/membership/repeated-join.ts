@@ -7,7 +7,8 @@ import type { Actor } from '../../audit/actor.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Run } from '../../operations/action.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
-import type { Warning } from '../../operations/operation.ts';
+import type { Target, Warning } from '../../operations/operation.ts';
+import { markUnchanged } from '../../operations/unchanged.ts';
 import { Failure, remedy } from '../../platform/failure.ts';
 import { hostSubject, withMessage } from '../../platform/finding.ts';
 import { mutationStep, type NextStep, nextStep, stepView } from '../../platform/next-step.ts';
@@ -19,10 +20,13 @@ import { withLabels } from '../nodes/label-moves.ts';
 import { hasLabels, updateLabels } from '../nodes/labels.ts';
 import { type NodeEffectDeps, withRole } from '../nodes/node-effect.ts';
 import { requireNodes } from '../nodes/plan.ts';
-import { ensureManager } from '../nodes/roles.ts';
+import { awaitWrites, ensureManager, orderPromotions } from '../nodes/promote.ts';
+import { sortTargets } from '../nodes/roles.ts';
 import { authorizeJoinRole } from '../tokens/join-permissions.ts';
 import type { MembershipDeps } from './deps.ts';
 import { findMemberNode, type JoinPlan, type PlannedHost } from './join-plan.ts';
+import { waitForJoinedNode } from './observe-join.ts';
+import type { JoinContext } from './send-join.ts';
 
 export type RepeatedJoin = {
   host: Host;
@@ -184,7 +188,7 @@ const lockTimeoutMs = 30_000;
  * Compares and checks again, because the node may have changed since validation, or while the server restarted.
  * @returns false if there was nothing to change.
  */
-export const updateMember = async (
+const updateMember = async (
   deps: MembershipDeps & NodeEffectDeps,
   run: Run,
   plan: JoinPlan,
@@ -205,4 +209,31 @@ export const updateMember = async (
     await updateLabels(deps, run, plan.cluster, nodeId, { set: requested.labels, remove: [] });
   if (member.needsPromotion) await ensureManager(deps, run, plan.cluster, nodeId);
   return true;
+};
+
+export const repeatJoin = async (
+  deps: MembershipDeps & NodeEffectDeps,
+  { run, plan }: JoinContext,
+  target: Target,
+  member: { host: Host; requested: PlannedHost; nodeId: string },
+): Promise<void> => {
+  const { host, nodeId } = member;
+  target.memberNodeId = nodeId;
+  const isChanged = await updateMember(deps, run, plan, member);
+  await waitForJoinedNode(deps, run, plan, host.id, nodeId);
+  if (isChanged) return;
+  // The promotion may have been interrupted after the node became a manager.
+  if (run.resumed && plan.role === 'MANAGER') await awaitWrites(deps, run, plan.cluster, nodeId);
+  markUnchanged(run, target);
+};
+
+/** Members are promoted last, in the order of promoteNodes. */
+export const sortPromotions = async (deps: MembershipDeps, run: Run, plan: JoinPlan): Promise<void> => {
+  const hostIds = new Map(listMembers(deps, plan).map(({ node, host }) => [node.id, host.id]));
+  if (hostIds.size < 2) return;
+  const nodeIds = await orderPromotions(deps, plan.cluster, [...hostIds.keys()]);
+  sortTargets(
+    run,
+    nodeIds.flatMap((id) => hostIds.get(id) ?? []),
+  );
 };

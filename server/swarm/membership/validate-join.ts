@@ -35,8 +35,9 @@ import { validatePromotion } from '../nodes/validate-roles.ts';
 import { authorizeJoinRole } from '../tokens/join-permissions.ts';
 import type { MembershipDeps } from './deps.ts';
 import { predictNode } from './future-node.ts';
-import { findAttemptedNodeId, isInstallLine, type LineJoinDeps } from './install-command-join.ts';
-import { findMemberNode, type JoinPlan } from './join-plan.ts';
+import type { LineJoinDeps } from './install-command-join.ts';
+import { findAttemptedNodeId } from './install-command-join.ts';
+import { findMemberNode, isInstallLine, type JoinPlan } from './join-plan.ts';
 import { type JoiningHost, type JoinPortsResult, toWarning, validateJoinPorts } from './join-ports.ts';
 import { findPreviousNode, warnAboutLostSettings, warnIfNothingToRestore } from './previous-node.ts';
 import {

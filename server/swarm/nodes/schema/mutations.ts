@@ -1,8 +1,9 @@
 // Mutations of nodes: roles, availability, labels.
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { setNodeAvailabilityMutation } from '../availability.ts';
+import { demoteNodesMutation } from '../demote.ts';
 import { updateNodeLabelsMutation } from '../labels.ts';
-import { demoteNodesMutation, promoteNodesMutation } from '../roles.ts';
+import { promoteNodesMutation } from '../promote.ts';
 import { AvailabilityEnum } from './enums.ts';
 import { LabelInput, nodesFields } from './inputs.ts';
 
