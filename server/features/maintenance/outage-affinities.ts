@@ -14,12 +14,9 @@ import { nextStep } from '../../platform/next-step.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
 import { addAffinity } from '../../swarm/drain/graceful.ts';
+import { assertAgentsCanWrite, authorizeTemporary } from '../../swarm/services/authorize-temporary.ts';
 import { listTasksWithOlderCredentials } from '../../swarm/services/moved-tasks.ts';
-import {
-  assertAgentsCanWrite,
-  authorizeTemporary,
-  findUnfinishedUpdate,
-} from '../../swarm/services/write-temporary.ts';
+import { findUnfinishedUpdate } from '../../swarm/services/update-status.ts';
 import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 import {
   listHomeNodeIds,

@@ -11,7 +11,7 @@ import { pickFindingDetails } from '../../platform/finding.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
-import { releaseServiceLocks } from '../../swarm/services/write-temporary.ts';
+import { releaseServiceLocks } from '../../swarm/services/repeat-write.ts';
 import { rebalanceServices } from '../rebalance/execute.ts';
 import { assertCanRebalance } from '../rebalance/plan.ts';
 import { warnOfUnavailableNodes } from './already-unavailable.ts';

@@ -10,6 +10,7 @@ import { skep } from '../../platform/steps/skep.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
 import type { Baseline, BaselineDeps } from '../../swarm/drain/baseline.ts';
 import type { MovesRequest } from '../../swarm/drain/plan-moves.ts';
+import { authorizeTemporary } from '../../swarm/services/authorize-temporary.ts';
 import { getServiceLock } from '../../swarm/services/deps.ts';
 import {
   getServiceKind,
@@ -17,8 +18,8 @@ import {
   restartsAfterSuccess,
 } from '../../swarm/services/kinds/service-kind.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
+import { findUnfinishedUpdate } from '../../swarm/services/update-status.ts';
 import { forceUpdate } from '../../swarm/services/write-housekeeping.ts';
-import { authorizeTemporary, findUnfinishedUpdate } from '../../swarm/services/write-temporary.ts';
 import { matchesAllConstraints } from '../../swarm/tasks/constraints.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain } from './outage.ts';

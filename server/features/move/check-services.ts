@@ -11,7 +11,7 @@ import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { isGlobal } from '../../swarm/nodes/impact/state.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
-import { findUnfinishedUpdate, isUpdateRunning } from '../../swarm/services/write-temporary.ts';
+import { findUnfinishedUpdate, isUpdateRunning } from '../../swarm/services/update-status.ts';
 import type { MoveDeps } from './deps.ts';
 import type { ClusterView, Member } from './find-group.ts';
 import { createNotMovable } from './refusal.ts';

@@ -21,7 +21,7 @@ import type { NodeChangeEntry, NodeChangeHistory } from '../../swarm/nodes/chang
 import { toNodeView } from '../../swarm/nodes/node.ts';
 import { toNodeReference } from '../../swarm/nodes/node-reference.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
-import { toHoldParts } from '../../swarm/services/write-temporary.ts';
+import { toHoldParts } from '../../swarm/services/temporary-spec-parts.ts';
 import type { Finding } from './problem.ts';
 
 /** A reboot takes less than this. */

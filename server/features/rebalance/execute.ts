@@ -8,8 +8,9 @@ import type { Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { waitForKnownNodes } from '../../swarm/drain/await-known-nodes.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
+import { releaseServiceLocks } from '../../swarm/services/repeat-write.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { releaseServiceLocks, removeTemporary } from '../../swarm/services/write-temporary.ts';
+import { removeTemporary } from '../../swarm/services/write-temporary.ts';
 import { moveTask } from './move-task.ts';
 import {
   findUnevenServices,

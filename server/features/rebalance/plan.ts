@@ -17,17 +17,13 @@ import {
 import { selectAnonymousData } from '../../swarm/nodes/impact/data-risks.ts';
 import { findLocalData, formatAnonymousData, formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
+import { assertAgentsCanWrite, authorizeTemporary } from '../../swarm/services/authorize-temporary.ts';
 import type { ServicesDeps } from '../../swarm/services/deps.ts';
 import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
 import { getRolloutStatus } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import {
-  assertAgentsCanWrite,
-  authorizeTemporary,
-  findUnfinishedUpdate,
-  isUpdateRunning,
-} from '../../swarm/services/write-temporary.ts';
+import { findUnfinishedUpdate, isUpdateRunning } from '../../swarm/services/update-status.ts';
 import { getAttribute } from '../../swarm/tasks/constraints.ts';
 import { countFreeSlots } from '../../swarm/tasks/placement.ts';
 import { type NodeSpread, predictMoves } from './spread.ts';

@@ -5,13 +5,9 @@ import { waitFor } from '../../operations/wait.ts';
 import type { ServicesDeps } from '../services/deps.ts';
 import { mayRestartUnder } from '../services/engine-upgrade.ts';
 import { retryRead } from '../services/remove-temporary.ts';
-import {
-  addTemporary,
-  isUpdatePaused,
-  isUpdateUnfinished,
-  type TemporaryWrite,
-  updateInProgress,
-} from '../services/write-temporary.ts';
+import type { TemporaryWrite } from '../services/repeat-write.ts';
+import { isUpdatePaused, isUpdateUnfinished, updateInProgress } from '../services/update-status.ts';
+import { addTemporary } from '../services/write-temporary.ts';
 import { isRunning } from '../tasks/tasks.ts';
 import { extendAfterRestart, pollIntervalMs } from './await-workload.ts';
 import { toUpdateFailure } from './move-tasks.ts';

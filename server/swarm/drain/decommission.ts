@@ -29,7 +29,7 @@ import { inRequestOrder, requireNodes, resolveNodes, toNamedNodeTargets } from '
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { isDemotionReachable } from '../nodes/validate-roles.ts';
 import { retryRead } from '../services/remove-temporary.ts';
-import { releaseServiceLocks } from '../services/write-temporary.ts';
+import { releaseServiceLocks } from '../services/repeat-write.ts';
 import { hasNotEnded } from '../tasks/tasks.ts';
 import type { DataMover } from './data-mover.ts';
 import { createTaskProgress, drainInputSchema, forEachNodeInTurn } from './drain-plan.ts';

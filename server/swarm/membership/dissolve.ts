@@ -14,7 +14,7 @@ import { maxReferenceLength, referenceSchema } from '../../platform/reference-sc
 import { skep } from '../../platform/steps/skep.ts';
 import { toCause } from '../clusters/changes/history-entry.ts';
 import { recordNodeChanges } from '../clusters/changes/node-changes.ts';
-import { toNodeScalars } from '../clusters/changes/publish.ts';
+import { toNodeScalars } from '../clusters/changes/record-differences.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';

@@ -2,7 +2,7 @@
 import type { Host } from '../../hosts/host.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { mapInSlices, yieldToEventLoop } from '../../platform/time-slices.ts';
-import { toNodeScalars } from '../clusters/changes/publish.ts';
+import { toNodeScalars } from '../clusters/changes/record-differences.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { diagnoseNode } from '../clusters/health/diagnose-node.ts';
