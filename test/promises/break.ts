@@ -7,10 +7,11 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
+import { documentFolders, generatedFolder } from '../../scripts/build-inputs.mjs';
 import { corePromises, furtherPromises, type PromiseTest } from './list.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const builtFolders = ['dist', 'prisma/generated', 'cli/generated', 'client/generated', 'web/generated'];
+const builtFolders = ['dist', generatedFolder, ...documentFolders];
 
 const reportSchema = z.object({
   testResults: z.array(

@@ -1,4 +1,5 @@
 // Lets acceptDataMove complete a failed move whose copy Skep has retained, for example because the source has died.
+// The copy may be incomplete or outdated, so accepting it needs the override LOCAL_DATA unless it was verified.
 
 import type { AnyAction, Run, ValidationResult } from '../../operations/action.ts';
 import type { Guard } from '../../operations/operation.ts';
@@ -22,19 +23,26 @@ import { inspectVolumes } from './transfer/volume-commands.ts';
 type AcceptAction = ReturnType<typeof acceptDataMoveAction>;
 type Plan = Parameters<AcceptAction['execute']>[1] & { moveId?: string };
 
+/** A failed move keeps its copy until it has found the source intact. */
 const hasRetainedCopy = (move: MoveRecord): boolean =>
   move.phase === 'REVERTING' && hasPartialCopy(move) && !move.isRestored;
 
 /** Whether a later move has taken the data off the source. The ids of operations sort by time. */
-const isSuperseded = ({ dataTracker }: MoveDeps, { operationId, source, volumes }: MoveRecord): boolean =>
+const hasMovedAgain = ({ dataTracker }: MoveDeps, { operationId, source, volumes }: MoveRecord): boolean =>
   volumes.some(
     ({ name }) => (dataTracker.findStaleCopy(source.nodeId, name)?.stale.operationId ?? '') > operationId,
   );
 
+const describeRisk = (move: MoveRecord, serviceName: string, hasWritten: boolean): string => {
+  const laterWrites = `what ${serviceName} has written on ${move.source.hostname} since`;
+  if (hasWritten) return `lacks ${laterWrites}`;
+  return isCopyVerified(move) ? `may lack ${laterWrites}` : 'may be incomplete';
+};
+
 const listGuards = async (deps: MoveDeps, move: MoveRecord): Promise<Guard[]> => {
   const { clusterId, source, target, services, volumes } = move;
   const copy = `the copy of ${formatNames(volumes.map(({ name }) => name))} on ${target.hostname}`;
-  if (isSuperseded(deps, move))
+  if (hasMovedAgain(deps, move))
     return [
       withMessage({
         guard: 'LOCAL_DATA',
@@ -46,10 +54,7 @@ const listGuards = async (deps: MoveDeps, move: MoveRecord): Promise<Guard[]> =>
   for (const { id: serviceId, name } of services) {
     const writes = findSourceWrites(move, await deps.services.one(clusterId, serviceId));
     if (isCopyVerified(move) && writes === null) continue;
-    const risk =
-      writes === 'CERTAIN' || isCopyVerified(move)
-        ? `${writes === 'CERTAIN' ? 'lacks' : 'may lack'} what ${name} has written on ${source.hostname} since`
-        : 'may be incomplete';
+    const risk = describeRisk(move, name, writes === 'CERTAIN');
     guards.push(
       withMessage({
         guard: 'LOCAL_DATA',
@@ -99,11 +104,15 @@ const acceptRetainedCopy = async (deps: MoveDeps, run: Run, move: MoveRecord): P
   recordChanges(run, move);
 };
 
-/** Wraps acceptDataMove. The inventory cannot plan this case, because it forgets a source that has vanished. */
+/**
+ * Wraps acceptDataMove, and takes over if `to` names the node of a retained copy. Its plan then has `moveId`. The
+ * inventory cannot plan this case, because it forgets a source that has vanished.
+ */
 export const withRetainedCopy = (deps: MoveDeps, action: AcceptAction): AnyAction => {
   const resolve: AcceptAction['resolve'] = async (input, requester) => {
     const retained = deps.moves.list().filter(hasRetainedCopy);
     if (!input.to || retained.length === 0) return action.resolve(input, requester);
+    // Without its nodes, the request only resolves the service and checks the caller's scope.
     const resolved = await action.resolve({ ...input, to: null, from: null }, requester);
     const { clusterId, serviceId } = resolved.plan;
     const { id: nodeId } = deps.find.one(input.to, clusterId, requester).node;

@@ -284,10 +284,10 @@ export const createFindingCollector = (
    * Whether it is unknown if an earlier problem has ended, because its source is unreadable or has not been
    * read since the server started.
    */
-  const isUnknown = (problem: Problem, now: Date, startedAt: Date): boolean => {
+  const isUnobservable = (problem: Problem, now: Date, startedAt: Date): boolean => {
     const { kind, clusterId, subject } = problem;
     const isSettling = now.getTime() - startedAt.getTime() < settleMs;
-    if (network.isUnknown({ kind, clusterId }, isSettling)) return true;
+    if (network.isUnobservable({ kind, clusterId }, isSettling)) return true;
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
     if (kind === 'REBUILD_UNFINISHED') return false;
@@ -300,7 +300,7 @@ export const createFindingCollector = (
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
     if (kind === 'NODE_COPIED' && isSettling) return true;
-    if (kind === 'DISK_FULL' && disks.isUnknown(hosts.find(subject.id))) return true;
+    if (kind === 'DISK_FULL' && disks.isUnobservable(hosts.find(subject.id))) return true;
     if (subject.kind === 'HOST') return isSettling && isHostUnknown(problem);
     const cluster = clusterId === null ? null : clusters.find(clusterId);
     if (!cluster || cluster.dissolvedAt) return false;
@@ -316,7 +316,7 @@ export const createFindingCollector = (
 
   return {
     collect,
-    isUnknown,
+    isUnobservable,
     /** Reports whether the latest change could be written to the audit log. */
     onAuditWrite: (succeeded: boolean): void => {
       auditUnavailableSince = succeeded ? null : (auditUnavailableSince ?? clock.now());

@@ -148,7 +148,7 @@ export const createDiskDetector = ({
       return [!end && !diagnosis ? { ...finding, graceMs: diagnosisGraceMs } : finding];
     },
     /** A full disk can stop the agent or the engine, and that must not end the problem of the disk. */
-    isUnknown: (host: Host | null): boolean =>
+    isUnobservable: (host: Host | null): boolean =>
       host !== null &&
       host.status !== 'REVOKED' &&
       !isRetiredAndOffline(host) &&

@@ -55,7 +55,10 @@ export const createNetworkDetector = ({ clusters, hosts, state, dataPathFaults }
      * Whether a problem may persist although it is not found.
      * @param isSettling whether agents are still reconnecting after the server's start.
      */
-    isUnknown: ({ kind, clusterId }: Pick<Problem, 'kind' | 'clusterId'>, isSettling: boolean): boolean => {
+    isUnobservable: (
+      { kind, clusterId }: Pick<Problem, 'kind' | 'clusterId'>,
+      isSettling: boolean,
+    ): boolean => {
       const cluster = clusterId === null ? null : clusters.find(clusterId);
       if (!cluster || cluster.dissolvedAt) return false;
       if (kind === 'MANAGER_ADDRESS_CHANGED') return isSettling;

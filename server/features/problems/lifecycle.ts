@@ -22,7 +22,7 @@ type TrackOptions = {
   now: Date;
   /** The time from which agents can connect. No grace period starts earlier. */
   startedAt: Date;
-  isUnknown: (problem: Problem) => boolean;
+  isUnobservable: (problem: Problem) => boolean;
 };
 
 export const createProblemTracker = () => {
@@ -32,7 +32,7 @@ export const createProblemTracker = () => {
 
   return async (
     findings: readonly LinkedFinding[],
-    { open, now, startedAt, isUnknown }: TrackOptions,
+    { open, now, startedAt, isUnobservable }: TrackOptions,
   ): Promise<TrackedProblems> => {
     const found = new Map<string, Problem>();
     const observedIds = new Set<string>();
@@ -52,7 +52,7 @@ export const createProblemTracker = () => {
       // `since` comes from a manager's clock, which may be ahead of the server's.
       const sinceAt = since && since < firstObserved ? since : firstObserved;
       const dueMs = Math.max(sinceAt.getTime(), startedAt.getTime()) + graceMs - now.getTime();
-      if (before && before.kind !== finding.kind && isUnknown(before)) found.set(id, before);
+      if (before && before.kind !== finding.kind && isUnobservable(before)) found.set(id, before);
       else if (before || dueMs <= 0)
         found.set(id, { id, ...finding, since: startsAnew ? sinceAt : (before?.since ?? sinceAt) });
       else {
@@ -68,7 +68,8 @@ export const createProblemTracker = () => {
         transientIds.add(id);
     });
     for (const id of firstObservedAt.keys()) if (!observedIds.has(id)) firstObservedAt.delete(id);
-    for (const [id, problem] of open) if (!observedIds.has(id) && isUnknown(problem)) found.set(id, problem);
+    for (const [id, problem] of open)
+      if (!observedIds.has(id) && isUnobservable(problem)) found.set(id, problem);
     // A problem whose state is unknown can also cover another. Coverage lasts for one more grace period,
     // because an agent reports its engine later than the managers notice it.
     for (const { id, by, graceMs } of covers) {

@@ -49,8 +49,8 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     const operations = listOpenOperations();
     const linked = await linkCauses(await collector.collect(now, operations), operations, deps);
     const findings = await checkNextSteps(deps, linked);
-    const isUnknown = (problem: Problem): boolean => collector.isUnknown(problem, now, startedAt);
-    const tracked = await trackProblems(findings, { open, now, startedAt, isUnknown });
+    const isUnobservable = (problem: Problem): boolean => collector.isUnobservable(problem, now, startedAt);
+    const tracked = await trackProblems(findings, { open, now, startedAt, isUnobservable });
     const findSilenceEnd = silences.createMatcher();
     await mapInSlices(tracked.problems, ([id, { silencedUntil: _, ...problem }]) => {
       const until = findSilenceEnd(problem);

@@ -17,7 +17,14 @@ import type { GitSources } from '../git/follow/store.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
 import type { RebuildRecords } from '../recovery/rebuild-records.ts';
 import type { LastKnownDeps } from '../stacks/export/last-known.ts';
-import type { Webhooks } from '../webhooks/registry.ts';
+
+type ClusterFilter = { clusters: readonly string[] | null };
+
+/** The part of the webhooks that a rebuild changes. Their own type is in a later group of features. */
+type WebhookClusters = {
+  list(): readonly (ClusterFilter & { id: string })[];
+  change(id: string, update: (before: ClusterFilter) => { clusters: string[] } | null): Promise<unknown>;
+};
 
 export type RebuildDeps = MembershipDeps &
   LastKnownDeps & {
@@ -37,5 +44,5 @@ export type RebuildDeps = MembershipDeps &
     declarations: Declarations;
     repositories: RepositoryService;
     gitSources: GitSources;
-    webhooks: Webhooks;
+    webhooks: WebhookClusters;
   };

@@ -26,7 +26,7 @@ type Deps = DrainDeps & PlanDeps;
 const lockTimeoutMs = 600_000;
 const affinityTimeoutSeconds = 600;
 
-const toChildKey = ({ services }: PlannedMove): string => `move ${services[0]?.id}`;
+const toMoveKey = ({ services }: PlannedMove): string => `move ${services[0]?.id}`;
 const listNames = (moves: readonly PlannedMove[]): string =>
   formatNames(
     moves.flatMap(({ services }) => services.map(({ name }) => name)),
@@ -86,7 +86,7 @@ const createProgressReporter = (run: Run, moves: readonly PlannedMove[], move: P
 const runMove = async (run: Run, moves: readonly PlannedMove[], move: PlannedMove): Promise<void> => {
   const reportProgress = createProgressReporter(run, moves, move);
   const child = await run.child(
-    toChildKey(move),
+    toMoveKey(move),
     async () => (run.cancel.aborted ? null : { mutation: 'moveService', input: toMoveInput(move) }),
     {
       name: 'move data',
@@ -130,7 +130,7 @@ const moveAll = async (
 ): Promise<void> => {
   const { clusterId, nodeIds, dataMoves = [] } = plan;
   // The first child proves that an earlier process has paused the nodes.
-  if (dataMoves[0] && !(await deps.operations().findChild(run.operation, toChildKey(dataMoves[0]))))
+  if (dataMoves[0] && !(await deps.operations().findChild(run.operation, toMoveKey(dataMoves[0]))))
     await pauseNodes(deps, run, plan);
   for (const move of dataMoves) await runMove(run, dataMoves, move);
   if (run.cancel.aborted) return;

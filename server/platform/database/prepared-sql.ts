@@ -48,24 +48,13 @@ export type PreparedWrite = PreparedRead & {
 
 const quoteIdentifier = (name: string): string => `"${name}"`;
 
-const isSameValue = (a: ColumnValue, b: ColumnValue | undefined): boolean =>
-  a instanceof Date && b instanceof Date ? a.getTime() === b.getTime() : a === b;
-
-/** The last statement for each table. Most tables get the same columns every time. */
-const lastInserts = new Map<string, { columns: readonly string[]; text: string }>();
-
 const buildInsert = (table: string, row: Readonly<Record<string, ColumnValue>>): string => {
   const columns = Object.keys(row);
-  const last = lastInserts.get(table);
-  if (
-    last?.columns.length === columns.length &&
-    last.columns.every((column, index) => column === columns[index])
-  )
-    return last.text;
-  const text = `INSERT INTO ${quoteIdentifier(table)} (${columns.map(quoteIdentifier).join()}) VALUES (${columns.map(() => '?').join()})`;
-  lastInserts.set(table, { columns, text });
-  return text;
+  return `INSERT INTO ${quoteIdentifier(table)} (${columns.map(quoteIdentifier).join()}) VALUES (${columns.map(() => '?').join()})`;
 };
+
+const isSameValue = (a: ColumnValue, b: ColumnValue | undefined): boolean =>
+  a instanceof Date && b instanceof Date ? a.getTime() === b.getTime() : a === b;
 
 /**
  * @param guard determines whether queries may run now, and receives their failures. By default they always

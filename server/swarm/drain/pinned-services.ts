@@ -14,26 +14,35 @@ import type { CachedService, SwarmState } from '../services/state.ts';
 export type PinnedDeps = { pins: PinStore; hosts: Hosts; clusters: Clusters; state: SwarmState };
 export type PinnedService = { service: CachedService; node: NodeObservation };
 
-/** A service with enough other pinned hosts is left out, and so is a host that has joined again as another node. */
-export const listPinnedServices = (
-  { pins, hosts, clusters, state }: PinnedDeps,
+/** Leaves out a host that has joined again as another node, because that host stays in the cluster. */
+const mapLeavingHosts = (
+  { hosts, clusters }: PinnedDeps,
   clusterId: string,
-  nodes: readonly NodeObservation[],
+  leavingNodes: readonly NodeObservation[],
+): Map<string, NodeObservation> => {
+  const nodesByHostId = new Map<string, NodeObservation>();
+  for (const node of leavingNodes) {
+    const cached = clusters.find(clusterId)?.nodes.get(node.id);
+    const host = findHostOfNode(hosts, cached ?? { id: node.id, hostId: null });
+    const currentNodeId = host?.membership?.nodeId ?? node.id;
+    if (host && currentNodeId === node.id) nodesByHostId.set(host.id, node);
+  }
+  return nodesByHostId;
+};
+
+/** Lists the services that have too few pinned hosts left for their replicas, each with one of the nodes that leave. */
+export const listPinnedServices = (
+  deps: PinnedDeps,
+  clusterId: string,
+  leavingNodes: readonly NodeObservation[],
 ): PinnedService[] => {
-  const nodesByHost = new Map(
-    nodes.flatMap((node) => {
-      const host = findHostOfNode(
-        hosts,
-        clusters.find(clusterId)?.nodes.get(node.id) ?? { ...node, hostId: null },
-      );
-      return host && (host.membership?.nodeId ?? node.id) === node.id ? [[host.id, node] as const] : [];
-    }),
-  );
-  return state.services(clusterId).flatMap((service) => {
-    const hostIds = pins.find(clusterId, service.name)?.hostIds ?? [];
-    const leaving = hostIds.flatMap((id) => nodesByHost.get(id) ?? []);
-    const isShort = hostIds.length - leaving.length < Math.max(1, service.replicas ?? 1);
-    return leaving[0] && isShort ? [{ service, node: leaving[0] }] : [];
+  const nodesByHostId = mapLeavingHosts(deps, clusterId, leavingNodes);
+  return deps.state.services(clusterId).flatMap((service) => {
+    const pinnedHostIds = deps.pins.find(clusterId, service.name)?.hostIds ?? [];
+    const leaving = pinnedHostIds.flatMap((id) => nodesByHostId.get(id) ?? []);
+    const remainingHosts = pinnedHostIds.length - leaving.length;
+    const neededHosts = Math.max(1, service.replicas ?? 1);
+    return leaving[0] && remainingHosts < neededHosts ? [{ service, node: leaving[0] }] : [];
   });
 };
 

@@ -5,9 +5,15 @@ import type { ObservedNode } from '../clusters/cluster.ts';
 
 export type HostLookup = Pick<Hosts, 'find' | 'findByMember' | 'listByPastNode'>;
 
-/** If the node was matched to a host that is now forgotten, any other host with a membership in it was a copy. */
+/**
+ * Returns the host that is this node now, or else the host that the node was matched to. Past memberships decide only
+ * for a node that was never matched. If its host was forgotten, another host with such a membership is a clone.
+ */
 export const findHostOfNode = (
   hosts: HostLookup,
   { id, hostId }: Pick<ObservedNode, 'id' | 'hostId'>,
-): Host | null =>
-  hosts.findByMember(id) ?? (hostId === null ? (hosts.listByPastNode(id)[0] ?? null) : hosts.find(hostId));
+): Host | null => {
+  const member = hosts.findByMember(id);
+  if (member) return member;
+  return hostId === null ? (hosts.listByPastNode(id)[0] ?? null) : hosts.find(hostId);
+};

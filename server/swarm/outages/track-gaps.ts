@@ -1,4 +1,4 @@
-// Records the periods in which a cluster could not be read. An election is none, because nothing changes during it.
+// Records the periods in which a cluster could not be read. An election is no gap, because nothing changes during it.
 import type { Host } from '../../hosts/host.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { uuidv7 } from '../../platform/ids.ts';
@@ -46,7 +46,7 @@ export const createGapTracker = async ({
   const ongoing = new Map<string, ObservationGap[]>();
   const lastEnded = new Map<string, GapSeries>();
 
-  /** Returns the cluster's consecutive gaps. */
+  /** Ends the cluster's ongoing gap, and returns it after the gaps that directly preceded it. */
   const endCurrent = (clusterId: string, at: Date): ObservationGap[] => {
     const gaps = ongoing.get(clusterId) ?? [];
     const current = gaps.at(-1);
@@ -95,8 +95,10 @@ export const createGapTracker = async ({
     // Missing agents alone prove nothing, because it may be the server that is cut off.
     const isLeaderless = states.some(({ state, host }) => state === 'UP' && host && reportsNoLeader(host));
     if (isLeaderless && findOfflineMajority(states).length > 0) return 'NO_QUORUM';
-    const isOngoing = (ongoing.get(cluster.id)?.at(-1)?.cause ?? 'SERVER_DOWN') !== 'SERVER_DOWN';
-    if (isOngoing || getElapsedMs(since, clock.now()) <= maxElectionMs) return null;
+    // The remaining evidence is weak, so it never replaces a cause that this process has already found.
+    const current = ongoing.get(cluster.id)?.at(-1);
+    const hasCause = current !== undefined && current.cause !== 'SERVER_DOWN';
+    if (hasCause || getElapsedMs(since, clock.now()) <= maxElectionMs) return null;
     return leaderlessSince ? 'NO_QUORUM' : 'NO_MANAGER';
   };
 

@@ -40,7 +40,10 @@ export const cannotRun = (service: ServiceImpact, rollsBack: boolean): boolean =
   } = service;
   if (!isCertain) return false;
   if (tasksUnplaced === 0) return staysDown;
-  return tasksDesired - tasksUnplaced < Math.max(1, runningBefore) || (rollsBack && tasksStopping > 0);
+  const tasksPlaced = tasksDesired - tasksUnplaced;
+  const losesTasks = tasksPlaced < 1 || tasksPlaced < runningBefore;
+  const restartsInVain = rollsBack && tasksStopping > 0;
+  return losesTasks || restartsInVain;
 };
 
 const describeObstacle = (service: ServiceImpact, placement: Placement): string => {

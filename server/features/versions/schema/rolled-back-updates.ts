@@ -15,7 +15,7 @@ const findRollbackTime = (service: CachedService): Date | null =>
     : null;
 
 /** Skep does not write a service that is unchanged, so Docker keeps its state after a later deployment. */
-const isSuperseded = async ({ db }: Context, { service, stack, at }: RolledBackUpdate): Promise<boolean> =>
+const hasLaterChange = async ({ db }: Context, { service, stack, at }: RolledBackUpdate): Promise<boolean> =>
   (await db.read.operation.findFirst({
     where: {
       stack,
@@ -60,7 +60,7 @@ builder.objectField(StackRef, 'rolledBackUpdates', (t) =>
       const updates: RolledBackUpdate[] = [];
       for (const service of services) {
         const at = findRollbackTime(service);
-        if (at && !(await isSuperseded(context, { service, stack, at })))
+        if (at && !(await hasLaterChange(context, { service, stack, at })))
           updates.push({ service, stack, at });
       }
       return updates;

@@ -30,6 +30,7 @@ const toAdvice = (first: NextStep, ...others: NextStep[]): DataAdvice => ({
   steps: [first, ...others],
 });
 
+/** @param old the host that `host` seems to replace, although no replacement was requested. */
 const adviseOnStart = (
   hosts: Hosts,
   { name, isAcceptable, waitingAdvice }: EmptyStart,
@@ -59,6 +60,13 @@ const findLikelyPredecessors = (hosts: Hosts, clusterId: string): Map<string, Ho
       .map(({ old, replacement }) => [replacement.id, old]),
   );
 
+const warnAboutUnreadServices = (host: Host): Warning => ({
+  code: 'WORKLOAD_UNKNOWN',
+  dataRisk: 'UNKNOWN',
+  message: `Skep has not read the services, so it cannot tell whether one starts on ${host.name} without its data`,
+  target: host.id,
+});
+
 /** Returns the warnings LOCAL_DATA for hosts whose nodes are about to take tasks. */
 export const warnAboutEmptyStarts = async (
   deps: EmptyStartWarningDeps,
@@ -74,11 +82,12 @@ export const warnAboutEmptyStarts = async (
   await mapInSlices(arrivals, ({ host, node }) => {
     const old = likelyPredecessors.get(host.id);
     const predecessors = old ? [old, ...old.replaces] : host.replaces;
-    if (!findEmptyStarts && (predecessors.length > 0 || hasProtectedData)) {
-      const message = `Skep has not read the services, so it cannot tell whether one starts on ${host.name} without its data`;
-      unchecked.push({ code: 'WORKLOAD_UNKNOWN', dataRisk: 'UNKNOWN', message, target: host.id });
+    if (!findEmptyStarts) {
+      if (predecessors.length > 0 || hasProtectedData) unchecked.push(warnAboutUnreadServices(host));
+      return;
     }
-    for (const start of findEmptyStarts?.({ hostId: host.id, node, predecessors }) ?? [])
+    // Each service gets one warning. That of a likely replacement wins, because its advice keeps the data.
+    for (const start of findEmptyStarts({ hostId: host.id, node, predecessors }))
       if (old || !starts.has(start.serviceId))
         starts.set(start.serviceId, { ...start, advice: adviseOnStart(deps.hosts, start, host, old) });
   });
@@ -104,9 +113,11 @@ export const checkNodeChange = async (
 ): Promise<Warning[]> => {
   const warnings = await checkWaitingTasks(deps.dataTracker, clusterId, model, changed);
   const cluster = deps.clusters.find(clusterId);
-  const activated = changed.filter(
-    (node) => isSchedulable(node) && !model.schedulable[model.positions.get(node.id) ?? -1],
-  );
+  const wasSchedulable = ({ id }: NodeObservation): boolean => {
+    const position = model.positions.get(id);
+    return position !== undefined && Boolean(model.schedulable[position]);
+  };
+  const activated = changed.filter((node) => isSchedulable(node) && !wasSchedulable(node));
   if (!cluster || activated.length === 0) return warnings;
   const likelyPredecessors = findLikelyPredecessors(deps.hosts, clusterId);
   const replacements = activated.flatMap((node) => {

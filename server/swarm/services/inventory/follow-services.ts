@@ -49,7 +49,8 @@ const isMissing = ({ kind, source }: DataHome, resources: HostResources | undefi
 const markAsPast = (home: DataHome): DataHome =>
   home.move ? { ...home, move: { ...home.move, isPast: true } } : home;
 
-const isGivenUp = ({ role, isExempt, givenUpAt }: DataRecord): boolean =>
+/** Wider than `isGivenUp`, which only a decommission sets: this includes accepted moves and disposable data. */
+const isNoLongerExpected = ({ role, isExempt, givenUpAt }: DataRecord): boolean =>
   role === 'OTHER' && (isExempt || givenUpAt !== undefined);
 
 const wasGivenUpAfter = ({ givenUpAt }: DataRecord, time: string): boolean =>
@@ -198,7 +199,7 @@ export const createServiceFollower = (deps: Deps) => {
       const tasks = state.tasks(cluster.id, service.id);
       const spec = toCachedImpactService(service, tasks);
       const refilledSlots = restartsAfterSuccess(service) ? (service.replicas ?? 0) : 0;
-      const givenUp = inventory.listOfService(cluster.id, service.id).filter(isGivenUp);
+      const givenUp = inventory.listOfService(cluster.id, service.id).filter(isNoLongerExpected);
       const counted = tasks.filter((task) => !usedGivenUpData(task, givenUp));
       const knownIds = started.get(service.id)?.taskIds;
       return {

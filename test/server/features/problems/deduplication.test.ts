@@ -96,7 +96,7 @@ it('covers a problem for a whole grace period after its cover ends, however long
       open,
       now,
       startedAt: new Date(0),
-      isUnknown: () => false,
+      isUnobservable: () => false,
     }));
     return [...open.values()].filter(({ isCovered }) => !isCovered).map(({ kind }) => kind);
   };

@@ -28,7 +28,7 @@ const play = async (options: ServiceOptions, timeline: Timeline): Promise<Proble
       explainTask,
       now,
     });
-    open = (await track(findings, { open, now, startedAt: toDate(0), isUnknown: () => false })).problems;
+    open = (await track(findings, { open, now, startedAt: toDate(0), isUnobservable: () => false })).problems;
     listed.push(...open.values());
   }
   return listed;
