@@ -17,10 +17,16 @@ export type ConfirmationCode = (typeof confirmationCodes)[number];
 export const requiresConfirmation = ({ code }: { code: string }): boolean =>
   confirmationCodes.some((other) => other === code);
 
-const dataCodes: readonly string[] = ['LOCAL_DATA', 'ANONYMOUS_DATA', 'TWO_WRITERS', 'DATA_STAYS'];
+/** The warnings about the loss or corruption of data. */
+export const dataWarningCodes: readonly string[] = [
+  'LOCAL_DATA',
+  'ANONYMOUS_DATA',
+  'TWO_WRITERS',
+  'DATA_STAYS',
+];
 
 const isRepeatedBy = (code: string, guard: string): boolean =>
-  guard === code || (guard === 'PROTECTED_DATA' && dataCodes.includes(code));
+  guard === code || (guard === 'PROTECTED_DATA' && dataWarningCodes.includes(code));
 
 /** Omits a warning that repeats a safety check, because overriding that check is already a confirmation. */
 export const listWarningsToConfirm = <Warning extends { code: string }>({

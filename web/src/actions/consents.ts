@@ -6,7 +6,7 @@ import {
 } from '../../../shared/confirmation.ts';
 import type { LiveOperation } from '../live/store.ts';
 import { isOverridable } from './action.ts';
-import { dataCodes, needsConsent } from './group-findings.ts';
+import { dataCodes, needsConsent } from './risks.ts';
 
 /** `missing` is the error while the box is not checked. */
 type ConsentText = { label: string; text?: string; missing: string };

@@ -1,5 +1,3 @@
-// Sorts the safety checks and warnings of an operation by service, so that each risk is stated once.
-import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { maxSubjects } from '../../../shared/max-subjects.ts';
 import {
   canRunStep,
@@ -8,6 +6,7 @@ import {
   type FindingSubject,
   uniqueSteps,
 } from '../ui/finding.ts';
+import { explainsFate, getRisk, needsConsent } from './risks.ts';
 
 type OperationFindings = {
   guards: readonly (Required<Finding> & { guard: string })[];
@@ -38,38 +37,14 @@ export type FindingGroups = {
   safeSteps: FindingStep[];
 };
 
-/** Several checks report these risks, each with a code of its own. */
-const riskByCode: Readonly<Record<string, string>> = {
-  LOCAL_DATA: 'data',
-  DATA_STAYS: 'data',
-  PROTECTED_DATA: 'data',
-  WORKLOAD_INCOMPLETE: 'outage',
-  SERVICE_STOPS: 'outage',
-  PINNED_SERVICE: 'outage',
-  UNPLACEABLE: 'outage',
-  SERVICE_GAP: 'outage',
-  GLOBAL_STOPS: 'outage',
+/** A service needs one note about an outage. One check can find several things about its data, such as on two nodes. */
+const repeats = (note: ServiceNote, earlier: ServiceNote): boolean => {
+  if (note.text === earlier.text) return true;
+  const risk = getRisk(note.code);
+  if (risk !== getRisk(earlier.code)) return false;
+  const isSameCheck = note.code === earlier.code && note.isGuard === earlier.isGuard;
+  return risk === 'outage' || !isSameCheck;
 };
-const getRisk = (code: string): string => riskByCode[code] ?? code;
-
-/** One check can find several things about a service, such as data on two nodes. */
-const repeats = (note: ServiceNote, earlier: ServiceNote): boolean =>
-  note.text === earlier.text ||
-  (getRisk(note.code) === getRisk(earlier.code) &&
-    (getRisk(note.code) === 'outage' || note.code !== earlier.code || note.isGuard !== earlier.isGuard));
-
-/** The safety checks and warnings about the loss or corruption of data. */
-export const dataCodes: ReadonlySet<string> = new Set([
-  'LOCAL_DATA',
-  'ANONYMOUS_DATA',
-  'TWO_WRITERS',
-  'DATA_STAYS',
-  'PROTECTED_DATA',
-]);
-
-/** The downtime of a move is part of the plan that its dialog shows, so the dialog's button confirms it. */
-export const needsConsent = (warning: { code: string }): boolean =>
-  requiresConfirmation(warning) && warning.code !== 'MOVE_DOWNTIME';
 
 /** Lists the safety checks first, then the warnings to confirm, then the rest. */
 export const listFindings = ({ guards, warnings }: OperationFindings): CodedFinding[] =>
@@ -85,7 +60,7 @@ const addToService = (
 ): void => {
   const service = services.get(subject.name) ?? { subject, notes: [], remedies: [] };
   services.set(subject.name, service);
-  const note = { code, isGuard, isRisk, text: subject.detail ?? '', explainsFate: code in riskByCode };
+  const note = { code, isGuard, isRisk, text: subject.detail ?? '', explainsFate: explainsFate(code) };
   if (!service.notes.some((earlier) => repeats(note, earlier))) service.notes.push(note);
   const steps = [subject.nextStep ?? [], subjects.length === 1 ? nextSteps : []].flat();
   service.remedies = uniqueSteps([...service.remedies, ...steps]);
@@ -96,7 +71,7 @@ const isServiceRow = ({ kind, detail }: FindingSubject): boolean => kind === 'SE
 /** A minor warning that says the same about several services is listed once, instead of in each row. */
 const isSharedNote = ({ code, isRisk, subjects }: CodedFinding): boolean =>
   !isRisk &&
-  !(code in riskByCode) &&
+  !explainsFate(code) &&
   subjects.length > 1 &&
   subjects.every(({ detail, nextStep }) => detail && detail === subjects[0]?.detail && !nextStep);
 
@@ -104,8 +79,11 @@ const isSharedNote = ({ code, isRisk, subjects }: CodedFinding): boolean =>
 export const losesFaultTolerance = (findings: readonly CodedFinding[]): boolean =>
   findings.some(({ code }) => code === 'NO_FAULT_TOLERANCE');
 
-export const groupFindings = (findings: readonly CodedFinding[]): FindingGroups => {
-  const services = new Map<string, ServiceFindings>();
+/** Puts each subject that is a service into its row, and returns what is left of the findings. */
+const fillRows = (
+  services: Map<string, ServiceFindings>,
+  findings: readonly CodedFinding[],
+): CodedFinding[] => {
   const general: CodedFinding[] = [];
   for (const finding of findings) {
     if (finding.code === 'EVEN_MANAGERS' && losesFaultTolerance(findings)) continue;
@@ -117,13 +95,27 @@ export const groupFindings = (findings: readonly CodedFinding[]): FindingGroups 
     if (!isCoveredByRows && !general.some(({ title }) => title === finding.title))
       general.push({ ...finding, subjects: others });
   }
+  return general;
+};
+
+/** The first step of a risk avoids it. A step that is already a button in a row is left out. */
+const listSafeSteps = (
+  findings: readonly CodedFinding[],
+  rows: readonly ServiceFindings[],
+): FindingStep[] => {
+  const rowButtons = rows.flatMap(({ remedies: [first] }) => (first && canRunStep(first) ? first.text : []));
+  const firstSteps = findings.flatMap(({ isRisk, nextSteps: [first] }) => (isRisk && first ? first : []));
+  return uniqueSteps(firstSteps).filter(({ text }) => !rowButtons.includes(text));
+};
+
+export const groupFindings = (findings: readonly CodedFinding[]): FindingGroups => {
+  const services = new Map<string, ServiceFindings>();
+  const general = fillRows(services, findings);
   const rows = [...services.values()];
+  const safeSteps = listSafeSteps(findings, rows);
   const risksInRows = new Set(rows.flatMap(({ notes }) => notes.map(({ code }) => getRisk(code))));
   // A finding about the data of a node can name volumes that no row has.
   risksInRows.delete('data');
-  const rowButtons = rows.flatMap(({ remedies: [first] }) => (first && canRunStep(first) ? first.text : []));
-  const firstSteps = findings.flatMap(({ isRisk, nextSteps: [first] }) => (isRisk && first ? first : []));
-  const safeSteps = uniqueSteps(firstSteps).filter(({ text }) => !rowButtons.includes(text));
   return {
     services,
     safeSteps,

@@ -1,7 +1,9 @@
 // Folds the minor effects of a change that involves data, so that its dialog shows first what happens to the data.
 import { ImpactTable, type ServiceImpact } from '../impact/impact-table.tsx';
 import { FindingList } from './finding-list.tsx';
-import { type CodedFinding, dataCodes, groupFindings } from './group-findings.ts';
+import type { CodedFinding } from './group-findings.ts';
+import { groupFindings } from './group-findings.ts';
+import { dataCodes } from './risks.ts';
 
 type Effects = { services: readonly ServiceImpact[]; findings: readonly CodedFinding[] };
 
