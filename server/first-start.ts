@@ -9,7 +9,7 @@ import { listenLocally } from './api/local-requests.ts';
 import { systemActor } from './audit/actor.ts';
 import type { AuditDeps } from './audit/deps.ts';
 import type { Config } from './config/config.ts';
-import { type BackupHistory, backupReportSchema } from './features/backup/history.ts';
+import { type BackupHistory, backupReportSchema } from './features/admin/backup/history.ts';
 import type { MutationRequest } from './operations/mutation.ts';
 import type { Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';

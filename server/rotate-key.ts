@@ -5,15 +5,15 @@ import { computePin } from '../shared/certificate-pin.ts';
 import { createClock } from '../shared/clock.ts';
 import { sh } from '../shared/shell-quote.ts';
 import { generateReplacement, readSelfSigned } from './api/certificate.ts';
-import { toBackupError } from './features/backup/backup-error.ts';
-import { databaseFileName, serverKeyFileName } from './features/backup/data-folder.ts';
-import { withPostgresSnapshot } from './features/backup/from-postgres.ts';
-import { finishKeyRotation, stageKeyFiles } from './features/key-rotation/key-files.ts';
+import { toBackupError } from './features/admin/backup/backup-error.ts';
+import { databaseFileName, serverKeyFileName } from './features/admin/backup/data-folder.ts';
+import { withPostgresSnapshot } from './features/admin/backup/from-postgres.ts';
+import { finishKeyRotation, stageKeyFiles } from './features/admin/key-rotation/key-files.ts';
 import {
   isKeyOfDatabase,
   type RotationCounts,
   rotateDatabase,
-} from './features/key-rotation/rotate-database.ts';
+} from './features/admin/key-rotation/rotate-database.ts';
 import { generateServerKey, parseServerKey } from './hosts/agents/server-identity.ts';
 import type { Database } from './platform/database/database.ts';
 import { DatabaseError } from './platform/database/database-error.ts';

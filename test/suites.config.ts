@@ -38,8 +38,8 @@ const selectEngines = (fallback: SuiteProject['engines']): SuiteProject['engines
 const containerdStore = {
   engines: 'newest',
   include: [
-    'test/server/features/usage/usage.real.test.ts',
-    'test/server/features/usage/images.real.test.ts',
+    'test/server/features/inspect/usage/usage.real.test.ts',
+    'test/server/features/inspect/usage/images.real.test.ts',
   ],
   env: { SKEP_IMAGE_STORE: 'containerd' },
 } satisfies Partial<SuiteProject>;

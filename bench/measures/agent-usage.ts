@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { inactiveInfo, startFakeEngine } from '../../test/agent/fake-engine.ts';
 import { startFakeServer } from '../../test/agent/fake-server.ts';
-import { createHostRoot, gib } from '../../test/server/features/usage/host-root.ts';
+import { createHostRoot, gib } from '../../test/server/features/inspect/usage/host-root.ts';
 import { until } from '../../test/support/until.ts';
 import { measureCpuMs, readMemoryUsage } from '../cpu.ts';
 import type { Measure, MeasureContext } from '../measure.ts';

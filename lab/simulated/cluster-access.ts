@@ -1,8 +1,8 @@
 // The check that precedes every cluster request: whether the engine is a manager, whether it has a leader,
 // and how long the request waits for one.
 import { ApiError, ERROR_MESSAGES, grpcError } from './api-error.ts';
-import { POLL_MS } from './hold.ts';
 import type { Cluster, Engine, World } from './model.ts';
+import { POLL_MS } from './postpone.ts';
 import { canReachLeader, STEP_DOWN_MS } from './quorum.ts';
 
 /** moby's timeout for a request to swarmkit. */

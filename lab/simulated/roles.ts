@@ -5,7 +5,6 @@ import { grpcError } from './api-error.ts';
 import { changeRaftMembership } from './effects.ts';
 import { transferLeadership, updateLeadership } from './election.ts';
 import { replayRaftEvents } from './events.ts';
-import { scheduleTransition } from './hold.ts';
 import {
   type Cluster,
   type Engine,
@@ -15,6 +14,7 @@ import {
   type World,
 } from './model.ts';
 import { isReachable, writeNode } from './nodes.ts';
+import { scheduleTransition } from './postpone.ts';
 import { canReachLeader } from './quorum.ts';
 
 const OBSERVED_MS = 7;

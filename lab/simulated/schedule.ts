@@ -5,7 +5,6 @@ import { isDisplaced, meetsConstraints } from './constraints.ts';
 import { emitContainerEvent, parseVolumeMounts, requireRunningTask } from './containers.ts';
 import { createVolume } from './create-routes.ts';
 import { exitsOnSigterm, predictExit, predictUnhealthyMs } from './exit-code.ts';
-import { scheduleTransition } from './hold.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
 import { getNumber, getObject, getString, getStrings, type JsonObject } from './json-fields.ts';
 import {
@@ -19,6 +18,7 @@ import {
   type World,
 } from './model.ts';
 import { hasAddressFor } from './network-routes.ts';
+import { scheduleTransition } from './postpone.ts';
 import { canPull } from './registry.ts';
 import { getServiceSlots, groupTasksByService, isGlobal, isUpToDate } from './service-update.ts';
 import { resizeSlots } from './slots.ts';

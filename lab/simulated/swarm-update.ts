@@ -4,11 +4,11 @@ import { ApiError, grpcError } from './api-error.ts';
 import { type CertificateAuthority, createCertificateAuthority } from './certificate-authority.ts';
 import { accessCluster } from './cluster-access.ts';
 import { recordEffect } from './effects.ts';
-import { scheduleTransition } from './hold.ts';
 import { generateTokenSecret, generateUnlockKey } from './identifiers.ts';
 import { getNumber, getObject, type JsonObject } from './json-fields.ts';
 import { bumpVersion, type Cluster, type Engine, type World } from './model.ts';
 import { writeNode } from './nodes.ts';
+import { scheduleTransition } from './postpone.ts';
 import { parseVersion } from './query.ts';
 import { assertSwarmSpec, parseSwarmSpec } from './swarm-spec.ts';
 

@@ -23,7 +23,7 @@ import { Failure } from '../platform/failure.ts';
  * only objects of the key's stacks.
  */
 const legacyTypes: ReadonlySet<string> = new Set([
-  // Each mutation is checked against its targets in features/stacks/stack-limits.ts.
+  // Each mutation is checked against its targets in features/deploy/stacks/stack-limits.ts.
   'Mutation',
   'Viewer',
   'Grant',

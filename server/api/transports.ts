@@ -12,11 +12,14 @@ import type { AuditDeps } from '../audit/deps.ts';
 import { createExportEndpoint } from '../audit/export-endpoint.ts';
 import type { Installation } from '../audit/signing-keys.ts';
 import type { Config } from '../config/config.ts';
-import { createGitWebhookEndpoint, gitWebhookPath } from '../features/git/repository/webhook-endpoint.ts';
-import { createMetricsEndpoint } from '../features/metrics/endpoint.ts';
-import type { Scrape } from '../features/metrics/scrape.ts';
-import { createShellEndpoint } from '../features/shell/endpoint.ts';
-import type { OpenShell } from '../features/shell/open-shell.ts';
+import {
+  createGitWebhookEndpoint,
+  gitWebhookPath,
+} from '../features/deploy/git/repository/webhook-endpoint.ts';
+import { createShellEndpoint } from '../features/inspect/shell/endpoint.ts';
+import type { OpenShell } from '../features/inspect/shell/open-shell.ts';
+import { createMetricsEndpoint } from '../features/monitoring/metrics/endpoint.ts';
+import type { Scrape } from '../features/monitoring/metrics/scrape.ts';
 import type { Deps } from '../graphql/context.ts';
 import { createAdmit } from './admit-document.ts';
 import { createAuthenticate, createCredentialsReader, createEndpointGuard } from './authenticate.ts';

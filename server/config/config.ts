@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { isLoopbackHost } from '../../shared/loopback.ts';
 import { isValidRedirectUrl } from '../access/oauth/clients.ts';
 import { type OidcConfig, parseOidcConfig } from '../access/oidc-config.ts';
-import { recipientListSchema } from '../features/backup/recipients.ts';
+import { recipientListSchema } from '../features/admin/backup/recipients.ts';
 import { validateAddress } from '../platform/database/postgres/addresses.ts';
 import { parseOutboundUrl } from '../platform/outbound-url.ts';
 import { agentUrlListSchema, findOwnAgentUrl } from './agent-urls.ts';

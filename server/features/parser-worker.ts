@@ -3,12 +3,12 @@
 import { parentPort } from 'node:worker_threads';
 import type { Stack } from '../../stack-file/stack.ts';
 import { Failure, type FailureCode, type FailureDetails } from '../platform/failure.ts';
-import type { FleetDocument } from './fleet/document.ts';
-import { collectSource } from './git/inputs/collect-source.ts';
-import type { CollectRequest, CollectResponse } from './git/inputs/request.ts';
-import { type ExportedStackFile, toStackFile } from './stacks/export/to-stack-file.ts';
-import { parseSource } from './stacks/parse-source.ts';
-import type { SourceTexts } from './stacks/source.ts';
+import { collectSource } from './deploy/git/inputs/collect-source.ts';
+import type { CollectRequest, CollectResponse } from './deploy/git/inputs/request.ts';
+import { type ExportedStackFile, toStackFile } from './deploy/stacks/export/to-stack-file.ts';
+import { parseSource } from './deploy/stacks/parse-source.ts';
+import type { SourceTexts } from './deploy/stacks/source.ts';
+import type { FleetDocument } from './machines/fleet/document.ts';
 
 export type ParserRequest =
   | { kind: 'stack'; name: string; source: SourceTexts }
@@ -29,7 +29,8 @@ export type ParserResponse =
 
 const parse = async (request: ParserRequest): Promise<ParserResult> => {
   // The schemas of fleet documents take time to load, and most servers never need them.
-  if (request.kind === 'fleet') return (await import('./fleet/parse.ts')).parseDocument(request.text);
+  if (request.kind === 'fleet')
+    return (await import('./machines/fleet/parse.ts')).parseDocument(request.text);
   if (request.kind === 'git') return collectSource(request.request);
   if (request.kind === 'export') return toStackFile(JSON.parse(request.specs));
   const stack = parseSource(request.name, request.source);

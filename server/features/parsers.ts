@@ -5,12 +5,12 @@ import type { Stack } from '../../stack-file/stack.ts';
 import { Failure } from '../platform/failure.ts';
 import { mapInSlices, yieldToEventLoop } from '../platform/time-slices.ts';
 import { createWorkerQueue, WorkerLimitError } from '../platform/worker-queue.ts';
-import type { FleetDocument } from './fleet/document.ts';
-import type { CollectResponse, CollectSource } from './git/inputs/request.ts';
+import type { CollectResponse, CollectSource } from './deploy/git/inputs/request.ts';
+import type { WriteStackFile } from './deploy/stacks/export/export-stack.ts';
+import type { ExportedStackFile } from './deploy/stacks/export/to-stack-file.ts';
+import type { ParseStack, StackFileInput } from './deploy/stacks/source.ts';
+import type { FleetDocument } from './machines/fleet/document.ts';
 import type { EncodedStack, ParserRequest, ParserResponse } from './parser-worker.ts';
-import type { WriteStackFile } from './stacks/export/export-stack.ts';
-import type { ExportedStackFile } from './stacks/export/to-stack-file.ts';
-import type { ParseStack, StackFileInput } from './stacks/source.ts';
 
 /** The bundled program of parser-worker.ts; scripts/build-server.mjs defines it. */
 declare const SKEP_PARSER_WORKER: string | undefined;

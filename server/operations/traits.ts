@@ -25,7 +25,7 @@ export type WriterTraits = {
 
 export type Traits = Partial<WriterTraits> & {
   /**
-   * What a grant for stacks allows (features/stacks/stack-limits.ts): nothing, the stacks or the objects that
+   * What a grant for stacks allows (features/deploy/stacks/stack-limits.ts): nothing, the stacks or the objects that
    * `namedTargets` lists, or whatever the action authorizes itself.
    */
   stackAccess: 'none' | 'stack' | 'object' | 'self';

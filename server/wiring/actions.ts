@@ -21,79 +21,79 @@ import {
   type SecondFactorDeps,
 } from '../access/second-factor-actions.ts';
 import type { AuditSealer } from '../audit/sealer.ts';
-import {
-  type ConfirmEnrolmentsDeps,
-  confirmEnrolmentsAction,
-} from '../features/auto-join/confirm-enrolments.ts';
-import { createEnrolmentAction } from '../features/auto-join/create-enrolment.ts';
-import { findJoinHold } from '../features/auto-join/holds.ts';
-import { removeEphemeralHostAction } from '../features/ephemeral/remove-host.ts';
-import { applyFleetAction } from '../features/fleet/apply.ts';
-import type { ApplyFleetDeps } from '../features/fleet/execute-step.ts';
-import { forgetFleetAction } from '../features/fleet/forget.ts';
-import type { FollowDeps } from '../features/git/follow/deps.ts';
-import { followStackAction } from '../features/git/follow/follow.ts';
-import { pauseStackAction, resumeStackAction } from '../features/git/follow/pause.ts';
-import { createDriftRule, withPause, withSyncChecks } from '../features/git/follow/stack-hooks.ts';
-import { syncRepositoryAction } from '../features/git/follow/sync-repository.ts';
-import { createForgottenSourcesRule, unfollowStackAction } from '../features/git/follow/unfollow.ts';
-import { predictUpdateEffects } from '../features/git/plan/update-warnings.ts';
+import type { FollowDeps } from '../features/deploy/git/follow/deps.ts';
+import { followStackAction } from '../features/deploy/git/follow/follow.ts';
+import { pauseStackAction, resumeStackAction } from '../features/deploy/git/follow/pause.ts';
+import { createDriftRule, withPause, withSyncChecks } from '../features/deploy/git/follow/stack-hooks.ts';
+import { syncRepositoryAction } from '../features/deploy/git/follow/sync-repository.ts';
+import { createForgottenSourcesRule, unfollowStackAction } from '../features/deploy/git/follow/unfollow.ts';
+import { predictUpdateEffects } from '../features/deploy/git/plan/update-warnings.ts';
 import {
   addRepositoryAction,
   type RepositoryDeps,
   removeRepositoryAction,
   updateRepositoryAction,
-} from '../features/git/repository/actions.ts';
+} from '../features/deploy/git/repository/actions.ts';
+import { approveStackAction } from '../features/deploy/stacks/approvals/approve.ts';
+import { revokeStackApprovalsAction } from '../features/deploy/stacks/approvals/revoke.ts';
+import { deployStackAction } from '../features/deploy/stacks/deploy.ts';
+import type { StacksDeps } from '../features/deploy/stacks/plan/checks.ts';
+import { removeStackAction } from '../features/deploy/stacks/remove.ts';
+import { rollbackStackAction } from '../features/deploy/stacks/rollback/roll-back.ts';
+import type { RollbackBudget } from '../features/deploy/stacks/rollback/rollback-budget.ts';
+import type { ParseStack } from '../features/deploy/stacks/source.ts';
+import type { UndoDeps } from '../features/deploy/undo/plan.ts';
+import { undoOperationAction } from '../features/deploy/undo/undo.ts';
+import type { RebuildDeps } from '../features/disaster-recovery/rebuild/deps.ts';
+import { rebuildClusterAction } from '../features/disaster-recovery/rebuild/rebuild.ts';
+import { isReplacedCluster } from '../features/disaster-recovery/recovery/lost-hosts.ts';
+import { pruneHostsAction } from '../features/inspect/usage/prune.ts';
+import {
+  type ConfirmEnrolmentsDeps,
+  confirmEnrolmentsAction,
+} from '../features/machines/auto-join/confirm-enrolments.ts';
+import { createEnrolmentAction } from '../features/machines/auto-join/create-enrolment.ts';
+import { findJoinHold } from '../features/machines/auto-join/holds.ts';
+import { createDataMover } from '../features/machines/decommission/data-mover.ts';
+import { removeEphemeralHostAction } from '../features/machines/ephemeral/remove-host.ts';
+import { applyFleetAction } from '../features/machines/fleet/apply.ts';
+import type { ApplyFleetDeps } from '../features/machines/fleet/execute-step.ts';
+import { forgetFleetAction } from '../features/machines/fleet/forget.ts';
 import {
   pauseMaintenanceAction,
   proceedMaintenanceAction,
   resumeMaintenanceAction,
-} from '../features/maintenance/control.ts';
-import type { MaintenanceDeps } from '../features/maintenance/deps.ts';
-import { rollMaintenanceAction } from '../features/maintenance/roll.ts';
-import { withRetainedCopy } from '../features/move/accept-retained-copy.ts';
-import { createUnfinishedCopyRule } from '../features/move/activation-guard.ts';
-import type { MoveDeps } from '../features/move/deps.ts';
-import { finishMoveAction } from '../features/move/finish.ts';
-import { moveServiceAction } from '../features/move/move.ts';
-import { createMovePlanner } from '../features/move/planner.ts';
+} from '../features/machines/maintenance/control.ts';
+import type { MaintenanceDeps } from '../features/machines/maintenance/deps.ts';
+import { rollMaintenanceAction } from '../features/machines/maintenance/roll.ts';
+import { rebalanceClusterAction } from '../features/machines/rebalance/rebalance.ts';
+import { replaceHostAction } from '../features/machines/replacement/replace.ts';
 import {
   type ChannelDeps,
   createChannelAction,
   deleteChannelAction,
   testChannelAction,
   updateChannelAction,
-} from '../features/notifications/actions.ts';
+} from '../features/monitoring/notifications/actions.ts';
 import {
   createSilenceAction,
   deleteSilenceAction,
   type SilenceDeps,
-} from '../features/problems/silence-actions.ts';
-import { rebalanceClusterAction } from '../features/rebalance/rebalance.ts';
-import type { RebuildDeps } from '../features/rebuild/deps.ts';
-import { rebuildClusterAction } from '../features/rebuild/rebuild.ts';
-import { isReplacedCluster } from '../features/recovery/lost-hosts.ts';
-import { replaceHostAction } from '../features/replacement/replace.ts';
-import { createDataMover } from '../features/retirement/data-mover.ts';
-import { approveStackAction } from '../features/stacks/approvals/approve.ts';
-import { revokeStackApprovalsAction } from '../features/stacks/approvals/revoke.ts';
-import { deployStackAction } from '../features/stacks/deploy.ts';
-import type { StacksDeps } from '../features/stacks/plan/checks.ts';
-import { removeStackAction } from '../features/stacks/remove.ts';
-import { rollbackStackAction } from '../features/stacks/rollback/roll-back.ts';
-import type { RollbackBudget } from '../features/stacks/rollback/rollback-budget.ts';
-import type { ParseStack } from '../features/stacks/source.ts';
-import type { UndoDeps } from '../features/undo/plan.ts';
-import { undoOperationAction } from '../features/undo/undo.ts';
-import { pruneHostsAction } from '../features/usage/prune.ts';
-import { removeStaleVolumeAction } from '../features/volumes/remove-stale.ts';
+} from '../features/monitoring/problems/silence-actions.ts';
 import {
   createWebhookAction,
   deleteWebhookAction,
   rotateWebhookSecretAction,
   updateWebhookAction,
-} from '../features/webhooks/actions.ts';
-import { redeliverAction, testWebhookAction } from '../features/webhooks/send-actions.ts';
+} from '../features/monitoring/webhooks/actions.ts';
+import { redeliverAction, testWebhookAction } from '../features/monitoring/webhooks/send-actions.ts';
+import { withRetainedCopy } from '../features/storage/move/accept-retained-copy.ts';
+import { createUnfinishedCopyRule } from '../features/storage/move/activation-guard.ts';
+import type { MoveDeps } from '../features/storage/move/deps.ts';
+import { finishMoveAction } from '../features/storage/move/finish.ts';
+import { moveServiceAction } from '../features/storage/move/move.ts';
+import { createMovePlanner } from '../features/storage/move/planner.ts';
+import { removeStaleVolumeAction } from '../features/storage/volumes/remove-stale.ts';
 import { forgetHostAction, releaseHostAction, renameHostAction, revokeHostAction } from '../hosts/actions.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';
 import type { JoinLines } from '../hosts/join-lines.ts';
@@ -129,8 +129,8 @@ import {
 } from '../swarm/drain/removal-warnings.ts';
 import type { MembershipDeps } from '../swarm/membership/deps.ts';
 import { dissolveClusterAction } from '../swarm/membership/dissolve.ts';
-import { joinHostsAction } from '../swarm/membership/join.ts';
-import { leaveSwarmAction } from '../swarm/membership/leave.ts';
+import { joinHostsAction } from '../swarm/membership/join/join.ts';
+import { leaveSwarmAction } from '../swarm/membership/leave/leave.ts';
 import { recoverClusterAction } from '../swarm/membership/recover.ts';
 import { removeNodesAction } from '../swarm/membership/remove.ts';
 import { unlockHostsAction } from '../swarm/membership/unlock.ts';
@@ -146,16 +146,16 @@ import type { FindNodes } from '../swarm/nodes/reference.ts';
 import type { WorkloadReader } from '../swarm/nodes/workload.ts';
 import { createSecretOrConfigAction } from '../swarm/secrets/create.ts';
 import { removeSecretOrConfigAction } from '../swarm/secrets/remove.ts';
-import { acceptDataMoveAction } from '../swarm/services/accept-move.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
+import { acceptDataMoveAction } from '../swarm/services/data/accept-move.ts';
+import type { DataTracker } from '../swarm/services/data/inventory/tracker.ts';
+import { listPinLabelsOfHost } from '../swarm/services/data/pins/labels.ts';
+import { pinServiceAction } from '../swarm/services/data/pins/pin.ts';
+import { unpinServiceAction } from '../swarm/services/data/pins/unpin.ts';
+import { createProtectedDataRule } from '../swarm/services/data/protection/rule.ts';
+import { warnAboutUnpinnedServices } from '../swarm/services/data/protection/unpinned-warning.ts';
+import { warnAboutJoinData } from '../swarm/services/data/warnings/join-data-warnings.ts';
 import type { ServicesDeps } from '../swarm/services/deps.ts';
-import { warnAboutJoinData } from '../swarm/services/inventory/join-data-warnings.ts';
-import type { DataTracker } from '../swarm/services/inventory/tracker.ts';
-import { listPinLabelsOfHost } from '../swarm/services/pins/labels.ts';
-import { pinServiceAction } from '../swarm/services/pins/pin.ts';
-import { unpinServiceAction } from '../swarm/services/pins/unpin.ts';
-import { createProtectedDataRule } from '../swarm/services/protection/rule.ts';
-import { warnAboutUnpinnedServices } from '../swarm/services/protection/unpinned-warning.ts';
 import {
   removeRegistryCredentialsAction,
   saveRegistryCredentialsAction,

@@ -1,7 +1,7 @@
 // Wires the WebSocket endpoint that agents connect to.
 
 import { createSourceAddressReader } from '../api/listen.ts';
-import { createLeaveHandler } from '../features/ephemeral/leave-requests.ts';
+import { createLeaveHandler } from '../features/machines/ephemeral/leave-requests.ts';
 import { createAgentEndpoint } from '../hosts/agents/endpoint.ts';
 import { createIdentityRule } from '../hosts/agents/identity-rule.ts';
 import { createRecordReport } from '../hosts/agents/record-report.ts';

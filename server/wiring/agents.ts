@@ -2,7 +2,7 @@
 
 import type { Principals } from '../access/principals.ts';
 import { createFailedAttemptLimiter } from '../access/rate-limits.ts';
-import { readConfirmedIds, removeConfirmedIds } from '../features/backup/replaced-enrolments.ts';
+import { readConfirmedIds, removeConfirmedIds } from '../features/admin/backup/replaced-enrolments.ts';
 import { createAgentConnections } from '../hosts/agents/agent-connections.ts';
 import { createChannels } from '../hosts/agents/channels.ts';
 import { createCommands } from '../hosts/agents/commands.ts';

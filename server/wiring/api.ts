@@ -5,7 +5,7 @@ import type { SlowReaderLimits } from '../api/live/slow-readers.ts';
 import { createTransports } from '../api/transports.ts';
 import { createResolveAuditFilter } from '../audit/resolve-filter.ts';
 import { listActionNames } from '../audit/schema/actions.ts';
-import { createOpenShell } from '../features/shell/open-shell.ts';
+import { createOpenShell } from '../features/inspect/shell/open-shell.ts';
 import type { Deps } from '../graphql/context.ts';
 import type { AgentInstall } from '../hosts/agents/install.ts';
 import type { Operations } from '../operations/operations.ts';

@@ -2,7 +2,7 @@
 import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createFolder } from '../../shared/create-folder.ts';
-import { isHalfRestored, isMovedToPostgres } from '../features/backup/data-folder.ts';
+import { isHalfRestored, isMovedToPostgres } from '../features/admin/backup/data-folder.ts';
 import { applyMigrations } from '../platform/database/apply-migrations.ts';
 import { createDatabase, createDatabaseFromStore, type Database } from '../platform/database/database.ts';
 import type { DatabaseError } from '../platform/database/database-error.ts';

@@ -1,7 +1,7 @@
 // Wires the operation runner and the actions that it executes.
 
-import { rehash } from '../features/key-rotation/hash-keys.ts';
-import { createStackLimits, createStackRecheck } from '../features/stacks/stack-limits.ts';
+import { rehash } from '../features/admin/key-rotation/hash-keys.ts';
+import { createStackLimits, createStackRecheck } from '../features/deploy/stacks/stack-limits.ts';
 import { getHostClusterId } from '../hosts/host.ts';
 import { createOperations, type Operations } from '../operations/operations.ts';
 import { createFindTarget } from '../swarm/find-target.ts';

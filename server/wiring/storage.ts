@@ -6,8 +6,12 @@ import { getCertificateNames, openCertificate } from '../api/certificate.ts';
 import { getPublicNames } from '../api/public-urls.ts';
 import { createStandby } from '../api/standby.ts';
 import type { Config } from '../config/config.ts';
-import { readHashKeys } from '../features/key-rotation/hash-keys.ts';
-import { finishKeyRotation, hasStagedKey, readRetiredKeys } from '../features/key-rotation/key-files.ts';
+import { readHashKeys } from '../features/admin/key-rotation/hash-keys.ts';
+import {
+  finishKeyRotation,
+  hasStagedKey,
+  readRetiredKeys,
+} from '../features/admin/key-rotation/key-files.ts';
 import { openServerIdentity, validateKeyFile } from '../hosts/agents/server-identity.ts';
 import { openGeneration } from '../platform/database/generation.ts';
 import { getOrCreateId, readActivePublicKey } from '../platform/database/metadata.ts';

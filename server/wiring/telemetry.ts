@@ -1,10 +1,10 @@
 // Wires metrics and tracing, and returns the callbacks through which the other subsystems report to them.
 import type { Clock } from '../../shared/clock.ts';
 import type { FullVerification } from '../audit/verify.ts';
-import { createMetrics } from '../features/metrics/metrics.ts';
-import { createMetricRecorders } from '../features/metrics/recorders.ts';
-import type { Scrape } from '../features/metrics/scrape.ts';
-import { createTracing } from '../features/tracing/tracing.ts';
+import { createMetrics } from '../features/monitoring/metrics/metrics.ts';
+import { createMetricRecorders } from '../features/monitoring/metrics/recorders.ts';
+import type { Scrape } from '../features/monitoring/metrics/scrape.ts';
+import { createTracing } from '../features/monitoring/tracing/tracing.ts';
 import type { OnCommandSent } from '../hosts/agents/commands.ts';
 import type { Log } from '../platform/log.ts';
 

@@ -1,6 +1,6 @@
 // Tests `skep maintenance`: refusals, start, continue, pause, resume and completion.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type HookServer, startHookServer } from '../server/features/maintenance/hook-server.ts';
+import { type HookServer, startHookServer } from '../server/features/machines/maintenance/hook-server.ts';
 import { createPerform } from '../support/perform.ts';
 import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Receiver, startReceiver } from '../server/features/webhooks/receiver.ts';
+import { type Receiver, startReceiver } from '../server/features/monitoring/webhooks/receiver.ts';
 import { at } from '../support/at.ts';
 import { queryDatabase } from '../support/database.ts';
 import { startInProcessAgent } from '../support/in-process.ts';

@@ -9,7 +9,7 @@ import {
   startReceiver,
   urlSecret,
   verifyWebhook,
-} from '../server/features/webhooks/receiver.ts';
+} from '../server/features/monitoring/webhooks/receiver.ts';
 import { createPerform } from '../support/perform.ts';
 import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';

@@ -16,7 +16,7 @@ import { firstValueFrom, tap } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createApolloCacheConfig, scalars } from '../../client/config.ts';
 import { entityTypes } from '../../client/generated/cache-types.ts';
-import { startReceiver } from '../server/features/webhooks/receiver.ts';
+import { startReceiver } from '../server/features/monitoring/webhooks/receiver.ts';
 import { at } from '../support/at.ts';
 import { signIn } from '../support/console-session.ts';
 import { startGitServer } from '../support/git/http-server.ts';

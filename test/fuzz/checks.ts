@@ -6,7 +6,7 @@ import { CommandFailure } from '../../agent/commands/failure.ts';
 import { createLogParser } from '../../agent/streams/log-lines.ts';
 import { CliError } from '../../cli/cli-error.ts';
 import { parseTemplate } from '../../cli/output/template.ts';
-import { parseDocument } from '../../server/features/fleet/parse.ts';
+import { parseDocument } from '../../server/features/machines/fleet/parse.ts';
 import { Failure } from '../../server/platform/failure.ts';
 import { parseEnvFile } from '../../stack-file/env-file.ts';
 import { readStack } from '../../stack-file/stack.ts';

@@ -182,10 +182,10 @@ export const corePromises: readonly ProductPromise[] = [
         },
       },
       {
-        test: 'test/server/features/maintenance/rule.test.ts',
+        test: 'test/server/features/machines/maintenance/rule.test.ts',
         name: 'never exceeds the limit and never loses quorum, whatever else fails and recovers',
         broken: {
-          file: 'server/features/maintenance/rules.ts',
+          file: 'server/features/machines/maintenance/rules.ts',
           find: 'isManagerNode(node) && tolerates < 0',
           replace: 'isManagerNode(node) && tolerates < -1',
         },
@@ -271,7 +271,7 @@ export const corePromises: readonly ProductPromise[] = [
         test: 'test/server/audit/secrets.test.ts',
         name: 'no file of the server or an agent contains one, except for the line of the first start',
         broken: {
-          file: 'server/features/webhooks/webhook.ts',
+          file: 'server/features/monitoring/webhooks/webhook.ts',
           find: 'seal.encrypt(text, ',
           replace: '((open: string, _of: string): string => open)(text, ',
         },
@@ -474,19 +474,19 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
     statement: 'An alarm is delivered with the same id, even if the server is killed in between.',
     tests: [
       {
-        test: 'test/server/features/webhooks/killed.long.test.ts',
+        test: 'test/server/features/monitoring/webhooks/killed.long.test.ts',
         name: 'an alarm is still delivered if only its event was stored',
         broken: {
-          file: 'server/features/webhooks/watch.ts',
+          file: 'server/features/monitoring/webhooks/watch.ts',
           find: 'let position = Math.min(stored ? Number(stored.value) : reader.head(), reader.head());',
           replace: 'let position = reader.head();',
         },
       },
       {
-        test: 'test/server/features/webhooks/units.test.ts',
+        test: 'test/server/features/monitoring/webhooks/units.test.ts',
         name: 'an alarm that ends within the grace period is never sent, however often it recurs',
         broken: {
-          file: 'server/features/webhooks/conditions.ts',
+          file: 'server/features/monitoring/webhooks/conditions.ts',
           find: 'if (!existing.toldAt) continue;',
           replace: '',
         },
@@ -522,28 +522,28 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
       'A move never gives data two writers, starts no task on a partial copy, and keeps its source, whatever fails at any step.',
     tests: [
       {
-        test: 'test/server/features/move/move.slow.test.ts',
+        test: 'test/server/features/storage/move/move.slow.test.ts',
         name: 'starts no task on a partial copy when docker deploys the stack during the move',
         broken: {
-          file: 'server/features/move/copy-data.ts',
+          file: 'server/features/storage/move/copy-data.ts',
           find: 'for (const node of [target, source])',
           replace: 'for (const node of [source])',
         },
       },
       {
-        test: 'test/server/features/move/retained-copies.long.test.ts',
+        test: 'test/server/features/storage/move/retained-copies.long.test.ts',
         name: 'does not switch if a container has used the source since it was copied',
         broken: {
-          file: 'server/features/move/copy-data.ts',
+          file: 'server/features/storage/move/copy-data.ts',
           find: 'await assertUntouched(deps, deps.moves.get(operationId));',
           replace: '',
         },
       },
       {
-        test: 'test/server/features/move/retained-copies.long.test.ts',
+        test: 'test/server/features/storage/move/retained-copies.long.test.ts',
         name: 'keeps the copy while the source is dead, and starts the service on it when it is accepted',
         broken: {
-          file: 'server/features/move/confirm-source.ts',
+          file: 'server/features/storage/move/confirm-source.ts',
           find: 'return result?.sourceDoubt === null;',
           replace: 'return !result?.sourceDoubt;',
         },

@@ -1,4 +1,4 @@
-// The command line of `skep-server`. Backups and restores are in features/backup/.
+// The command line of `skep-server`. Backups and restores are in features/admin/backup/.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

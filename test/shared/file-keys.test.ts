@@ -1,6 +1,6 @@
 // The plan in the console names each change by the key of the stack file that caused it.
 import { expect, it } from 'vitest';
-import { diffServiceSpec } from '../../server/features/stacks/plan/compare.ts';
+import { diffServiceSpec } from '../../server/features/deploy/stacks/plan/compare.ts';
 import { toFileKey } from '../../shared/activity/file-keys.ts';
 import { toValueChanges } from '../../shared/activity/value-changes.ts';
 import { readStack } from '../../stack-file/stack.ts';

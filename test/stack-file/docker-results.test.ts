@@ -1,13 +1,13 @@
 // Real-world stack files must produce the same results as `docker stack deploy` did. See
 // test/fixtures/stacks.
 import { describe, expect, it } from 'vitest';
-import { diffServiceSpec } from '../../server/features/stacks/plan/compare.ts';
+import { diffServiceSpec } from '../../server/features/deploy/stacks/plan/compare.ts';
 import { classifyWrite } from '../../shared/spec-policy/classify.ts';
 import { networkFields, serviceFields } from '../../shared/spec-policy/fields.ts';
 import { normalizeSpec } from '../../shared/spec-policy/normalize.ts';
 import { classifyUnknownFields } from '../../shared/spec-policy/unknown-fields.ts';
 import { StackFileError } from '../../stack-file/value.ts';
-import { withEngineDefaults } from '../server/features/stacks/engine-defaults.ts';
+import { withEngineDefaults } from '../server/features/deploy/stacks/engine-defaults.ts';
 import { parseFixture, type StackFixture, stackFixtures } from '../support/stack-fixtures.ts';
 
 const names = stackFixtures.map(({ name }) => name);

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type StackSpecs, toStackFile } from '../../server/features/stacks/export/to-stack-file.ts';
-import { diffServiceSpec } from '../../server/features/stacks/plan/compare.ts';
+import { type StackSpecs, toStackFile } from '../../server/features/deploy/stacks/export/to-stack-file.ts';
+import { diffServiceSpec } from '../../server/features/deploy/stacks/plan/compare.ts';
 import { addTemporaryChange } from '../../shared/temporary-changes.ts';
 import { formatStackConfig } from '../../stack-file/format-config.ts';
 import { loadStack } from '../../stack-file/load.ts';

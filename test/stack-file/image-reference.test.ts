@@ -1,6 +1,6 @@
 // Image references follow Docker's grammar in stack files and fleet documents.
 import { expect, it } from 'vitest';
-import { parseDocument } from '../../server/features/fleet/parse.ts';
+import { parseDocument } from '../../server/features/machines/fleet/parse.ts';
 import { readStack } from '../../stack-file/stack.ts';
 import { invalidImages, validImages } from '../support/image-references.ts';
 

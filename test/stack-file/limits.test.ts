@@ -1,6 +1,6 @@
 // The limits on stack files and fleet documents: what exceeds one is refused by name, and large real stacks still fit.
 import { describe, expect, it } from 'vitest';
-import { parseDocument } from '../../server/features/fleet/parse.ts';
+import { parseDocument } from '../../server/features/machines/fleet/parse.ts';
 import { readStack, type Stack } from '../../stack-file/stack.ts';
 import { oversizedFleetDocuments, oversizedStackFiles } from '../support/oversized-input.ts';
 

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LabHost } from '../../lab/host.ts';
-import { createHostRoot, gib } from '../server/features/usage/host-root.ts';
+import { createHostRoot, gib } from '../server/features/inspect/usage/host-root.ts';
 import { callDocker } from './docker.ts';
 
 export type SimulatedUsage = {

@@ -1,13 +1,16 @@
 // Writes a week of made-up usage into a database, through the server's own stores.
-import { createMarkStore, type ObservedMark } from '../../server/features/usage/history/mark-store.ts';
-import { createSampleStore } from '../../server/features/usage/history/sample-store.ts';
+import {
+  createMarkStore,
+  type ObservedMark,
+} from '../../server/features/inspect/usage/history/mark-store.ts';
+import { createSampleStore } from '../../server/features/inspect/usage/history/sample-store.ts';
 import {
   toHostSubject,
   toServiceSubject,
   toStackSubject,
   type UsageMetric,
   type UsageSubject,
-} from '../../server/features/usage/history/subjects.ts';
+} from '../../server/features/inspect/usage/history/subjects.ts';
 import { createDatabase } from '../../server/platform/database/database.ts';
 import { getStackName } from '../../server/swarm/clusters/object-rules/stack-scope.ts';
 

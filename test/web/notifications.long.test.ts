@@ -1,7 +1,7 @@
 // Notifications in the console: adding and testing a channel, a node's symptoms, and silencing its problem.
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type MailServer, startMailServer } from '../server/features/notifications/receivers.ts';
+import { type MailServer, startMailServer } from '../server/features/monitoring/notifications/receivers.ts';
 import { at } from '../support/at.ts';
 import {
   browserSkipReason,

@@ -7,7 +7,7 @@ import { type RetiredKey, selectRetiredKeys } from '../../audit/signing-keys.ts'
 
 export type ServerIdentity = ReturnType<typeof openServerIdentity>;
 export type ServerKey = ReturnType<typeof parseServerKey>;
-/** What is stored with a derived key must be listed in features/key-rotation/keyed-columns.ts. */
+/** What is stored with a derived key must be listed in features/admin/key-rotation/keyed-columns.ts. */
 export type KeyPurpose =
   | 'registries'
   | 'versions'

@@ -15,12 +15,12 @@ import type { ClusterReader } from '../clusters/observe/read.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import type { ServicesDeps } from '../services/deps.ts';
 import type { ServiceRead } from '../services/read.ts';
-import { removeAllTemporary, retryRead, warnOfLeftover } from '../services/remove-temporary.ts';
 import type { Service } from '../services/swarm-service.ts';
-import { removeTemporary } from '../services/write-temporary.ts';
+import { removeAllTemporary, retryRead, warnOfLeftover } from '../services/temporary/remove-temporary.ts';
+import { removeTemporary } from '../services/temporary/write-temporary.ts';
 import { hasNotEnded } from '../tasks/tasks.ts';
+import { canReleaseHold } from './confinement.ts';
 import type { GracefulPlan } from './graceful.ts';
-import { canReleaseHold } from './holds.ts';
 
 type AffinityDeps = ServicesDeps & { read: ClusterReader };
 /** The node whose maintenance ends. For a manager outage, services on the other nodes have affinities too. */

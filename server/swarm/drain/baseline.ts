@@ -7,8 +7,8 @@ import type { Database } from '../../platform/database/database.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
 import type { Workload, WorkloadReader } from '../nodes/workload.ts';
 import { getServiceKind, isKnownServer, restartsAfterSuccess } from '../services/kinds/service-kind.ts';
-import { retryRead } from '../services/remove-temporary.ts';
 import type { SwarmState } from '../services/state.ts';
+import { retryRead } from '../services/temporary/remove-temporary.ts';
 import { hasNotEnded, type Task } from '../tasks/tasks.ts';
 
 /** A service that had a running task on the node. `running` counts its tasks on all nodes. */

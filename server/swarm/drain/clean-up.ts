@@ -18,7 +18,7 @@ import { getServiceLock, resolveService, type ServicesDeps } from '../services/d
 import type { ServiceRead } from '../services/read.ts';
 import { getRolloutStatus } from '../services/rollout/rollout-status.ts';
 import type { SwarmState } from '../services/state.ts';
-import { canRemoveNow, removeTemporary } from '../services/write-temporary.ts';
+import { canRemoveNow, removeTemporary } from '../services/temporary/write-temporary.ts';
 import { canRelease, keepsData } from './affinities.ts';
 import { stableAfterFailureMs } from './await-workload.ts';
 

@@ -15,7 +15,7 @@ import { Failure } from '../../platform/failure.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { awaitEmpty } from '../nodes/empty.ts';
 import { requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
-import { releaseServiceLocks } from '../services/repeat-write.ts';
+import { releaseServiceLocks } from '../services/temporary/repeat-write.ts';
 import { hasNotEnded } from '../tasks/tasks.ts';
 import { warnOfPendingReplacements } from './await-workload.ts';
 import {

@@ -22,7 +22,7 @@ import type { Availability, NodeObservation } from '../clusters/observe/observat
 import { setAvailability } from '../nodes/availability.ts';
 import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
 import { requireNodes } from '../nodes/plan.ts';
-import { removeAllTemporary, retryRead } from '../services/remove-temporary.ts';
+import { removeAllTemporary, retryRead } from '../services/temporary/remove-temporary.ts';
 import { waitForKnownNodes } from './await-known-nodes.ts';
 import { addAndAwaitRestarts } from './await-restarts.ts';
 import { type WorkloadDeps, warnOfPendingReplacements } from './await-workload.ts';
@@ -33,7 +33,7 @@ import {
   readBaseline,
   recordBaseline,
 } from './baseline.ts';
-import { changesPlacement, type HoldSettings } from './holds.ts';
+import { changesPlacement, type HoldSettings } from './confinement.ts';
 import { moveTasks } from './move-tasks.ts';
 import { type DrainPurpose, type Moves, planMoves } from './plan-moves.ts';
 

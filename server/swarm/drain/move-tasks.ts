@@ -8,8 +8,8 @@ import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { ServiceRead } from '../services/read.ts';
 import { summarizeTaskErrors } from '../services/rollout/task-errors.ts';
+import { addTemporary } from '../services/temporary/write-temporary.ts';
 import { isUpdatePaused, isUpdateRunning } from '../services/update-status.ts';
-import { addTemporary } from '../services/write-temporary.ts';
 import {
   createWorkloadCheck,
   defaultStableMs,

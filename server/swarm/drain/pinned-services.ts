@@ -8,7 +8,7 @@ import { skep } from '../../platform/steps/skep.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { findHostOfNode } from '../nodes/node-host.ts';
-import type { PinStore } from '../services/pins/store.ts';
+import type { PinStore } from '../services/data/pins/store.ts';
 import type { CachedService, SwarmState } from '../services/state.ts';
 
 export type PinnedDeps = { pins: PinStore; hosts: Hosts; clusters: Clusters; state: SwarmState };

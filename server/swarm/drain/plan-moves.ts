@@ -19,13 +19,13 @@ import { copyDataStep, suggestMaintenance, suggestMovingVolumes } from '../nodes
 import type { ImpactState } from '../nodes/impact/state.ts';
 import { describeMissedData, suggestKeepingData } from '../nodes/impact/warnings.ts';
 import { toNodeReference } from '../nodes/node-reference.ts';
-import { assertAgentsCanWrite, authorizeTemporary } from '../services/authorize-temporary.ts';
 import { listTasksWithOlderCredentials } from '../services/moved-tasks.ts';
 import type { ServiceRead } from '../services/read.ts';
+import { assertAgentsCanWrite, authorizeTemporary } from '../services/temporary/authorize-temporary.ts';
 import { findUnfinishedUpdate } from '../services/update-status.ts';
 import { hasNotEnded } from '../tasks/tasks.ts';
 import type { WorkloadDeps } from './await-workload.ts';
-import { changesPlacement, type HoldSettings, planHold } from './holds.ts';
+import { changesPlacement, type HoldSettings, planHold } from './confinement.ts';
 
 /** Only a node in maintenance is known to return. */
 export type DrainPurpose = 'DRAIN' | 'DECOMMISSION' | 'MAINTENANCE';

@@ -15,10 +15,10 @@ import { moveDataStep } from '../nodes/impact/remedies.ts';
 import { findStrandedServices } from '../nodes/impact/stranded.ts';
 import { toNodeReference } from '../nodes/node-reference.ts';
 import type { WorkloadReader } from '../nodes/workload.ts';
-import { seemsMovable } from '../services/inventory/movable.ts';
-import { formatRecord } from '../services/inventory/record.ts';
-import type { DataTracker } from '../services/inventory/tracker.ts';
-import { isInUse } from '../services/protection/used-data.ts';
+import { formatRecord } from '../services/data/inventory/record.ts';
+import type { DataTracker } from '../services/data/inventory/tracker.ts';
+import { seemsMovable } from '../services/data/movable.ts';
+import { isInUse } from '../services/data/protection/used-data.ts';
 import type { Relocation } from './data-mover.ts';
 import { describePinnedServices, listPinnedServices, type PinnedDeps } from './pinned-services.ts';
 

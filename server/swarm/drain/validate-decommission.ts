@@ -12,7 +12,7 @@ import { findHostToLeave } from '../membership/remove.ts';
 import { warnAboutDownEngine, warnAboutForcing } from '../membership/unreachable-engine-warnings.ts';
 import { requireNodes } from '../nodes/plan.ts';
 import { validateDemotion } from '../nodes/validate-roles.ts';
-import type { DataTracker } from '../services/inventory/tracker.ts';
+import type { DataTracker } from '../services/data/inventory/tracker.ts';
 import { type DataMovePlan, type DataMover, withRelocations } from './data-mover.ts';
 import type { DrainDeps, DrainPlan } from './drain-plan.ts';
 import { describePinnedServices, listPinnedServices } from './pinned-services.ts';

@@ -23,7 +23,7 @@ import { assessDissolution } from '../nodes/impact/rollouts.ts';
 import type { NodeEffectDeps } from '../nodes/node-effect.ts';
 import { toQuorumImpact } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './deps.ts';
-import { leaveHost } from './send-leave.ts';
+import { leaveHost } from './leave/send-leave.ts';
 
 const inputSchema = z.object({ cluster: referenceSchema, confirm: z.string().max(maxReferenceLength) });
 type Input = z.infer<typeof inputSchema>;

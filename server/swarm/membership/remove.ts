@@ -33,7 +33,7 @@ import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './deps.ts';
 import { assertNoFormerNamesake } from './former-namesakes.ts';
-import { awaitDown, leaveHost } from './send-leave.ts';
+import { awaitDown, leaveHost } from './leave/send-leave.ts';
 import { warnAboutDownEngine } from './unreachable-engine-warnings.ts';
 
 const inputSchema = nodesInputSchema.extend({

@@ -17,14 +17,13 @@ import { expectObjects } from '../clusters/changes/object-expectations.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { emptyRegistryAuth, getCredentialNeeds, resolveRegistryAuth } from '../registries/credentials.ts';
 import { withDeferredRollback } from './apply-deferred-rollback.ts';
+import { keepPin } from './data/pins/keep-pin.ts';
 import { deferRollback } from './defer-rollback.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
 import { diffEnvValues, diffNetworkNames } from './descriptive-changes.ts';
-import { keepTemporaryChanges } from './keep-temporary.ts';
 import { forceIfPortsWouldStay, hasMovedTaskWithData, predictSpec } from './moved-tasks.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
 import { getPullContext } from './pin-image.ts';
-import { keepPin } from './pins/keep-pin.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
 import { resumeUpdate } from './resume-update.ts';
@@ -32,6 +31,7 @@ import { authorizeRollback } from './rollback/authorize-rollback.ts';
 import { converge, type RolloutGroup } from './rollout/converge.ts';
 import { isPaused } from './rollout/rollout-status.ts';
 import { getUserSetFields, type Service } from './swarm-service.ts';
+import { keepTemporaryChanges } from './temporary/keep-temporary.ts';
 
 export type ServiceChange = {
   clusterId: string;

@@ -18,6 +18,9 @@ import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
 import { getCredentialNeeds, imageInputFields, resolveRegistryAuth } from '../registries/credentials.ts';
+import { withPinOptions, withStoredPin } from './data/pins/keep-pin.ts';
+import { assertFitsPin } from './data/pins/rules.ts';
+import type { LocalDataDeps } from './data/warnings/local-data-warnings.ts';
 import type { ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceNameSchema } from './input.ts';
 import {
@@ -29,10 +32,7 @@ import {
   toSpecChange,
 } from './options.ts';
 import { getPullContext, type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
-import { withPinOptions, withStoredPin } from './pins/keep-pin.ts';
-import { assertFitsPin } from './pins/rules.ts';
 import { findIpvsWarnings } from './plan/kernels.ts';
-import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
 import { predictServiceEffect } from './plan/service-effect.ts';
 import { findServiceValidationFailure } from './plan/validate-service.ts';

@@ -12,7 +12,7 @@ import type { AccessDeps } from '../clusters/object-rules/access-refusal.ts';
 import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import type { Registries } from '../registries/saved.ts';
 import type { VersionStore } from '../versions/store.ts';
-import type { PinStore } from './pins/store.ts';
+import type { PinStore } from './data/pins/store.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
 import type { TaskExplainer } from './task-explainer.ts';
 

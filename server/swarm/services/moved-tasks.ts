@@ -14,7 +14,7 @@ import { Failure } from '../../platform/failure.ts';
 import { getServiceImage, usesSavedCredentials } from '../registries/credentials.ts';
 import type { SavedCredentials } from '../registries/saved.ts';
 import { hasNotEnded, type Task } from '../tasks/tasks.ts';
-import { toServiceWithData } from './plan/local-data-warnings.ts';
+import { toServiceWithData } from './data/warnings/local-data-warnings.ts';
 import type { ServiceRead } from './read.ts';
 import { splitEnv } from './split-env.ts';
 

@@ -16,10 +16,10 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import { hasNotEnded, type Task } from '../tasks/tasks.ts';
 import { toServiceSubject } from '../versions/service-state.ts';
 import { emptyContent } from '../versions/version.ts';
+import type { LocalDataDeps } from './data/warnings/local-data-warnings.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema } from './input.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
-import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { predictServiceEffect } from './plan/service-effect.ts';
 import { warnOfMixedEngines } from './plan/warnings.ts';
 import { isStuck } from './rollout/stuck.ts';

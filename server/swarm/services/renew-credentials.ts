@@ -6,9 +6,9 @@ import { Failure } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { changeService } from './change.ts';
+import { type LocalDataDeps, warnAboutServiceData } from './data/warnings/local-data-warnings.ts';
 import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { listMovedTasks } from './moved-tasks.ts';
-import { type LocalDataDeps, warnAboutServiceData } from './plan/local-data-warnings.ts';
 import type { ServiceRead } from './read.ts';
 import { saveBeforeWrite } from './save-before-write.ts';
 

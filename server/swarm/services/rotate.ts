@@ -33,11 +33,11 @@ import {
 } from '../secrets/secret-or-config.ts';
 import { withValueFields } from '../secrets/value.ts';
 import { applyServiceApprovals, classifyStoredSpec } from './approved-access.ts';
+import type { LocalDataDeps } from './data/warnings/local-data-warnings.ts';
 import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { executeRotation, type RotationPlan } from './execute-rotation.ts';
 import { deadlineSchema } from './input.ts';
 import { chooseNextVersionName, hasNonFileReference } from './new-version.ts';
-import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { predictForServices } from './plan/service-effect.ts';
 import { warnOfMixedEngines } from './plan/warnings.ts';
 import { getHostAccessGrants } from './privileged.ts';

@@ -22,6 +22,9 @@ import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { applyServiceApprovals, classifyStoredSpec } from './approved-access.ts';
+import { applyKeepingPin, assertEditKeepsPin, withPinOptions } from './data/pins/keep-pin.ts';
+import { assertFitsPin } from './data/pins/rules.ts';
+import type { LocalDataDeps } from './data/warnings/local-data-warnings.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput } from './input.ts';
 import { listMovedTasks, needsForcedUpdate } from './moved-tasks.ts';
@@ -33,11 +36,8 @@ import {
   toSpecChange,
 } from './options.ts';
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
-import { applyKeepingPin, assertEditKeepsPin, withPinOptions } from './pins/keep-pin.ts';
-import { assertFitsPin } from './pins/rules.ts';
 import { warnOfRemovedEntries } from './plan/differences.ts';
 import { findIpvsWarnings } from './plan/kernels.ts';
-import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
 import { findPortDeadlock, warnIfAllAtOnce } from './plan/replacement.ts';
 import { predictServiceEffect } from './plan/service-effect.ts';

@@ -9,7 +9,7 @@ import type { Clients } from './clients.ts';
 /**
  * Mutations do not reach these failpoints, which belong to migration, joins by install commands, enrolment
  * (test/e2e/restart/enrolment-killed.long.test.ts), syncs (sync-killed.long.test.ts) and alarm delivery
- * (test/server/features/webhooks/killed.long.test.ts).
+ * (test/server/features/monitoring/webhooks/killed.long.test.ts).
  */
 const excludedFailpoints =
   /^(migration|enrolment|autoJoin|webhook|sync)\.|^link\.(beforeEnrol|enrolled|identityKept)/;

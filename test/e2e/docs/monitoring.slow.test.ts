@@ -1,6 +1,6 @@
 // Runs the sections of docs/server/monitoring.md about problems and notifications on simulated engines.
 import { it, onTestFinished } from 'vitest';
-import { startReceiver } from '../../server/features/webhooks/receiver.ts';
+import { startReceiver } from '../../server/features/monitoring/webhooks/receiver.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
 import { waitForProblem } from '../../support/wait-for-problem.ts';

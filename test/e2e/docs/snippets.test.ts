@@ -5,7 +5,7 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSchema, Kind, parse, validate } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseDocument } from '../../../server/features/fleet/parse.ts';
+import { parseDocument } from '../../../server/features/machines/fleet/parse.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { getOperationName, isReadOnlySnippet, readSnippets, type Snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';

@@ -1,5 +1,5 @@
 // Provokes the states of real engines that are hard to diagnose. With SKEP_RECORD_REPORTS=true, it saves the agent's
-// reports for test/server/features/problems/engine-reports.test.ts. The tests run in order.
+// reports for test/server/features/monitoring/problems/engine-reports.test.ts. The tests run in order.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

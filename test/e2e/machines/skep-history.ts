@@ -1,6 +1,6 @@
 // Reads what Skep says about the past: the history of nodes, outages and gaps, and what it sends to subscribers.
 import type { GraphQLRequester } from '../../../lab/client.ts';
-import { type ReceivedWebhook, startReceiver } from '../../server/features/webhooks/receiver.ts';
+import { type ReceivedWebhook, startReceiver } from '../../server/features/monitoring/webhooks/receiver.ts';
 import { createPerform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import type { System } from '../../support/system.ts';

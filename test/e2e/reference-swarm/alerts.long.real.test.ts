@@ -2,7 +2,7 @@
 // SKEP_TEST_QUIET_MINUTES shortens the healthy time for debugging.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stackNames } from '../../../lab/reference/swarm.ts';
-import { type Receiver, startReceiver } from '../../server/features/webhooks/receiver.ts';
+import { type Receiver, startReceiver } from '../../server/features/monitoring/webhooks/receiver.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { readProblemHistory } from '../../support/problem-log.ts';
 import { until } from '../../support/until.ts';

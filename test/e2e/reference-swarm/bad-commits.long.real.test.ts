@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stackNames } from '../../../lab/reference/swarm.ts';
-import { type Receiver, startReceiver } from '../../server/features/webhooks/receiver.ts';
+import { type Receiver, startReceiver } from '../../server/features/monitoring/webhooks/receiver.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { type GitServer, type ServedRepository, startGitServer } from '../../support/git/http-server.ts';
 import { until } from '../../support/until.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { getLabFolder } from '../../../lab/engines/lab.ts';
 import { getRootVersion, prepareEngine } from '../../../lab/engines/packages.ts';
-import { startReceiver } from '../../server/features/webhooks/receiver.ts';
+import { startReceiver } from '../../server/features/monitoring/webhooks/receiver.ts';
 import { readShellBlocks } from '../../support/doc-commands.ts';
 import { engines } from '../../support/engines.ts';
 import { until } from '../../support/until.ts';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stackNames } from '../../../lab/reference/swarm.ts';
-import { type Receiver, startReceiver } from '../../server/features/webhooks/receiver.ts';
+import { type Receiver, startReceiver } from '../../server/features/monitoring/webhooks/receiver.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { type GitServer, type ServedRepository, startGitServer } from '../../support/git/http-server.ts';
 import { readProblemHistory } from '../../support/problem-log.ts';

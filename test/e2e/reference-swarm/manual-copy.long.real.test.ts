@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
-import { listManualCopySteps } from '../../../server/swarm/services/inventory/manual-copy.ts';
+import { listManualCopySteps } from '../../../server/swarm/services/data/manual-copy.ts';
 import { quoteShellWord } from '../../../shared/shell-quote.ts';
 import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { stackNames } from '../../../lab/reference/swarm.ts';
-import { type Receiver, startReceiver } from '../../server/features/webhooks/receiver.ts';
+import { type Receiver, startReceiver } from '../../server/features/monitoring/webhooks/receiver.ts';
 import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { readSwarmDefinition, type SwarmDefinition } from '../../support/swarm-definition.ts';

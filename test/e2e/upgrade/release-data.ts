@@ -10,7 +10,7 @@ import { version } from '../../../server/version.ts';
 import { waitForFleetComparison } from '../../fixtures/query-all.ts';
 import { readUsageHistory } from '../../fixtures/read-usage.ts';
 import { send } from '../../server/api/raw.ts';
-import { startReceiver } from '../../server/features/webhooks/receiver.ts';
+import { startReceiver } from '../../server/features/monitoring/webhooks/receiver.ts';
 import { readAudit } from '../../support/audit-log.ts';
 import { getOrigin, signIn } from '../../support/console-session.ts';
 import { createAgentKey, enrolFakeAgent } from '../../support/fake-agent.ts';

@@ -11,7 +11,7 @@ import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
-import { type Receiver, startReceiver } from '../features/webhooks/receiver.ts';
+import { type Receiver, startReceiver } from '../features/monitoring/webhooks/receiver.ts';
 import { overHttp } from './call.ts';
 import { type ClusterObjects, mutationInputs } from './mutation-inputs.ts';
 import { type Field, listRootFields, needsArgs, selectAll } from './selections.ts';

@@ -124,7 +124,7 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   revokeApiKey: ({ key }) => ({ id: key }),
   // An enrolment belongs to no cluster: hosts/revoke-enrolment.test.ts.
   revokeEnrolment: null,
-  // The same: features/auto-join/restore.slow.test.ts.
+  // The same: features/machines/auto-join/restore.slow.test.ts.
   confirmEnrolments: null,
   revokeSession: ({ session }) => ({ id: session }),
   revokeHost: ({ host }) => ({ id: host }),

@@ -18,7 +18,7 @@ import { postgresLacks } from '../../support/database.ts';
 import { createPerform } from '../../support/perform.ts';
 import { startTimeTravelServer } from '../../support/time-travel.ts';
 import { until } from '../../support/until.ts';
-import { rotateKey, runOnData } from '../features/key-rotation/support.ts';
+import { rotateKey, runOnData } from '../features/admin/key-rotation/support.ts';
 
 const prepareAccounts = async (
   server: ServerProcess,

@@ -6,7 +6,7 @@ import { gracefulCommand } from '../../support/services.ts';
 import { createCliRunner } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
-import { type Receiver, startReceiver } from '../features/webhooks/receiver.ts';
+import { type Receiver, startReceiver } from '../features/monitoring/webhooks/receiver.ts';
 
 let system: System;
 let perform: Perform;

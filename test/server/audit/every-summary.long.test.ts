@@ -26,7 +26,7 @@ import { createService, gracefulCommand } from '../../support/services.ts';
 import { findUnreadableSummaries, readSummaries } from '../../support/summaries.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
-import { type Receiver, startReceiver } from '../features/webhooks/receiver.ts';
+import { type Receiver, startReceiver } from '../features/monitoring/webhooks/receiver.ts';
 import { waitForClusterState } from '../swarm/membership/recovery-steps.ts';
 
 const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));

@@ -12,7 +12,7 @@ import { createAdminCli } from '../../support/skep.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
-import { startReceiver } from '../features/webhooks/receiver.ts';
+import { startReceiver } from '../features/monitoring/webhooks/receiver.ts';
 
 const { plant, findLeaks, random } = createMarkers();
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Grants } from '../../../server/access/grants.ts';
 import { findWhomToAsk } from '../../../server/access/step-access.ts';
-import { diffProblems } from '../../../server/features/problems/publish.ts';
+import { diffProblems } from '../../../server/features/monitoring/problems/publish.ts';
 import { mutationStep, nameCluster, nextStep, type SkepCommand } from '../../../server/platform/next-step.ts';
 import { chain, regardless } from '../../../server/platform/steps/command.ts';
 import { skep } from '../../../server/platform/steps/skep.ts';

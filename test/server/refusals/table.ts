@@ -801,9 +801,9 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
 
 /** The codes that other files test, such as quorum.test.ts, operations/ and access/. */
 export const codesTestedElsewhere: Record<string, readonly string[]> = {
-  // test/server/features/replacement/; the last four are warnings.
+  // test/server/features/machines/replacement/; the last four are warnings.
   replaceHost: ['NODE_NOT_DOWN', 'HOST_OFFLINE', 'LOCAL_DATA', 'DATA_STAYS', 'MEMBER_RENAMED', 'WAS_MANAGER'],
-  // test/server/features/rebuild/
+  // test/server/features/disaster-recovery/rebuild/
   rebuildCluster: ['CLUSTER_NOT_EMPTY', 'LOCAL_DATA', 'STALE_NETWORK'],
   // stacks/deploy.slow.test.ts; STACK_FILE is a warning.
   deployStack: [
@@ -821,8 +821,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'LOCAL_DATA',
     'NAME_TAKEN',
   ],
-  // In test/server/features/stacks/approvals.slow.test.ts.
-  // features/git/follow*.test.ts
+  // In test/server/features/deploy/stacks/approvals.slow.test.ts.
+  // features/deploy/git/follow*.test.ts
   followStack: [
     'INVALID_ARGUMENT',
     'NOT_FOUND',
@@ -894,7 +894,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // registries/credentials.test.ts; two are warnings.
   saveRegistryCredentials: ['INVALID_ARGUMENT', 'REGISTRY_NOT_CHECKED', 'NOT_FOUND'],
   removeRegistryCredentials: ['NOT_FOUND', 'SERVICES_KEEP_CREDENTIALS'],
-  // features/git/repositories.test.ts and repository-transports.long.test.ts; the last two are warnings.
+  // features/deploy/git/repositories.test.ts and repository-transports.long.test.ts; the last two are warnings.
   addRepository: [
     'NAME_TAKEN',
     'TOO_MANY',
@@ -1003,7 +1003,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'MIXED_ENGINES',
     'NO_SUITABLE_MANAGER',
   ],
-  // features/move/*.test.ts
+  // features/storage/move/*.test.ts
   moveService: [
     'UNUSED_DATA',
     'NOT_MOVABLE',
@@ -1024,7 +1024,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'MOVE_UNFINISHED',
   ],
   rebalanceCluster: ['EXTRA_REPLICA', 'NOT_REBALANCED', 'REPLACEMENT_FAILED'],
-  // The last three are warnings: features/problems/network.test.ts and services/scale-to-zero.long.test.ts.
+  // The last three are warnings: features/monitoring/problems/network.test.ts and services/scale-to-zero.long.test.ts.
   scaleService: [
     'NOT_CONVERGED',
     'MIXED_ENGINES',
@@ -1033,9 +1033,9 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'SUBNET_NEARLY_FULL',
     'STOP_NOT_CONFIRMED',
   ],
-  // features/problems/local-data.long.test.ts and volumes/stale-copies.long.test.ts; the last two are warnings.
+  // features/monitoring/problems/local-data.long.test.ts and volumes/stale-copies.long.test.ts; the last two are warnings.
   acceptDataMove: ['NOT_FOUND', 'IN_USE', 'LOCAL_DATA', 'COPY_NOT_COMPARED', 'NOT_PINNED'],
-  // swarm/services/pins/
+  // swarm/services/data/pins/
   pinService: ['REPLICAS_MAY_SWAP', 'UNUSED_DATA', 'LOCAL_DATA', 'INVALID_ARGUMENT', 'BUSY'],
   unpinService: ['LOCAL_DATA'],
   rollbackService: [
@@ -1068,7 +1068,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'MANAGER_ADDRESS_TAKEN',
     'MANAGERS_MISSING',
   ],
-  // nodes/drain.slow.test.ts, features/replacement/
+  // nodes/drain.slow.test.ts, features/machines/replacement/
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP', 'LOCAL_DATA'],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
   // Those of a graceful drain and of the wait for services: drain/graceful.slow.test.ts, maintenance/workload.long.test.ts.
@@ -1091,7 +1091,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   proceedMaintenance: ['NOT_WAITING', 'NOT_CANCELLABLE', 'WORKLOAD_INCOMPLETE'],
   pauseMaintenance: ['NOT_CANCELLABLE'],
   resumeMaintenance: ['NOT_CANCELLABLE'],
-  // membership/decommission.long.test.ts; the first: features/retirement/move-data.slow.test.ts.
+  // membership/decommission.long.test.ts; the first: features/machines/decommission/move-data.slow.test.ts.
   decommissionNodes: [
     'NOT_MOVABLE',
     'NODE_NOT_DOWN',

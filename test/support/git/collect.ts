@@ -1,16 +1,22 @@
 // Collects the inputs of a stack from files in memory, without git and without a thread.
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
-import { collectInputs, type InputsQuery } from '../../../server/features/git/inputs/collect-inputs.ts';
-import { collectSource } from '../../../server/features/git/inputs/collect-source.ts';
-import type { CollectedInputs, ReadyInputs } from '../../../server/features/git/inputs/inputs.ts';
+import {
+  collectInputs,
+  type InputsQuery,
+} from '../../../server/features/deploy/git/inputs/collect-inputs.ts';
+import { collectSource } from '../../../server/features/deploy/git/inputs/collect-source.ts';
+import type { CollectedInputs, ReadyInputs } from '../../../server/features/deploy/git/inputs/inputs.ts';
 import {
   defaultSourceOptions,
   type SourceOptions,
-} from '../../../server/features/git/inputs/source-options.ts';
-import type { CommitReader } from '../../../server/features/git/repository/commit.ts';
-import { createCommitReader, type TreeEntry } from '../../../server/features/git/repository/commit-reader.ts';
-import { parseSource } from '../../../server/features/stacks/parse-source.ts';
+} from '../../../server/features/deploy/git/inputs/source-options.ts';
+import type { CommitReader } from '../../../server/features/deploy/git/repository/commit.ts';
+import {
+  createCommitReader,
+  type TreeEntry,
+} from '../../../server/features/deploy/git/repository/commit-reader.ts';
+import { parseSource } from '../../../server/features/deploy/stacks/parse-source.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { TestFile } from './repository.ts';
 

@@ -5,7 +5,7 @@ import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Loading } from '../ui/notice.tsx';
 import { formatTimeWithDay } from '../ui/time.tsx';
-import { Door, Refusal } from './door.tsx';
+import { Door, Refusal } from './auth-page.tsx';
 import { type SignInError, signOut, toSignInError, unreachableError } from './session.ts';
 import SignIn from './sign-in.tsx';
 

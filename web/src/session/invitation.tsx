@@ -4,7 +4,7 @@ import { Button } from '../ui/button.tsx';
 import { TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { Loading } from '../ui/notice.tsx';
-import { Door, Refusal } from './door.tsx';
+import { Door, Refusal } from './auth-page.tsx';
 import { NewPasswordField } from './new-password-field.tsx';
 import { PasswordForm } from './password-form.tsx';
 import {

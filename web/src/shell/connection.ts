@@ -1,5 +1,5 @@
 // The WebSocket connection to a program in a task. It sends input and receives output
-// (server/features/shell/endpoint.ts).
+// (server/features/inspect/shell/endpoint.ts).
 import { type ApiError, forbiddenCloseCode, getSocketUrl } from '../live/transport.ts';
 
 export type TerminalSize = { columns: number; rows: number };

@@ -12,10 +12,10 @@ import type { Cluster } from '../../clusters/cluster.ts';
 import { analyzeRollouts, assessRollout, planRollout, type Rollout } from '../../nodes/impact/rollouts.ts';
 import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
 import type { Task } from '../../tasks/tasks.ts';
+import { warnAboutPinConflict } from '../data/pins/conflict-warning.ts';
+import { type LocalDataDeps, warnAboutServiceData } from '../data/warnings/local-data-warnings.ts';
 import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
-import { warnAboutPinConflict } from '../pins/conflict-warning.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
-import { type LocalDataDeps, warnAboutServiceData } from './local-data-warnings.ts';
 import { type TaskWait, warnAboutShortDeadline } from './short-deadline.ts';
 
 export type SpecChange = {

@@ -14,9 +14,9 @@ import {
   toServiceSubject,
 } from '../../versions/service-state.ts';
 import type { VersionContent } from '../../versions/version.ts';
+import { withStoredPin } from '../data/pins/keep-pin.ts';
 import type { ServicesDeps } from '../deps.ts';
 import { needsForcedUpdate } from '../moved-tasks.ts';
-import { withStoredPin } from '../pins/keep-pin.ts';
 import type { StoredSpec } from '../privileged.ts';
 import type { ServiceRead } from '../read.ts';
 import { toEngineSpecs } from '../save-before-write.ts';

@@ -6,8 +6,8 @@ import {
 } from '../../../operations/schema/operation-mutation.ts';
 import { imageFields } from '../../registries/schema/registry-credentials.ts';
 import { ValueEncodingEnum } from '../../secrets/schema/enums.ts';
-import { acceptDataMoveMutation } from '../accept-move.ts';
 import { createServiceMutation } from '../create.ts';
+import { acceptDataMoveMutation } from '../data/accept-move.ts';
 import { removeServiceMutation } from '../remove.ts';
 import { rollbackServiceMutation } from '../rollback/roll-back.ts';
 import { rotateConfigMutation, rotateSecretMutation } from '../rotate.ts';

@@ -3,9 +3,9 @@ import { followsPin } from '../../../../shared/service-pins.ts';
 import { builder } from '../../../graphql/builder.ts';
 import { dependsOn, projectionFields } from '../../../graphql/projection.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
-import { hasPinLabel, listNodeIdsOfHosts } from '../pins/labels.ts';
-import { pinServiceMutation } from '../pins/pin.ts';
-import { unpinServiceMutation } from '../pins/unpin.ts';
+import { hasPinLabel, listNodeIdsOfHosts } from '../data/pins/labels.ts';
+import { pinServiceMutation } from '../data/pins/pin.ts';
+import { unpinServiceMutation } from '../data/pins/unpin.ts';
 import { ServiceRef } from './swarm-service.ts';
 
 type PinnedHost = { id: string; name: string; nodeId: string | null };

@@ -8,7 +8,7 @@ import {
   noteAnonymousData,
   pinSkipReasons,
   type UnpinnedService,
-} from '../pins/unpinned.ts';
+} from '../data/pins/unpinned.ts';
 import { ServiceRef } from './swarm-service.ts';
 
 const PinSkipReasonEnum = builder.enumType('PinSkipReason', {

@@ -6,7 +6,7 @@ import { createRandom } from '../../../support/random.ts';
 import type { System } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { cachedQueries, cachedServiceQueries } from '../../api/cached-queries.ts';
-import { type Receiver, startReceiver } from '../../features/webhooks/receiver.ts';
+import { type Receiver, startReceiver } from '../../features/monitoring/webhooks/receiver.ts';
 import { type Client, createClient, createPrincipal, type ResultStream, type Transport } from './clients.ts';
 import {
   createAllStackObjects,

@@ -2,7 +2,7 @@
 // which hosts are paired.
 import { describe, expect, it } from 'vitest';
 import type { HostReport } from '../../../../protocol/report.ts';
-import { detectDataPathProblems } from '../../../../server/features/problems/detect-network-paths.ts';
+import { detectDataPathProblems } from '../../../../server/features/monitoring/problems/detect-network-paths.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 import { checkBlockedPorts } from '../../../../server/hosts/preflight/blocked-ports.ts';
 import {

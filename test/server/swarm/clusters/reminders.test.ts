@@ -1,8 +1,8 @@
 // Tests the reminders of a cluster at dates too far ahead to wait for.
 import { expect, it } from 'vitest';
 import { createCertificateAuthority } from '../../../../lab/simulated/certificate-authority.ts';
-import { detectClusterProblems } from '../../../../server/features/problems/detect-clusters.ts';
-import { getProblemId } from '../../../../server/features/problems/problem.ts';
+import { detectClusterProblems } from '../../../../server/features/monitoring/problems/detect-clusters.ts';
+import { getProblemId } from '../../../../server/features/monitoring/problems/problem.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
 import { getReminders } from '../../../../server/swarm/clusters/health/reminders.ts';

@@ -21,7 +21,7 @@ import { type Member, type System, startSystem } from '../../../support/system.t
 import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 import { waitForProblem } from '../../../support/wait-for-problem.ts';
-import { runOnData } from '../../features/key-rotation/support.ts';
+import { runOnData } from '../../features/admin/key-rotation/support.ts';
 
 const minuteMs = 60_000;
 const storedWarning = {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Host } from '../../../../server/hosts/host.ts';
 import type { Cluster } from '../../../../server/swarm/clusters/cluster.ts';
-import { findPreviousNode } from '../../../../server/swarm/membership/previous-node.ts';
+import { findPreviousNode } from '../../../../server/swarm/membership/join/previous-node.ts';
 
 const findPreviousId = (state: string, membership: Host['membership']): string | undefined => {
   const shared = {

@@ -3,7 +3,10 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EngineKind } from '../../../../lab/machines.ts';
 import { until } from '../../../support/until.ts';
-import { type ReplacementFixture, startReplacementFixture } from '../../features/replacement/fixture.ts';
+import {
+  type ReplacementFixture,
+  startReplacementFixture,
+} from '../../features/machines/replacement/fixture.ts';
 
 const replaceCommand = 'skep host replace m3 m3-2 --role manager';
 const timeoutMs = 120_000;

@@ -6,7 +6,7 @@ import { createEngineApi } from '../../../support/engine-api.ts';
 import { enginesLabel } from '../../../support/engines.ts';
 import { createService, writingCommand } from '../../../support/services.ts';
 import { until } from '../../../support/until.ts';
-import { type MoveSwarm, mountVolume, startMoveSwarm } from '../../features/move/fixture.ts';
+import { type MoveSwarm, mountVolume, startMoveSwarm } from '../../features/storage/move/fixture.ts';
 
 describe(`a running job that fills a node (${enginesLabel})`, () => {
   let swarm: MoveSwarm;

@@ -12,7 +12,7 @@ import { createRandom } from '../../../support/random.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 import type { Member } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
-import { startReceiver } from '../../features/webhooks/receiver.ts';
+import { startReceiver } from '../../features/monitoring/webhooks/receiver.ts';
 import { type OutageLab, startOutageLab, toMs } from './outage-lab.ts';
 
 describe('outages and gaps of a cluster with one manager', () => {

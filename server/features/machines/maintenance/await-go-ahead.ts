@@ -1,0 +1,132 @@
+// Waits for a drained node's go-ahead: a user's confirmation, a hook's response, or an observed restart of
+// its engine.
+
+import { quoteForShell } from '../../../../shared/shell-quote.ts';
+import type { Run, UpdateStep } from '../../../operations/action.ts';
+import { waitFor } from '../../../operations/wait.ts';
+import { catchFailure, Failure } from '../../../platform/failure.ts';
+import { callHook } from './call-hook.ts';
+import type { MaintenanceDeps } from './deps.ts';
+import { detectRestart } from './detect-restart.ts';
+import type { MaintainedNode, MaintenancePlan } from './plan.ts';
+import { explainQuorumLoss } from './rules.ts';
+
+const pollIntervalMs = 250;
+
+/** A hook that restarts this server's machine never gets to answer, and another call would restart it again. */
+const detectOwnRestart = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  plan: MaintenancePlan,
+  node: MaintainedNode,
+): Promise<string | null> => {
+  const hostId = deps.hosts.findByMember(node.nodeId)?.id;
+  if (!run.resumed || !node.work.hostsServer || !hostId) return null;
+  const hasReported = async () =>
+    run.cancel.aborted || deps.agentConnections.get(hostId)?.isListening() || null;
+  await waitFor(run, hasReported, {
+    timeoutMs: plan.backDeadlineSeconds * 1_000,
+    intervalMs: pollIntervalMs,
+  });
+  return detectRestart(deps, plan, node, true);
+};
+
+/**
+ * Another manager may have failed during the drain. The hook will stop this node, so it is not called until
+ * quorum holds without the node.
+ * @returns false if cancelled.
+ */
+const waitForSpareQuorum = async (
+  { read }: MaintenanceDeps,
+  run: Run,
+  { clusterId }: MaintenancePlan,
+  nodeId: string,
+  updateStep: UpdateStep,
+): Promise<boolean> => {
+  await waitFor<true>(
+    run,
+    async () => {
+      if (run.cancel.aborted) return true;
+      const state = await read.fresh(clusterId).catch(catchFailure);
+      if (state instanceof Failure) {
+        updateStep(`the hook is not called yet: ${state.message}`);
+        return null;
+      }
+      const node = state.nodes.find(({ id }) => id === nodeId);
+      const reason = node ? explainQuorumLoss(state.nodes, node) : null;
+      if (reason === null) return true;
+      updateStep(`the hook is not called yet: ${reason}`);
+      return null;
+    },
+    { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs },
+  );
+  return !run.cancel.aborted;
+};
+
+/** A node that was activated meanwhile is not safe to restart, so it must not be reported as drained. */
+const describeWait = (
+  { clusters }: MaintenanceDeps,
+  run: Run,
+  { clusterId, proceed, works }: MaintenancePlan,
+  nodeId: string,
+  name: string,
+): string => {
+  const availability = clusters.find(clusterId)?.nodes.get(nodeId)?.availability ?? 'DRAIN';
+  const keepsTasks = works[nodeId]?.skipsDrain;
+  const state = keepsTasks ? 'is ready to restart' : 'is drained';
+  if (availability !== 'DRAIN' && !keepsTasks) {
+    const message = `someone set ${name} to ${availability} during its maintenance, so it may run tasks again`;
+    run.warn({ code: 'NOT_DRAINED', message, target: nodeId });
+    return `${message}; before you work on it, run: docker node update --availability drain ${quoteForShell(name.startsWith('-') ? nodeId : name)}`;
+  }
+  const { absence, engineStart } = works[nodeId] ?? {};
+  const prefix = absence ? `${name} was unreachable, but its engine did not restart; it` : name;
+  return proceed === 'GO_AHEAD'
+    ? `${name} ${state}; when its maintenance is done, run: skep maintenance proceed ${quoteForShell(name)}`
+    : `${prefix} ${state} and continues after a restart of its engine, or after skep maintenance proceed${run.resumed && !engineStart?.isReliable ? '; an engine restart while this server was down may go unnoticed' : ''}`;
+};
+
+/**
+ * Waits without a timeout.
+ * @returns the reason for proceeding, or null if cancelled.
+ * @throws Failure HOOK_FAILED
+ */
+export const awaitGoAhead = (
+  deps: MaintenanceDeps,
+  run: Run,
+  plan: MaintenancePlan,
+  node: MaintainedNode,
+): Promise<string | null> =>
+  run.step(
+    'go-ahead',
+    node.nodeId,
+    async (updateStep) => {
+      const { nodeId, work } = node;
+      const { name } = node.target;
+      if (work.wentOn) return work.wentOn.why;
+      if (plan.proceed === 'NONE') return 'no go-ahead needed';
+      if (plan.proceed === 'HOOK') {
+        const restart = await detectOwnRestart(deps, run, plan, node);
+        if (restart !== null) return restart;
+        if (!work.causesOutage && !(await waitForSpareQuorum(deps, run, plan, nodeId, updateStep)))
+          return null;
+        updateStep(`hook ${plan.hook} was called for ${name}`);
+        return callHook(deps, run, plan, { nodeId, name }, 'DRAINED');
+      }
+      const connection = deps.agentConnections.get(deps.hosts.findByMember(nodeId)?.id ?? '');
+      const result = await waitFor<string>(
+        run,
+        async () => {
+          if (run.cancel.aborted) return 'cancelled';
+          if (work.wentOn) return work.wentOn.why;
+          updateStep(describeWait(deps, run, plan, nodeId, name));
+          return plan.proceed === 'RESTART'
+            ? detectRestart(deps, plan, node, run.resumed || !connection || connection.ended.aborted)
+            : null;
+        },
+        { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs },
+      );
+      return run.cancel.aborted ? null : result;
+    },
+    (reason) => reason ?? 'cancelled',
+  );

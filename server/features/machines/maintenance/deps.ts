@@ -1,0 +1,10 @@
+// The dependencies of a rolling maintenance.
+
+import type { DrainDeps } from '../../../swarm/drain/drain-plan.ts';
+import type { MembershipDeps } from '../../../swarm/membership/deps.ts';
+import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
+import type { EngineOutages } from './engine-outages.ts';
+import type { MaintenanceHooks } from './hooks.ts';
+
+export type MaintenanceDeps = DrainDeps &
+  MembershipDeps & { hooks: MaintenanceHooks; engineOutages: EngineOutages; dataTracker: DataTracker };

@@ -1,0 +1,35 @@
+// Holds a node back whose plain drain has become a risk to protected data since the maintenance started.
+import type { Run } from '../../../operations/action.ts';
+import { overridesProtection } from '../../../operations/validation.ts';
+import { formatNextStep } from '../../../platform/next-step.ts';
+import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
+import { previewDrain } from '../../../swarm/nodes/preview.ts';
+import type { MaintenanceDeps } from './deps.ts';
+import { skipsDrain } from './outage.ts';
+import type { MaintenancePlan } from './plan.ts';
+
+/** A preview queries the hosts, and a node may wait for hours. */
+const recheckMs = 10_000;
+const lastRisks = new WeakMap<Run, { atMs: number; reason: string }>();
+
+/** Returns why the next node has to wait, or null. A graceful drain checks each node by itself. */
+export const explainDataRisk = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  { clusterId, graceful }: MaintenancePlan,
+  nodes: readonly NodeObservation[],
+  next: NodeObservation,
+): Promise<string | null> => {
+  if (graceful || !deps.clusters.find(clusterId)?.protectData || overridesProtection(run.operation))
+    return null;
+  if (skipsDrain(deps, clusterId, nodes, next)) return null;
+  const [last, atMs] = [lastRisks.get(run), run.clock.monotonicMs()];
+  if (last && atMs - last.atMs < recheckMs) return last.reason;
+  const { warnings } = await previewDrain(deps.workload, clusterId, nodes, [next], { isTemporary: true });
+  const risk = warnings.find(({ dataRisk }) => dataRisk && dataRisk !== 'UNKNOWN');
+  if (!risk) return null;
+  const remedy = risk.nextSteps?.find(({ command }) => command);
+  const reason = `${next.hostname} waits, because ${risk.title}${remedy ? `. ${formatNextStep(remedy)}` : ''}`;
+  lastRisks.set(run, { atMs, reason });
+  return reason;
+};

@@ -1,0 +1,62 @@
+// GraphQL types for the progress of a rolling maintenance, which its operation stores per node.
+import { builder, deprecateId, withPermission } from '../../../../graphql/builder.ts';
+import { OperationRef } from '../../../../operations/schema/operation.ts';
+import { AvailabilityEnum } from '../../../../swarm/nodes/schema/enums.ts';
+import { getMaintenancePlan } from '../control.ts';
+import type { MaintenancePlan, NodeMaintenance } from '../plan.ts';
+import { MaintenancePhaseEnum } from './enums.ts';
+
+const MaintenanceNode = builder.objectRef<NodeMaintenance & { id: string }>('MaintenanceNode').implement({
+  description: 'A node whose maintenance has begun. The operation’s `targets` show its result.',
+  fields: (t) => ({
+    id: t.exposeID('id', { ...deprecateId('nodeId') }),
+    nodeId: t.exposeID('id', { description: 'Id of the node.' }),
+    phase: t.expose('phase', { type: MaintenancePhaseEnum, description: 'The current or last phase.' }),
+    earlier: t.expose('earlier', {
+      type: AvailabilityEnum,
+      description: 'The availability that the node gets back at the end.',
+    }),
+    causesOutage: t.boolean({
+      description: 'Whether the cluster has no quorum while this manager restarts.',
+      resolve: ({ causesOutage }) => causesOutage ?? false,
+    }),
+    skipsDrain: t.boolean({
+      description:
+        'Whether the node keeps its tasks, because it is the only node or a drain would stop the Skep server.',
+      resolve: ({ skipsDrain }) => skipsDrain ?? false,
+    }),
+    wentOn: t.string({
+      nullable: true,
+      description: 'Why the node went on, or who gave the go-ahead. Null before that.',
+      resolve: ({ wentOn }) => wentOn?.why ?? null,
+    }),
+  }),
+});
+
+const MaintenanceRef = builder.objectRef<MaintenancePlan>('Maintenance').implement({
+  description: 'Progress of a rolling maintenance. Survives a restart of the server.',
+  fields: (t) => ({
+    maxUnavailable: t.exposeInt('maxUnavailable'),
+    pausedBy: t.string({
+      nullable: true,
+      description: 'Who paused it. Null if not paused.',
+      resolve: ({ paused }) => paused?.by ?? null,
+    }),
+    nodes: t.field({
+      type: [MaintenanceNode],
+      resolve: ({ works }) => Object.entries(works).map(([id, work]) => ({ id, ...work })),
+    }),
+  }),
+});
+
+builder.objectField(OperationRef, 'maintenance', (t) =>
+  t.field({
+    type: MaintenanceRef,
+    nullable: true,
+    ...withPermission(
+      'operation:read',
+      'Progress of `rollMaintenance`. Null for other operations and in events; to get it, query the operation by id.',
+    ),
+    resolve: (operation) => getMaintenancePlan(operation),
+  }),
+);

@@ -1,0 +1,208 @@
+// Detects problems of hosts from the reports of their agents.
+
+import type { UnreadableDisk } from '../../../../protocol/usage.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
+import { formatAgentCopyReset } from '../../../hosts/copies.ts';
+import { getEngineError, isEngineUnreachable } from '../../../hosts/engine-error.ts';
+import { getHostClusterId, getHostNodeId, type Host } from '../../../hosts/host.ts';
+import { toHostReference } from '../../../hosts/host-reference.ts';
+import { withRejoin } from '../../../hosts/rejoin-command.ts';
+import { mutationStep, nextStep, viewStep } from '../../../platform/next-step.ts';
+import { skep } from '../../../platform/steps/skep.ts';
+import { findEngineFault, isSwarmError } from '../../../swarm/clusters/health/host-faults.ts';
+import { healthCauses } from '../../../swarm/clusters/health/node-health.ts';
+import {
+  getSwarmErrorText,
+  restartEngineStep,
+  setClockStep,
+  startAgentStep,
+} from '../../../swarm/clusters/health/node-remedies.ts';
+import type { HostUsage } from '../../inspect/usage/usage.ts';
+import { type Finding, getTopicProblemId } from './problem.ts';
+
+const nearlyFullRatio = 0.85;
+const fullRatio = 0.95;
+const warningGraceMs = 60_000;
+const maxClockSkewMs = 2_000;
+
+const detectFullMemory = (base: Pick<Finding, 'clusterId' | 'subject'>, usage: HostUsage): Finding[] => {
+  const { name } = base.subject;
+  const { memoryUsedBytes: used, memoryTotalBytes: total } = usage;
+  const ratio = used !== null && total ? used / total : 0;
+  if (ratio < nearlyFullRatio) return [];
+  return [
+    {
+      ...base,
+      kind: 'MEMORY_FULL',
+      severity: 'WARNING',
+      what: `the memory of ${name} is nearly full`,
+      since: null,
+      // The threshold is reported instead of the exact value, so that the problem does not change with
+      // every reading.
+      cause: `more than ${Math.floor(100 * (ratio >= fullRatio ? fullRatio : nearlyFullRatio))} % of it is in use`,
+      next: viewStep('See what uses it', skep.listNodeTasks(name)),
+      graceMs: warningGraceMs,
+    },
+  ];
+};
+
+const detectClockSkew = (base: Pick<Finding, 'clusterId' | 'subject'>, aheadMs: number | null): Finding[] => {
+  if (aheadMs === null || Math.abs(aheadMs) < maxClockSkewMs) return [];
+  const { name } = base.subject;
+  // Docker backdates a new certificate by an hour.
+  const rejectsCertificates = aheadMs <= -3_600_000;
+  return [
+    {
+      ...base,
+      kind: 'CLOCK_DIFFERENCE',
+      severity: 'WARNING',
+      what: `the clock of ${name} is ${aheadMs > 0 ? 'ahead of' : 'behind'} the server’s`,
+      since: null,
+      cause: rejectsCertificates
+        ? 'it differs by more than an hour, so its engine rejects new certificates of the swarm'
+        : 'it differs by more than two seconds, so times in logs and events are wrong',
+      next: nextStep(`Let ${name} take the time from a server`, 'timedatectl set-ntp true'),
+      graceMs: warningGraceMs,
+    },
+  ];
+};
+
+const detectUnreadableDisk = (
+  base: Pick<Finding, 'clusterId' | 'subject' | 'graceMs'>,
+  disk?: UnreadableDisk | null,
+): Finding[] => {
+  // An agent that cannot see the host's folders at all was configured that way, and logs it.
+  if (!disk || disk.code === 'ENOENT') return [];
+  const { name } = base.subject;
+  return [
+    {
+      ...base,
+      kind: 'DISK_UNREADABLE',
+      severity: 'NOTE',
+      what: `a disk of ${name} is not monitored`,
+      since: null,
+      cause: `its agent cannot read ${disk.path} (${disk.code}), so there is no warning before that disk is full`,
+      next: nextStep(`On ${name}, let all users enter the folders above it`, sh`namei -l ${disk.path}`),
+    },
+  ];
+};
+
+/** @param clockAheadMs null if it is not known yet. */
+const detectWrongClock = (
+  base: Omit<Finding, 'kind' | 'severity' | 'what' | 'cause' | 'next'>,
+  clockAheadMs: number | null,
+): Finding[] => {
+  const { topic: _, ...baseWithoutTopic } = base;
+  const { id, name } = base.subject;
+  const skews = detectClockSkew(baseWithoutTopic, clockAheadMs);
+  const isClockRight = clockAheadMs !== null && skews.length === 0;
+  return [
+    {
+      ...base,
+      kind: 'SWARM_ERROR',
+      severity: 'ERROR',
+      what: `a wrong clock keeps ${name} out of its swarm`,
+      cause: `${healthCauses.WRONG_CLOCK}${isClockRight ? '. The clock is right now' : ''}`,
+      next: isClockRight ? restartEngineStep(name) : setClockStep(name),
+    },
+    ...skews.map((skew) => ({ ...skew, causedBy: getTopicProblemId('host', id), graceMs: base.graceMs })),
+  ];
+};
+
+export const detectHostProblems = (
+  host: Host,
+  {
+    usage,
+    clockAheadMs,
+    unreadableDisk,
+  }: { usage: HostUsage | null; clockAheadMs: number | null; unreadableDisk?: UnreadableDisk | null },
+  connectionGraceMs: number,
+  allHosts: readonly Host[] = [],
+): Finding[] => {
+  const { id, name, status, report, quarantine, lastSeenAt, membership } = host;
+  const coveredBy = membership ? getTopicProblemId('node', membership.nodeId) : null;
+  const base = {
+    topic: 'host',
+    clusterId: getHostClusterId(host),
+    subject: { kind: 'HOST' as const, id, name },
+    since: null,
+    graceMs: connectionGraceMs,
+  };
+  if (status === 'QUARANTINED')
+    return [
+      {
+        ...base,
+        kind: 'HOST_QUARANTINED',
+        // Two machines with one key are usually copies, which both run the tasks of the node.
+        severity: quarantine?.reason === 'KEY_USED_TWICE' && getHostNodeId(host) ? 'ERROR' : 'WARNING',
+        what: `${name} is in quarantine`,
+        since: quarantine?.at ?? null,
+        cause: quarantine?.message ?? 'another machine may have the key of its agent',
+        next: mutationStep(`${formatAgentCopyReset(host)}. Then release the host`, skep.releaseHost(host)),
+        ...(quarantine?.reason === 'ENGINE_CHANGED' &&
+          quarantine.engineId && {
+            alternative: mutationStep(
+              'If you reinstalled Docker, accept the new engine',
+              skep.releaseHost(host, { engine: quarantine.engineId }),
+            ),
+          }),
+        graceMs: 0,
+      },
+    ];
+  if (host.retiredAt && (status === 'DISCONNECTED' || !report?.swarm)) return [];
+  if (status === 'DISCONNECTED')
+    return [
+      {
+        ...base,
+        kind: 'AGENT_SILENT',
+        severity: 'WARNING',
+        what: `the agent of ${name} is not connected`,
+        since: lastSeenAt,
+        cause: 'its machine is off, it was stopped, or it does not reach the server',
+        next: startAgentStep(name),
+        coveredBy,
+      },
+    ];
+  if (status !== 'CONNECTED' || !report) return [];
+  const fault = findEngineFault(host);
+  if (fault === 'ENGINE_DOWN')
+    return [
+      {
+        ...base,
+        kind: 'ENGINE_DOWN',
+        severity: 'ERROR',
+        what: `the engine of ${name} does not answer`,
+        cause: getEngineError(report)?.message ?? 'Docker is stopped or hangs',
+        next: restartEngineStep(name),
+        graceMs: isEngineUnreachable(host) ? Math.min(10_000, connectionGraceMs) : connectionGraceMs,
+        coveredBy,
+      },
+    ];
+  if (fault === 'WRONG_CLOCK') return detectWrongClock(base, clockAheadMs);
+  if (isSwarmError(fault)) {
+    const isExpired = fault === 'CERTIFICATE_EXPIRED';
+    return [
+      {
+        ...base,
+        kind: 'SWARM_ERROR',
+        severity: 'ERROR',
+        what: isExpired ? `the certificate of ${name} has expired` : `the swarm of ${name} reports an error`,
+        cause: getSwarmErrorText(host),
+        next: mutationStep(
+          'Let it leave, then join it again',
+          withRejoin(
+            skep.forceLeave(toHostReference(host, allHosts), id),
+            name,
+            host.memberships[0]?.settings,
+          ),
+        ),
+      },
+    ];
+  }
+  const { topic: _, ...baseWithoutTopic } = base;
+  return [
+    ...detectClockSkew(baseWithoutTopic, clockAheadMs),
+    ...detectUnreadableDisk(baseWithoutTopic, unreadableDisk),
+    ...(usage ? detectFullMemory(baseWithoutTopic, usage) : []),
+  ];
+};

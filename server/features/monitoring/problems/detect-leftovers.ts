@@ -1,0 +1,175 @@
+// Detects what a drain or maintenance has left behind: a drained node, and temporary changes of services.
+
+import { describeNodeChange } from '../../../../shared/node-change-verbs.ts';
+import {
+  addTemporaryChange,
+  listHoldConstraints,
+  listTemporaryChanges,
+  type TemporaryChange,
+  type TemporaryHold,
+  toConstraint,
+  toTemporaryLabel,
+} from '../../../../shared/temporary-changes.ts';
+import type { Operation } from '../../../operations/operation.ts';
+import { ignoreFailure } from '../../../platform/failure.ts';
+import { mutationStep, nextStep, viewStep } from '../../../platform/next-step.ts';
+import { skep } from '../../../platform/steps/skep.ts';
+import type { Cluster } from '../../../swarm/clusters/cluster.ts';
+import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
+import { keepsData } from '../../../swarm/drain/affinities.ts';
+import type { NodeChangeEntry, NodeChangeHistory } from '../../../swarm/nodes/change-history.ts';
+import { toNodeView } from '../../../swarm/nodes/node.ts';
+import { toNodeReference } from '../../../swarm/nodes/node-reference.ts';
+import type { CachedService } from '../../../swarm/services/state.ts';
+import { toHoldParts } from '../../../swarm/services/temporary/temporary-spec-parts.ts';
+import type { Finding } from './problem.ts';
+
+/** A reboot takes less than this. */
+const drainedGraceMs = 300_000;
+/** Skep removes leftovers by itself within seconds, unless something prevents it. */
+const leftoverGraceMs = 20_000;
+
+const activateStep = (text: string, cluster: Cluster, node: NodeObservation) =>
+  mutationStep(text, skep.activateNode(toNodeReference(node, cluster.nodes), node.id), cluster.id);
+
+const describeDrain = (change: NodeChangeEntry | null): string => {
+  if (!change) return 'it takes no tasks. Skep did not see who drained it';
+  const time = change.at.toISOString().replace('T', ' ').slice(0, 16);
+  return `${describeNodeChange({ ...change, new: 'DRAIN' })} at ${time} UTC${change.reason ? `: ${change.reason}` : ''}`;
+};
+
+/** Returns a detector that reads each node's history once per version of the node. */
+export const createDrainedNodeDetector = (nodeChanges: NodeChangeHistory) => {
+  const lastChanges = new WeakMap<NodeObservation, NodeChangeEntry | null>();
+  return async (cluster: Cluster, openOperations: readonly Operation[]): Promise<Finding[]> => {
+    const busyIds = new Set(openOperations.flatMap(({ targets }) => targets.map(({ id }) => id)));
+    const findings: Finding[] = [];
+    for (const node of cluster.nodes.values()) {
+      if (node.availability !== 'DRAIN' || node.status.state !== 'READY' || busyIds.has(node.id)) continue;
+      if (!lastChanges.has(node))
+        lastChanges.set(
+          node,
+          await nodeChanges.findLast(toNodeView(cluster, node), 'AVAILABILITY').catch(ignoreFailure),
+        );
+      const change = lastChanges.get(node) ?? null;
+      findings.push({
+        kind: 'NODE_DRAINED',
+        severity: 'NOTE',
+        clusterId: cluster.id,
+        subject: { kind: 'NODE', id: node.id, name: node.hostname },
+        what: `${node.hostname} is still drained`,
+        since: change?.at ?? null,
+        cause: describeDrain(change),
+        next: activateStep('Let it take tasks again', cluster, node),
+        graceMs: drainedGraceMs,
+      });
+    }
+    return findings;
+  };
+};
+
+const describeHold = (
+  cluster: Cluster,
+  { id, name }: Pick<CachedService, 'id' | 'name'>,
+  hold: TemporaryHold,
+): Pick<Finding, 'what' | 'cause' | 'next' | 'alternative'> => {
+  const node = cluster.nodes.get(hold.nodeId);
+  const flags = {
+    'constraint-rm': listHoldConstraints(hold),
+    'replicas-max-per-node': hold.userMaxReplicas,
+    'label-rm': toTemporaryLabel(hold),
+  };
+  const { within, without } = toHoldParts(hold, addTemporaryChange({}, hold));
+  const release = mutationStep(
+    'Let the replica start elsewhere, without its data',
+    skep.updateService(name, flags, { service: id, from: within, spec: without }),
+    cluster.id,
+  );
+  const held = {
+    what: `a replica of ${name} still waits for ${node?.hostname ?? 'a node that is gone'}`,
+    cause: 'maintenance kept it for the node with its data, and ended before it ran there again',
+  };
+  if (!node) return { ...held, next: release };
+  const next =
+    node.availability === 'ACTIVE'
+      ? viewStep(`Bring ${node.hostname} back. The replica then starts there`, skep.listTasks(name))
+      : activateStep(`Activate ${node.hostname} when it is up. The replica then starts there`, cluster, node);
+  return { ...held, next, alternative: release };
+};
+
+const describeLeftover = (
+  cluster: Cluster,
+  { id, name, labels }: CachedService,
+  change: TemporaryChange,
+): Pick<Finding, 'what' | 'cause' | 'next' | 'alternative'> => {
+  const unfinished = {
+    cause:
+      'Skep made this change to move its tasks, and cannot remove it while an update is paused or running',
+    next: viewStep('Finish or roll back the update, and Skep removes the change', skep.listTasks(name)),
+  };
+  if (change.kind === 'STOP')
+    return {
+      what: `${name} is still marked as stopped for a move`,
+      cause: 'a rollback or a restore brought back its state during a move that has ended',
+      next: nextStep(
+        'Check that its constraints name the node with its data, then start it',
+        skep.scaleService(name, change.replicas),
+      ),
+    };
+  if (change.kind === 'REPLICA') return { what: `${name} still has a temporary replica`, ...unfinished };
+  const node = cluster.nodes.get(change.nodeId);
+  const hostname = node?.hostname ?? change.nodeId;
+  if (change.kind === 'EXCLUSION') return { what: `${name} is still kept off ${hostname}`, ...unfinished };
+  if (change.kind === 'HOLD') return describeHold(cluster, { id, name }, change);
+  const label = toTemporaryLabel(change);
+  const flags = { 'constraint-rm': toConstraint(change), 'label-rm': label };
+  const from = {
+    Labels: { [label]: labels.find(({ key }) => key === label)?.value ?? '' },
+    TaskTemplate: { Placement: { Constraints: [toConstraint(change)] } },
+  };
+  const spec = { Labels: {}, TaskTemplate: { Placement: { Constraints: [] } } };
+  const release = mutationStep(
+    'Let it start elsewhere, without its data',
+    skep.updateService(name, flags, { service: id, from, spec }),
+    cluster.id,
+  );
+  const held = {
+    what: `${name} is still kept on ${hostname}`,
+    cause: `a maintenance or move added a temporary constraint for the node with its data, and ended before its task ran there again`,
+  };
+  if (!node) return { ...held, next: release };
+  const next =
+    node.availability === 'ACTIVE'
+      ? viewStep(
+          `Bring ${hostname} back. Skep removes the constraint when the task runs there`,
+          skep.listTasks(name),
+        )
+      : activateStep(`Activate ${hostname} when it is up. Skep then removes the constraint`, cluster, node);
+  return { ...held, next, alternative: release };
+};
+
+export const detectTemporaryChanges = (
+  cluster: Cluster,
+  services: readonly CachedService[],
+  openOperations: readonly Operation[],
+): Finding[] => {
+  const openIds = new Set(openOperations.map(({ id }) => id));
+  return services.flatMap((service): Finding[] => {
+    const leftovers = listTemporaryChanges(service.labels).filter(
+      ({ operationId }) => !openIds.has(operationId),
+    );
+    const change = leftovers.find(keepsData) ?? leftovers[0];
+    if (!change) return [];
+    return [
+      {
+        kind: 'TEMPORARY_CHANGE_LEFT',
+        severity: 'WARNING',
+        clusterId: cluster.id,
+        subject: { kind: 'SERVICE', id: service.id, name: service.name },
+        ...describeLeftover(cluster, service, change),
+        since: null,
+        graceMs: leftoverGraceMs,
+      },
+    ];
+  });
+};

@@ -1,0 +1,71 @@
+// Runs the detectors of a swarm's network, and links the problems of nodes and services to them.
+import type { DataPathFaults } from '../../../hosts/preflight/data-path-faults.ts';
+import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
+import { createAddressUsageCache } from '../../../swarm/services/full-subnet.ts';
+import type { SwarmState } from '../../../swarm/services/state.ts';
+import { createManagerAddressDetector } from './detect-manager-address.ts';
+import { createGossipDetector } from './detect-network-gossip.ts';
+import { detectDataPathProblems } from './detect-network-paths.ts';
+import { detectFullSubnets } from './detect-network-subnets.ts';
+import type { Finding, Problem, ProblemKind } from './problem.ts';
+
+type Sources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
+  state: SwarmState;
+  dataPathFaults: DataPathFaults;
+};
+
+/** The problems of a service that a lack of addresses causes. Rejected tasks count as crashes. */
+const starvedKinds: ReadonlySet<ProblemKind> = new Set([
+  'TASKS_MISSING',
+  'CRASH_LOOP',
+  'UPDATE_STUCK',
+  'RUN_OVERDUE',
+  'RUN_FAILED',
+]);
+
+export const createNetworkDetector = ({ clusters, hosts, state, dataPathFaults }: Sources) => {
+  const gossip = createGossipDetector(hosts);
+  const addMovedManagers = createManagerAddressDetector(hosts);
+  const getAddressUsage = createAddressUsageCache(state, clusters);
+  clusters.onForgotten(gossip.forget);
+
+  return {
+    /** Returns the findings of all other detectors, with those of the network. */
+    addFindings: (others: readonly Finding[], now: Date): Finding[] => {
+      const findings: Finding[] = [];
+      const causes = new Map<string, string>();
+      const live = clusters.list().filter(({ dissolvedAt }) => !dissolvedAt);
+      for (const cluster of live) {
+        findings.push(...detectDataPathProblems(cluster, dataPathFaults.list(cluster.id), hosts));
+        if (cluster.readError) {
+          gossip.forget(cluster.id);
+          continue;
+        }
+        const subnets = detectFullSubnets(cluster, getAddressUsage(cluster), now);
+        findings.push(...gossip.detect(cluster, now), ...subnets.findings);
+        for (const [serviceId, problemId] of subnets.causes) causes.set(serviceId, problemId);
+      }
+      const linked = others.map((finding) => {
+        const causedBy = starvedKinds.has(finding.kind) ? causes.get(finding.subject.id) : undefined;
+        return causedBy === undefined ? finding : { ...finding, causedBy };
+      });
+      return [...findings, ...addMovedManagers(live, linked, now)];
+    },
+    /**
+     * Whether a problem may persist although it is not found.
+     * @param isSettling whether agents are still reconnecting after the server's start.
+     */
+    isUnobservable: (
+      { kind, clusterId }: Pick<Problem, 'kind' | 'clusterId'>,
+      isSettling: boolean,
+    ): boolean => {
+      const cluster = clusterId === null ? null : clusters.find(clusterId);
+      if (!cluster || cluster.dissolvedAt) return false;
+      if (kind === 'MANAGER_ADDRESS_CHANGED') return isSettling;
+      if (kind === 'GOSSIP_BROKEN') return isSettling || cluster.readError !== null;
+      if (kind !== 'SUBNET_FULL') return false;
+      const isRead = state.networks(cluster.id) !== null && state.readAt(cluster.id).tasks !== null;
+      return !isRead || cluster.readError !== null;
+    },
+  };
+};

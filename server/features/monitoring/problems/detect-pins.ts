@@ -1,0 +1,219 @@
+// Detects pins that the swarm does not follow. Skep repairs none of them, because after a restore its record may be
+// the older side.
+
+import { followsPin, isPinLabel } from '../../../../shared/service-pins.ts';
+import type { Host } from '../../../hosts/host.ts';
+import type { Hosts } from '../../../hosts/registry.ts';
+import { toRejoinCommand } from '../../../hosts/rejoin-command.ts';
+import type { Operation } from '../../../operations/operation.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import { mutationStep, nextStep } from '../../../platform/next-step.ts';
+import { chain } from '../../../platform/steps/command.ts';
+import { skep } from '../../../platform/steps/skep.ts';
+import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
+import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
+import { listOccupiedNodeIds } from '../../../swarm/services/data/pins/data-places.ts';
+import { hasPinLabel, listNodeIdsOfHosts } from '../../../swarm/services/data/pins/labels.ts';
+import {
+  listAbsentDataNodeIds,
+  suggestPinToRestoredData,
+} from '../../../swarm/services/data/pins/restored-data.ts';
+import { listLastingConflicts } from '../../../swarm/services/data/pins/rules.ts';
+import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
+import type { CachedService, SwarmState } from '../../../swarm/services/state.ts';
+import { formatFileReminder } from './plan-return.ts';
+import { type Finding, getProblemId } from './problem.ts';
+
+type Sources = { hosts: Hosts; state: SwarmState; pins: PinStore; dataTracker: DataTracker };
+type Diagnosis = Pick<Finding, 'kind' | 'severity' | 'summary' | 'cause' | 'next' | 'alternative'>;
+
+/** `recorded` has the hosts of the record, and `labelled` the nodes with the label. `current` are the nodes of the former. */
+type PinState = {
+  cluster: Cluster;
+  service: CachedService;
+  recorded: Host[];
+  current: ObservedNode[];
+  labelled: ObservedNode[];
+  occupiedIds: string[];
+};
+
+const listNames = (names: readonly string[]): string => formatNames(names.toSorted(), 3);
+const getHostNames = (hosts: readonly Host[]): string[] => hosts.map(({ name }) => name).sort();
+
+const diagnoseLabels = ({ hosts }: Sources, pin: PinState): Diagnosis | null => {
+  const { cluster, service, recorded, current, labelled, occupiedIds } = pin;
+  const { name } = service;
+  if (labelled.length === current.length && labelled.every((node) => current.includes(node))) return null;
+  const labelledHosts = labelled.flatMap(({ id }) => hosts.findByMember(id) ?? []);
+  const pinTo = (text: string, targets: readonly Host[]) =>
+    mutationStep(
+      `${text} ${listNames(getHostNames(targets))}`,
+      skep.pinService(name, getHostNames(targets)),
+      cluster.id,
+    );
+  // After a restore, the labels are on exactly the nodes where the tasks run, and the record is not.
+  const areLabelsNewer =
+    occupiedIds.some((id) => !current.some((node) => node.id === id)) &&
+    labelled.every(({ id }) => occupiedIds.includes(id));
+  const byRecord = recorded.length > 0 ? [pinTo('Pin it again to', recorded)] : [];
+  const byLabel = labelledHosts.length > 0 && followsPin(service) ? [pinTo('Pin it to', labelledHosts)] : [];
+  const unpin = mutationStep('Remove the pin', skep.unpinService(name), cluster.id);
+  const [next = unpin, alternative] = [
+    ...(areLabelsNewer ? [...byLabel, ...byRecord] : [...byRecord, ...byLabel]),
+    unpin,
+  ];
+  const record =
+    recorded.length > 0
+      ? `Skep has it pinned to ${listNames(getHostNames(recorded))}`
+      : 'Skep has no pin for it';
+  const swarm =
+    labelled.length > 0
+      ? `the label of its pin is on ${listNames(labelled.map(({ hostname }) => hostname))}`
+      : 'no node has the label of its pin';
+  return {
+    kind: 'PIN_MISMATCH',
+    severity: 'WARNING',
+    summary: 'has a pin that differs from the node labels',
+    cause: `${record}, but ${swarm}. A label was changed with docker, a host joined without Skep, or the server was restored from a backup`,
+    next,
+    ...(alternative && { alternative }),
+  };
+};
+
+const diagnoseHosts = (
+  { hosts, dataTracker }: Sources,
+  { cluster, service, recorded, current }: PinState,
+): Diagnosis | null => {
+  const { name, replicas } = service;
+  const gone = recorded.filter(({ id }) => !cluster.nodes.has(listNodeIdsOfHosts(hosts, [id])[0] ?? ''));
+  // Forgetting a host takes it out of the record.
+  const lacksHosts =
+    recorded.length === 0 || (service.maxReplicasPerNode === 1 && (replicas ?? 0) > recorded.length);
+  if (!followsPin(service) || (gone.length === 0 && !lacksHosts)) return null;
+  const [first] = gone;
+  const restore = suggestPinToRestoredData('Restore its data on another host, then pin it there', name, {
+    sourceNodeIds: listAbsentDataNodeIds(dataTracker, cluster, service.id).filter(
+      (id) => !current.some((node) => node.id === id),
+    ),
+    otherHosts: getHostNames(recorded.filter((host) => !gone.includes(host))),
+  });
+  const canRejoin = first !== undefined && !first.revokedAt;
+  const isNeeded = current.length === 0 ? replicas !== 0 : (replicas ?? 0) > current.length;
+  return {
+    kind: 'PIN_HOST_GONE',
+    severity: isNeeded ? 'ERROR' : 'WARNING',
+    summary: 'is pinned to a host that is gone',
+    cause: first
+      ? `${listNames(getHostNames(gone))} ${gone.length === 1 ? 'is' : 'are'} no longer in the cluster, and a pin never passes to another machine`
+      : 'its host was forgotten or replaced, and a pin never passes to another machine',
+    next: canRejoin
+      ? nextStep(`Join ${first.name} again`, toRejoinCommand(first.name, first.memberships[0]?.settings))
+      : restore,
+    alternative: canRejoin
+      ? restore
+      : mutationStep('Let it start on any node, without its data', skep.unpinService(name), cluster.id),
+  };
+};
+
+const diagnoseConstraint = ({
+  cluster,
+  service,
+  recorded,
+  current,
+  occupiedIds,
+}: PinState): Diagnosis | null => {
+  const isLimited = recorded.length < 2 || service.maxReplicasPerNode === 1;
+  if (recorded.length === 0 || (followsPin(service) && isLimited)) return null;
+  const names = getHostNames(recorded);
+  const hasLeft = occupiedIds.some((id) => !current.some((node) => node.id === id));
+  const conflicts = listLastingConflicts(service, current);
+  const removal =
+    conflicts.length > 0 ? [skep.updateService(service.name, { 'constraint-rm': conflicts })] : [];
+  return {
+    kind: 'PIN_DROPPED',
+    severity: 'WARNING',
+    summary: 'has lost its pin',
+    cause: `a change outside Skep, such as docker stack deploy, removed its ${followsPin(service) ? 'limit of one replica per node' : 'constraint'}, so nothing keeps it on ${listNames(names)}`,
+    next: mutationStep(
+      `Pin it again${hasLeft ? `, which moves it back to ${listNames(names)}` : ''}${formatFileReminder(service, current)}`,
+      chain(...removal, skep.pinService(service.name, names)),
+      cluster.id,
+    ),
+    alternative: mutationStep('Remove the pin', skep.unpinService(service.name), cluster.id),
+  };
+};
+
+const isWritingPin = (
+  { traits, clusterId, targets }: Operation,
+  service: CachedService,
+  hostIds: readonly string[],
+): boolean =>
+  clusterId === service.clusterId &&
+  (traits?.wholeCluster === 'rebuilds' ||
+    (traits?.writesPins === true &&
+      targets.some(({ kind, id, name }) =>
+        kind === 'SERVICE' ? name === service.name : hostIds.includes(id ?? ''),
+      )));
+
+export const detectPinProblems = (
+  sources: Sources,
+  cluster: Cluster,
+  operations: readonly Operation[],
+): Finding[] => {
+  const { hosts, state, pins } = sources;
+  // The label of an earlier node, or of a forgotten machine, has no effect while that node is Down.
+  const candidates = [...cluster.nodes.values()].filter(
+    ({ id, labels, status }) =>
+      Object.keys(labels).some(isPinLabel) &&
+      (status.state !== 'DOWN' || listNodeIdsOfHosts(hosts, [hosts.findByMember(id)?.id ?? '']).includes(id)),
+  );
+  return state.services(cluster.id).flatMap((service): Finding[] => {
+    const { id, name } = service;
+    const hostIds = pins.find(cluster.id, name)?.hostIds ?? [];
+    const labelled = candidates.filter((node) => hasPinLabel(node, name));
+    if (hostIds.length + labelled.length === 0 && !followsPin(service)) return [];
+    if (operations.some((operation) => isWritingPin(operation, service, hostIds))) return [];
+    const pin: PinState = {
+      cluster,
+      service,
+      recorded: hostIds.flatMap((hostId) => hosts.find(hostId) ?? []),
+      current: listNodeIdsOfHosts(hosts, hostIds).flatMap((nodeId) => cluster.nodes.get(nodeId) ?? []),
+      labelled,
+      occupiedIds: listOccupiedNodeIds({ tasks: [...state.tasks(cluster.id, id)] }),
+    };
+    // A node stays Ready for a while after its host has left, and still has the label.
+    const hasLeft = ({ id: nodeId }: ObservedNode): boolean =>
+      pin.recorded.some(({ memberships }) => memberships.some((item) => item.nodeId === nodeId)) &&
+      !pin.current.some((node) => node.id === nodeId);
+    const diagnosis =
+      diagnoseLabels(sources, { ...pin, labelled: labelled.filter((node) => !hasLeft(node)) }) ??
+      diagnoseHosts(sources, pin) ??
+      diagnoseConstraint(pin);
+    if (!diagnosis) return [];
+    const subject = { kind: 'SERVICE', id, name } as const;
+    return [
+      {
+        ...diagnosis,
+        topic: 'pin',
+        clusterId: cluster.id,
+        subject,
+        what: `${name} ${diagnosis.summary}`,
+        since: null,
+        graceMs: 0,
+      },
+    ];
+  });
+};
+
+/** Lists the missing tasks of a service under the problem of its pin. */
+export const linkToPinProblems = (findings: readonly Finding[]): Finding[] => {
+  const causes = new Map(
+    findings
+      .filter(({ kind }) => kind === 'PIN_HOST_GONE')
+      .map((finding) => [finding.subject.id, getProblemId(finding)]),
+  );
+  return findings.map((finding) => {
+    const causedBy = finding.kind === 'TASKS_MISSING' ? causes.get(finding.subject.id) : undefined;
+    return causedBy ? { ...finding, causedBy } : finding;
+  });
+};

@@ -1,0 +1,67 @@
+// Detects problems of the server itself and of the agents that it rejected.
+
+import { capitalize } from '../../../../shared/wording.ts';
+import type { RejectedAgent } from '../../../hosts/agents/rejected-agents.ts';
+import { nextStep } from '../../../platform/next-step.ts';
+import type { Finding } from './problem.ts';
+
+/** The agent stops only after the leave, so that the problem lasts as long as the swarm's state does. */
+const retireCommand =
+  "{ docker swarm leave --force || docker info | grep -q 'Swarm: inactive'; } && { systemctl disable --now skep-agent || docker rm --force skep-agent; }";
+
+/** The cause is the same for all affected agents, so it is reported once. */
+const detectOtherServer = (rejected: readonly RejectedAgent[]): Finding[] =>
+  rejected
+    .filter(({ code }) => code === 'OTHER_SERVER')
+    .slice(0, 1)
+    .map(({ remedy }) => ({
+      kind: 'HOST_REJECTED',
+      severity: 'ERROR',
+      clusterId: null,
+      subject: { kind: 'SERVER', id: 'other-server', name: 'server' },
+      what: 'agents belong to another server with the same key',
+      since: null,
+      cause: 'this server is an old copy, or a second one runs',
+      next: nextStep(capitalize(remedy)),
+      graceMs: 0,
+    }));
+
+/** @param auditUnavailableSince when writes to the audit log started to fail, or null if they work. */
+export const detectServerProblems = (
+  rejected: readonly RejectedAgent[],
+  auditUnavailableSince: Date | null,
+): Finding[] => [
+  ...(auditUnavailableSince
+    ? [
+        {
+          kind: 'AUDIT_UNAVAILABLE' as const,
+          severity: 'ERROR' as const,
+          clusterId: null,
+          subject: { kind: 'SERVER' as const, id: 'audit', name: 'history' },
+          what: 'the server refuses changes',
+          since: auditUnavailableSince,
+          cause: 'it cannot write its audit log',
+          next: nextStep('On the server, check the disk with its data', 'df -h; df -i'),
+          graceMs: 0,
+        },
+      ]
+    : []),
+  ...detectOtherServer(rejected),
+  ...rejected
+    .filter(({ code }) => code !== 'OTHER_SERVER')
+    .map(
+      ({ hostname, sourceAddress, message, remedy, at, isReplaced }): Finding => ({
+        kind: 'HOST_REJECTED',
+        severity: 'WARNING',
+        clusterId: null,
+        subject: { kind: 'HOST', id: `${sourceAddress ?? ''} ${hostname}`.trim(), name: hostname },
+        what: isReplaced
+          ? `the old machine of ${hostname} is back${sourceAddress ? `, at ${sourceAddress}` : ''}`
+          : `the server turned the agent of ${hostname} away`,
+        since: at,
+        cause: message,
+        next: nextStep(capitalize(remedy), isReplaced ? retireCommand : null),
+        graceMs: 0,
+      }),
+    ),
+];

@@ -1,0 +1,28 @@
+// Notes once for each cluster that it has local data, and does not protect it.
+import { mutationStep } from '../../../platform/next-step.ts';
+import { skep } from '../../../platform/steps/skep.ts';
+import type { Cluster } from '../../../swarm/clusters/cluster.ts';
+import { isInUse, type UsedDataDeps } from '../../../swarm/services/data/protection/used-data.ts';
+import type { Finding } from './problem.ts';
+
+export const detectUnprotectedData = (deps: UsedDataDeps, cluster: Cluster): Finding[] => {
+  const { id, name, adoptedAt, protectData } = cluster;
+  if (protectData || adoptedAt === null) return [];
+  if (!deps.dataTracker.listInCluster(id).some((record) => isInUse(deps, cluster, record))) return [];
+  return [
+    {
+      kind: 'DATA_UNPROTECTED',
+      severity: 'NOTE',
+      clusterId: id,
+      subject: { kind: 'CLUSTER', id, name },
+      what: `${name} does not protect its data`,
+      since: null,
+      graceMs: 0,
+      cause: 'its services have local data, and a script that puts this data at risk gets only a warning',
+      next: mutationStep(
+        'Protect its data',
+        skep.updateCluster(name, { 'protect-data': true }, { cluster: id, protectData: true }),
+      ),
+    },
+  ];
+};

@@ -1,0 +1,89 @@
+// Turns findings into problems. A finding becomes a problem when it outlasts its grace period, and a problem ends
+// when it is known to be gone.
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { LinkedFinding } from './link-causes.ts';
+import { getProblemId, type Problem } from './problem.ts';
+
+export type TrackedProblems = {
+  problems: Map<string, Problem>;
+  /** The findings that are still in their grace period, such as services whose tasks are starting. */
+  pending: Problem[];
+  /** The problem that would hide each problem, by id. */
+  coveredBy: Map<string, string>;
+  /** The services that are listed only until their new tasks, which are still on time, have started. */
+  transientIds: Set<string>;
+  /** The time until the next grace period ends. It may be infinite. */
+  nextMs: number;
+};
+
+type TrackOptions = {
+  /** The result of the previous call, or the problems of the previous process. */
+  open: ReadonlyMap<string, Problem>;
+  now: Date;
+  /** The time from which agents can connect. No grace period starts earlier. */
+  startedAt: Date;
+  isUnobservable: (problem: Problem) => boolean;
+};
+
+export const createProblemTracker = () => {
+  const firstObservedAt = new Map<string, Date>();
+  /** When each problem stops being covered. It is infinite while the covering problem lasts. */
+  const coveredUntil = new Map<string, number>();
+
+  return async (
+    findings: readonly LinkedFinding[],
+    { open, now, startedAt, isUnobservable }: TrackOptions,
+  ): Promise<TrackedProblems> => {
+    const found = new Map<string, Problem>();
+    const observedIds = new Set<string>();
+    const covers: { id: string; by: string; graceMs: number }[] = [];
+    const pending: Problem[] = [];
+    const transientIds = new Set<string>();
+    let nextMs = Number.POSITIVE_INFINITY;
+    await mapInSlices(findings, ({ graceMs, topic, since, coveredBy, ...finding }) => {
+      const id = getProblemId({ topic, ...finding });
+      observedIds.add(id);
+      if (coveredBy) covers.push({ id, by: coveredBy, graceMs });
+      const before = open.get(id);
+      // One long outage of a flapping node has its own start.
+      const startsAnew = before && (before.kind === 'NODE_FLAPPING') !== (finding.kind === 'NODE_FLAPPING');
+      const firstObserved = startsAnew ? now : (firstObservedAt.get(id) ?? now);
+      firstObservedAt.set(id, firstObserved);
+      // `since` comes from a manager's clock, which may be ahead of the server's.
+      const sinceAt = since && since < firstObserved ? since : firstObserved;
+      const dueMs = Math.max(sinceAt.getTime(), startedAt.getTime()) + graceMs - now.getTime();
+      if (before && before.kind !== finding.kind && isUnobservable(before)) found.set(id, before);
+      else if (before || dueMs <= 0)
+        found.set(id, { id, ...finding, since: startsAnew ? sinceAt : (before?.since ?? sinceAt) });
+      else {
+        pending.push({ id, ...finding, since: sinceAt });
+        nextMs = Math.min(nextMs, dueMs);
+      }
+      if (
+        finding.kind === 'TASKS_MISSING' &&
+        since &&
+        since.getTime() + graceMs > now.getTime() &&
+        graceMs > 0
+      )
+        transientIds.add(id);
+    });
+    for (const id of firstObservedAt.keys()) if (!observedIds.has(id)) firstObservedAt.delete(id);
+    for (const [id, problem] of open)
+      if (!observedIds.has(id) && isUnobservable(problem)) found.set(id, problem);
+    // A problem whose state is unknown can also cover another. Coverage lasts for one more grace period,
+    // because an agent reports its engine later than the managers notice it.
+    for (const { id, by, graceMs } of covers) {
+      const problem = found.get(id);
+      const untilMs = found.has(by)
+        ? Number.POSITIVE_INFINITY
+        : Math.min(coveredUntil.get(id) ?? 0, now.getTime() + graceMs);
+      coveredUntil.set(id, untilMs);
+      if (untilMs <= now.getTime()) continue;
+      if (problem) found.set(id, { ...problem, isCovered: true });
+      nextMs = Math.min(nextMs, untilMs - now.getTime());
+    }
+    for (const id of coveredUntil.keys()) if (!found.has(id)) coveredUntil.delete(id);
+    const coveredBy = new Map(covers.map(({ id, by }) => [id, by]));
+    return { problems: found, pending, coveredBy, transientIds, nextMs };
+  };
+};

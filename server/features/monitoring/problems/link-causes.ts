@@ -1,0 +1,143 @@
+// Links findings to the problem that causes them, and marks those that a running maintenance explains.
+import type { Hosts } from '../../../hosts/registry.ts';
+import type { Operation } from '../../../operations/operation.ts';
+import { listActivatedNodeIds } from '../../../platform/next-step.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { Cluster } from '../../../swarm/clusters/cluster.ts';
+import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
+import type { Clusters } from '../../../swarm/clusters/registry.ts';
+import { findOutageManagerId, mapNodesInMaintenance } from '../../../swarm/nodes/in-maintenance.ts';
+import {
+  findHostAccessPermission,
+  type HostAccessSources,
+} from '../../../swarm/services/host-access-permission.ts';
+import { explainPinnedStop, suggestContinuing, suggestWaiting } from './planned-stops.ts';
+import { type Finding, getProblemId, type ProblemKind } from './problem.ts';
+import { toStackExplanation } from './stack-view.ts';
+
+export type LinkedFinding = Omit<Finding, 'unavailableNodeIds'>;
+
+type LinkDeps = HostAccessSources & {
+  clusters: Pick<Clusters, 'find' | 'list'>;
+  hosts: Pick<Hosts, 'find' | 'findByMember'>;
+};
+
+/** What a machine shows while it restarts. */
+const absenceKinds: ReadonlySet<ProblemKind> = new Set([
+  'NODE_DOWN',
+  'NODE_DISCONNECTED',
+  'AGENT_SILENT',
+  'ENGINE_DOWN',
+]);
+const quorumKinds: ReadonlySet<ProblemKind> = new Set([
+  'QUORUM_AT_RISK',
+  'QUORUM_LOST',
+  'CLUSTER_UNREACHABLE',
+]);
+/** What a service shows while its new tasks wait for a node. */
+const waitingKinds: ReadonlySet<ProblemKind> = new Set(['TASKS_MISSING', 'UPDATE_STUCK', 'RUN_OVERDUE']);
+
+const listManagers = ({ nodes }: Cluster) => [...nodes.values()].filter(({ managerStatus }) => managerStatus);
+
+/** Returns the nodes whose absence explains the finding. */
+const listAbsentNodeIds = (finding: Finding, cluster: Cluster, { hosts }: LinkDeps): readonly string[] => {
+  const { kind, severity, subject } = finding;
+  if (absenceKinds.has(kind))
+    return subject.kind === 'NODE' ? [subject.id] : [hosts.find(subject.id)?.membership?.nodeId ?? ''];
+  if (kind === 'QUORUM_AT_RISK' && severity === 'WARNING')
+    return listManagers(cluster)
+      .filter(({ managerStatus }) => managerStatus?.reachability !== 'REACHABLE')
+      .map(({ id }) => id);
+  return finding.unavailableNodeIds ?? (waitingKinds.has(kind) ? listActivatedNodeIds(finding.next) : []);
+};
+
+/** Whether no agent of a cluster is connected, as when its site has lost power or its connection. */
+const isCutOff = ({ nodes }: Cluster, { hosts }: LinkDeps): boolean =>
+  ![...nodes.keys()].some((id) => hosts.findByMember(id)?.status === 'CONNECTED');
+
+const findCause = (
+  { kind, subject }: Finding,
+  cluster: Cluster,
+  nodeIds: readonly string[],
+  cutOffIds: ReadonlySet<string>,
+): string | undefined => {
+  if (!absenceKinds.has(kind)) {
+    const id = nodeIds.find((nodeId) => cluster.nodes.get(nodeId)?.status.state === 'DOWN');
+    return id && getProblemId({ topic: 'node', kind, subject: { ...subject, id } });
+  }
+  // Without a quorum no node is reported as Down, so the cluster's problem stands for its missing managers.
+  const isManager = nodeIds.some((id) => cluster.nodes.get(id)?.managerStatus);
+  return cluster.readError && (isManager || cutOffIds.has(cluster.id))
+    ? getProblemId({ topic: 'cluster', kind, subject: { ...subject, id: cluster.id } })
+    : undefined;
+};
+
+const listDownHostnames = ({ nodes }: Cluster, nodeIds: readonly string[]): string[] =>
+  nodeIds.flatMap((id) => {
+    const node = nodes.get(id);
+    return node?.status.state === 'DOWN' ? [node.hostname] : [];
+  });
+
+/** Sets `stack`, `stackExplanation`, `causedBy` and `isPlanned` where they apply. A planned stop is no error. */
+export const linkCauses = (
+  findings: readonly Finding[],
+  operations: readonly Operation[],
+  deps: LinkDeps,
+): Promise<LinkedFinding[]> => {
+  const inMaintenance = mapNodesInMaintenance(operations);
+  const cutOffIds = new Set(
+    deps.clusters
+      .list()
+      .flatMap((cluster) => (cluster.readError && isCutOff(cluster, deps) ? [cluster.id] : [])),
+  );
+  return mapInSlices(findings, (finding) => {
+    const { unavailableNodeIds: _, destinationNodeIds, stackExplanation, alternative, ...rest } = finding;
+    const { kind, clusterId, subject, next } = finding;
+    const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
+    if (!cluster) return { ...rest, ...(alternative && { alternative }) };
+    const service = subject.kind === 'SERVICE' ? deps.state.service(cluster.id, subject.id) : null;
+    const stack = service ? getStackName(service) : finding.stack;
+    const nodeIds = listAbsentNodeIds(finding, cluster, deps);
+    const unplannedIds = nodeIds.filter((id) => !inMaintenance.has(id));
+    const causedBy =
+      finding.causedBy ??
+      findCause(finding, cluster, unplannedIds.length > 0 ? unplannedIds : nodeIds, cutOffIds);
+    // A single node restarts with its tasks.
+    const isOutageSymptom = quorumKinds.has(kind) || (cluster.nodes.size === 1 && waitingKinds.has(kind));
+    const outageId = isOutageSymptom ? findOutageManagerId(cluster, inMaintenance) : undefined;
+    const isPlanned = (nodeIds.length > 0 && unplannedIds.length === 0) || outageId !== undefined;
+    const activatedIds = next.mutation ? listActivatedNodeIds(next) : [];
+    const awaitedId =
+      outageId ??
+      destinationNodeIds?.find((id) => inMaintenance.get(id)?.traits?.outOfService?.isSequential) ??
+      (isPlanned ? nodeIds : activatedIds).find((id) => inMaintenance.has(id)) ??
+      '';
+    const operation = service || outageId ? inMaintenance.get(awaitedId) : undefined;
+    const hostname = cluster.nodes.get(awaitedId)?.hostname ?? awaitedId;
+    const awaited = operation && { id: awaitedId, hostname, operation };
+    const pinned =
+      awaited && service && isPlanned && kind === 'TASKS_MISSING' && explainPinnedStop(service, awaited);
+    const waiting = awaited && { next: suggestWaiting(awaited), ...pinned };
+    // A team cannot continue a maintenance, so its explanation keeps the advice to wait.
+    const continuing = awaited && suggestContinuing(awaited);
+    return {
+      ...rest,
+      // The alternative for a node that is down is to remove it, and this one is expected back.
+      ...(alternative && !(isPlanned && (kind === 'NODE_DOWN' || quorumKinds.has(kind))) && { alternative }),
+      ...(stack && {
+        stack,
+        stackExplanation: toStackExplanation(
+          { ...(stackExplanation ?? finding), ...waiting },
+          listDownHostnames(cluster, nodeIds),
+          (name) => findHostAccessPermission(deps, cluster.id, name),
+        ),
+      }),
+      ...(finding.followers && stackExplanation && { stackExplanation }),
+      ...(causedBy && { causedBy }),
+      ...(isPlanned && { isPlanned }),
+      ...(isPlanned && service && finding.severity === 'ERROR' && { severity: 'WARNING' as const }),
+      ...waiting,
+      ...(continuing && { next: continuing }),
+    };
+  });
+};

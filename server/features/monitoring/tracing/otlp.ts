@@ -1,0 +1,147 @@
+// Creates spans with the OpenTelemetry SDK and exports them as OTLP over HTTP. This module is loaded only if
+// tracing is enabled. Apart from the URL, the SDK reads its own variables, such as
+// OTEL_EXPORTER_OTLP_HEADERS, OTEL_TRACES_SAMPLER and OTEL_BSP_*.
+import {
+  type Attributes,
+  createTraceState,
+  isSpanContextValid,
+  ROOT_CONTEXT,
+  type Span,
+  SpanKind,
+  SpanStatusCode,
+  TraceFlags,
+  trace,
+} from '@opentelemetry/api';
+import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
+import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources';
+import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace-base';
+import type { Log } from '../../../platform/log.ts';
+import type { TraceHeaders } from '../../../platform/trace.ts';
+
+type SpanKindName = 'INTERNAL' | 'SERVER' | 'CLIENT';
+export type SpanStartOptions = { attributes: Attributes; start: number; kind: SpanKindName };
+
+/** A span that has started and can have children. */
+export type OpenSpan = {
+  /** Whether the span is exported. The sampler or the caller's traceparent may disable it. */
+  isRecording: boolean;
+  rename(name: string): void;
+  set(attributes: Attributes): void;
+  fail(code: string): void;
+  end(at: number): void;
+  startChild(name: string, options: SpanStartOptions): OpenSpan;
+  /** Starts a child span on behalf of an agent, which exports no spans itself. */
+  startAgentChild(name: string, options: SpanStartOptions): OpenSpan;
+};
+
+const shutdownTimeoutMs = 2_000;
+/** Export failures are logged at most once per interval. */
+const errorLogIntervalMs = 60_000;
+
+/** Parses https://www.w3.org/TR/trace-context/#traceparent-header. An invalid header starts a new trace. */
+const extractParentContext = ({ traceparent, tracestate }: TraceHeaders) => {
+  const text = typeof traceparent === 'string' ? traceparent : '';
+  const [, version, traceId = '', spanId = '', flags = '', extraFields] =
+    /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/.exec(text) ?? [];
+  if (version === undefined || version === 'ff' || (version === '00' && extraFields !== undefined))
+    return ROOT_CONTEXT;
+  const parent = {
+    traceId,
+    spanId,
+    traceFlags: Number.parseInt(flags, 16) & TraceFlags.SAMPLED,
+    isRemote: true,
+    ...(typeof tracestate === 'string' ? { traceState: createTraceState(tracestate) } : {}),
+  };
+  return isSpanContextValid(parent) ? trace.setSpanContext(ROOT_CONTEXT, parent) : ROOT_CONTEXT;
+};
+
+/** Logs export failures, which the exporter does not report by itself. */
+const withErrorLogging = (exporter: SpanExporter, log: Log): SpanExporter => {
+  let lastLoggedAt = Number.NEGATIVE_INFINITY;
+  return {
+    export: (spans, done) =>
+      exporter.export(spans, (result) => {
+        const now = performance.now();
+        if (result.error !== undefined && now - lastLoggedAt > errorLogIntervalMs) {
+          lastLoggedAt = now;
+          log.warn({ err: result.error, spans: spans.length }, 'traces could not be sent');
+        }
+        done(result);
+      }),
+    shutdown: () => exporter.shutdown(),
+    forceFlush: async () => exporter.forceFlush?.(),
+  };
+};
+
+/** @param url the OTLP endpoint, without `/v1/traces`. */
+export const createExporter = ({ url, version, log }: { url: string; version: string; log: Log }) => {
+  const exporter = new OTLPTraceExporter({ url: `${url.replace(/\/$/, '')}/v1/traces` });
+  const processor = new BatchSpanProcessor(withErrorLogging(exporter, log));
+  const envResource = detectResources({ detectors: [envDetector] });
+  const createResource = (name: string) =>
+    resourceFromAttributes({ 'service.name': name, 'service.version': version });
+  const providers = {
+    // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES describe the server.
+    server: new BasicTracerProvider({
+      resource: createResource('skep-server').merge(envResource),
+      spanProcessors: [processor],
+    }),
+    agent: new BasicTracerProvider({
+      resource: envResource.merge(resourceFromAttributes({ 'service.name': 'skep-agent' })),
+      spanProcessors: [processor],
+    }),
+  };
+  const tracers = {
+    server: providers.server.getTracer('skep', version),
+    agent: providers.agent.getTracer('skep'),
+  };
+
+  const wrapSpan = (span: Span): OpenSpan => {
+    const createChildStarter =
+      (tracer: keyof typeof tracers) =>
+      (name: string, { attributes, start, kind }: SpanStartOptions): OpenSpan =>
+        wrapSpan(
+          tracers[tracer].startSpan(
+            name,
+            { attributes, startTime: new Date(start), kind: SpanKind[kind] },
+            trace.setSpan(ROOT_CONTEXT, span),
+          ),
+        );
+    return {
+      isRecording: span.isRecording(),
+      rename: (name) => void span.updateName(name),
+      set: (attributes) => void span.setAttributes(attributes),
+      fail: (code) =>
+        void span.setStatus({ code: SpanStatusCode.ERROR, message: code }).setAttribute('error.type', code),
+      end: (at) => span.end(new Date(at)),
+      startChild: createChildStarter('server'),
+      startAgentChild: createChildStarter('agent'),
+    };
+  };
+
+  return {
+    /** Starts a trace, or continues the caller's trace from its headers. */
+    startRoot: (
+      name: string,
+      headers: TraceHeaders,
+      { attributes, start, kind }: SpanStartOptions,
+    ): OpenSpan =>
+      wrapSpan(
+        tracers.server.startSpan(
+          name,
+          { attributes, startTime: new Date(start), kind: SpanKind[kind] },
+          extractParentContext(headers),
+        ),
+      ),
+    /** Flushes the remaining spans, for at most two seconds. */
+    stop: async (): Promise<void> => {
+      let timer: NodeJS.Timeout | undefined;
+      const timeout = new Promise<void>((resolve) => {
+        timer = setTimeout(resolve, shutdownTimeoutMs);
+      });
+      // Both providers share this processor.
+      await Promise.race([processor.shutdown().catch(() => undefined), timeout]);
+      clearTimeout(timer);
+    },
+  };
+};

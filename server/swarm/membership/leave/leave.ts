@@ -1,0 +1,106 @@
+import { defineAction, type Run } from '../../../operations/action.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
+import type { Target } from '../../../operations/operation.ts';
+import { markUnchanged } from '../../../operations/unchanged.ts';
+import { checkGuards } from '../../../operations/validation.ts';
+import { isLeavingRaft, isRaftMember } from '../../clusters/health/quorum.ts';
+import { findLeftNodeIds } from '../../clusters/observe/host-membership.ts';
+import { assertNotCopied } from '../../nodes/copied-nodes.ts';
+import { demoteToLeave } from '../../nodes/demote.ts';
+import type { WarnAboutRemoval } from '../../nodes/node-effect.ts';
+import { sortForDemotion } from '../../nodes/role-rules.ts';
+import { isDemotionReachable } from '../../nodes/validate-roles.ts';
+import type { LeavingMember } from './leave-as-clone.ts';
+import { leaveAsClone } from './leave-as-clone.ts';
+import { leaveHostByForce } from './leave-by-force.ts';
+import { withLeavingManagerPaused } from './pause-leaving-manager.ts';
+import { awaitDown, leaveHost } from './send-leave.ts';
+import type { LeaveDeps, LeavePlan } from './validate-leave.ts';
+import { leaveInputSchema, resolveLeave, validateLeave, validateLeavingNodes } from './validate-leave.ts';
+
+export const leaveSwarmMutation = defineMutation('leaveSwarm', 'host:leave', leaveInputSchema, [
+  'node:demote',
+  'node:availability',
+]);
+
+export const leaveSwarmAction = (deps: LeaveDeps, warnAboutRemoval: WarnAboutRemoval) =>
+  defineAction({
+    ...leaveSwarmMutation,
+    traits: { stackAccess: 'none', outOfService: { isLeave: true }, waitsForTasks: 'never' },
+    namedTargets: ({ hosts }) => hosts.map((name) => ({ kind: 'HOST', name })),
+    resolve: async (input, requester) => resolveLeave(deps, input, requester),
+    isReachable: async ({ clusterId, members, force }) =>
+      members.every(({ hostId }) => deps.agentConnections.get(hostId) !== null) &&
+      (force ||
+        clusterId === null ||
+        (await isDemotionReachable(deps, {
+          clusterId,
+          nodeIds: members.flatMap(({ nodeId, sharesNode }) => (sharesNode ? [] : (nodeId ?? []))),
+        }))),
+    // A leave is how a clone is taken out (leave-as-copy.ts).
+    writes: (_, { targets }) => ({ nodes: { targets, allowsClones: true } }),
+    validate: (plan, operation) => validateLeave(deps, plan, operation, warnAboutRemoval),
+    execute: async (run, plan) => {
+      const { clusterId, members, force } = plan;
+      await takeOutClones(deps, run, plan);
+      if (members.every(({ sharesNode }) => sharesNode)) return;
+      const knownClusterId = clusterId !== null && deps.clusters.find(clusterId) ? clusterId : null;
+      if (!force && knownClusterId !== null) await sortForLeave(deps, run, knownClusterId, members);
+      await run.forEachTarget(async (target) => {
+        const { hostId, nodeId = null } = findMember(members, target) ?? {};
+        if (!hostId || nodeId === null) markUnchanged(run, target);
+        else if (force) await leaveHostByForce(deps, run, clusterId, { hostId, nodeId });
+        else await leaveNode(deps, run, knownClusterId, { hostId, nodeId });
+      });
+    },
+  });
+
+/**
+ * Demotes a manager, makes the engine leave, and waits until the managers list its node as Down.
+ * @param clusterId is null if Skep does not know the host's swarm.
+ */
+const leaveNode = async (
+  deps: LeaveDeps,
+  run: Run,
+  clusterId: string | null,
+  { hostId, nodeId }: { hostId: string; nodeId: string },
+): Promise<void> => {
+  assertNotCopied(deps, nodeId);
+  const nodes = clusterId === null ? [] : (await deps.change.readForRoles(clusterId)).nodes;
+  const node = nodes.find(({ id }) => id === nodeId);
+  if (clusterId === null || !node) return leaveHost(deps, run, hostId, nodeId);
+  const hasLeft = findLeftNodeIds(deps.hosts).has(nodeId);
+  // The previous hosts took time, so validate again against the current state, unless the node is
+  // already being demoted.
+  if (!hasLeft && !isLeavingRaft(node))
+    checkGuards(await validateLeavingNodes(deps, clusterId, nodes, [node]), run.operation);
+  await withLeavingManagerPaused(deps, run, { clusterId, nodes, node }, async () => {
+    if (!hasLeft && isRaftMember(node)) await demoteToLeave(deps, run, clusterId, nodeId, hostId);
+    await leaveHost(deps, run, hostId, nodeId);
+    await awaitDown(deps, run, clusterId, nodeId);
+  });
+};
+
+const findMember = (members: readonly LeavingMember[], { id }: Target): LeavingMember | undefined =>
+  members.find(({ hostId }) => hostId === id);
+
+/** Clones leave first, because a node that several hosts report is not changed. */
+const takeOutClones = async (deps: LeaveDeps, run: Run, { clusterId, members }: LeavePlan): Promise<void> => {
+  for (const target of run.operation.targets) {
+    const { hostId, nodeId, sharesNode } = findMember(members, target) ?? {};
+    if (clusterId && hostId && nodeId && sharesNode)
+      await run.runTarget(target, () => leaveAsClone(deps, run, clusterId, { hostId, nodeId }));
+  }
+};
+
+/** Hosts leave in the order in which their nodes would be demoted. */
+const sortForLeave = async (
+  { read }: LeaveDeps,
+  run: Run,
+  clusterId: string,
+  members: readonly LeavingMember[],
+): Promise<void> => {
+  const order = sortForDemotion((await read.fresh(clusterId)).nodes).map(({ id }) => id);
+  const getRank = (target: Target): number => order.indexOf(findMember(members, target)?.nodeId ?? '');
+  run.operation.targets.sort((a, b) => getRank(a) - getRank(b));
+};

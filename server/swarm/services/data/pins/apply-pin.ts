@@ -1,0 +1,106 @@
+// The steps that pinService and unpinService share. Each reads first, so an operation can run again from the top.
+import type { Actor } from '../../../../audit/actor.ts';
+import type { Run } from '../../../../operations/action.ts';
+import type { Target } from '../../../../operations/operation.ts';
+import { computeDeadline, waitUntilObserved } from '../../../../operations/wait.ts';
+import { Failure } from '../../../../platform/failure.ts';
+import { requireService } from '../../deps.ts';
+import type { ServiceRead } from '../../read.ts';
+import { converge } from '../../rollout/converge.ts';
+import { hasPinLabel, listNodeIdsOfHosts } from './labels.ts';
+import type { PinDeps, PinPlan } from './resolve.ts';
+import { findOpenUpdate, findRunRisk } from './rules.ts';
+import type { PinSubject } from './validate-pin.ts';
+import { authorizePinWrite, getPinSpecChange, overwritePreviousPin, writePinSpec } from './write-spec.ts';
+
+/** A removed service may have been created again while the operation waited. */
+export const readTarget = (
+  deps: PinDeps,
+  { clusterId, name }: PinPlan,
+  target: Target | undefined,
+): Promise<ServiceRead | null> =>
+  target?.id ? requireService(deps, clusterId, target.id, [target]) : deps.services.one(clusterId, name);
+
+/**
+ * Checks that the record, the labels and the spec can be made to have these hosts.
+ * @returns false if they have them already.
+ * @throws Failure FORBIDDEN, NOT_ALLOWED, INVALID_ARGUMENT, BUSY
+ */
+export const checkPinWrites = (
+  deps: PinDeps,
+  actor: Actor,
+  { cluster, name, read }: PinSubject,
+  hostIds: readonly string[],
+): boolean => {
+  const nodeIds = listNodeIdsOfHosts(deps.hosts, hostIds);
+  const changesLabels = [...cluster.nodes.values()].some(
+    (node) => hasPinLabel(node, name) !== nodeIds.includes(node.id),
+  );
+  const changesSpec = read !== null && getPinSpecChange(read.stored.spec, hostIds.length) !== null;
+  if (changesLabels) deps.change.assertAllowed(cluster.id);
+  if (changesSpec) {
+    const obstacle = findRunRisk(read) ?? findOpenUpdate(read);
+    if (obstacle) throw obstacle;
+    authorizePinWrite(deps, actor, cluster.id, read);
+  }
+  const stored = deps.pins.find(cluster.id, name)?.hostIds ?? [];
+  return changesLabels || changesSpec || stored.toSorted().join() !== hostIds.toSorted().join();
+};
+
+/** Gives the spec a pin on this many hosts, and reads it back. */
+export const applyPinToSpec = (
+  deps: PinDeps,
+  run: Run,
+  clusterId: string,
+  read: ServiceRead,
+  hostCount: number,
+): Promise<void> =>
+  run.step('update', read.service.id, async () => {
+    const { id, name } = read.service;
+    const isWritten = await writePinSpec(deps, run, clusterId, read, hostCount);
+    const readWritten = async (): Promise<ServiceRead | null> => {
+      const current = await requireService(deps, clusterId, id, [read.service]);
+      return getPinSpecChange(current.stored.spec, hostCount) === null ? current : null;
+    };
+    const written = await waitUntilObserved(
+      run,
+      readWritten,
+      () =>
+        new Failure('NOT_OBSERVED', `the new constraints of ${name} did not appear`, 'run the command again'),
+    );
+    if ((isWritten || run.resumed) && !findRunRisk(written))
+      await overwritePreviousPin(deps, run, clusterId, written, hostCount);
+  });
+
+/** @param before the service before its pin changed. */
+export const awaitTasks = async (
+  deps: PinDeps,
+  run: Run,
+  target: Target,
+  { clusterId, deadlineSeconds }: { clusterId: string; deadlineSeconds: number },
+  { service, tasks }: ServiceRead,
+): Promise<void> => {
+  const options = {
+    clusterId,
+    serviceId: service.id,
+    deadline: computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds),
+    previousTaskIds: new Set(run.resumed ? [] : tasks.map(({ id }) => id)),
+  };
+  await run.step('converge', service.id, (updateStep) =>
+    converge(deps.services, run, target, options, updateStep, (done, total) =>
+      run.progress({ done, total, unit: 'tasks' }),
+    ),
+  );
+};
+
+/** Records the names of the hosts before and after, for the audit log and for undo. */
+export const recordPinChange = (
+  run: Run,
+  target: Target,
+  { name, previous }: PinPlan,
+  hostNames: readonly string[],
+): void => {
+  const subject = target.id ?? name;
+  if (run.operation.changes.some(({ path }) => path === `${subject}.pin`)) return;
+  run.changed(subject, [{ path: 'pin', old: previous, new: hostNames }]);
+};

@@ -1,0 +1,120 @@
+// The unpinService action: removes the constraint, the record and the labels of a pin.
+
+import * as z from 'zod';
+import { hasPin, removePin } from '../../../../../shared/service-pins.ts';
+import { defineAction, type ValidationWithEffect } from '../../../../operations/action.ts';
+import { defineMutation } from '../../../../operations/mutation.ts';
+import { noEffect } from '../../../../operations/task-effect.ts';
+import { markUnchanged, predictUnchanged } from '../../../../operations/unchanged.ts';
+import { nextStep } from '../../../../platform/next-step.ts';
+import { referenceSchema } from '../../../../platform/reference-schema.ts';
+import { skep } from '../../../../platform/steps/skep.ts';
+import { findWritableCluster, getWritableCluster } from '../../../clusters/find.ts';
+import { predictSpecChanges } from '../../plan/service-effect.ts';
+import { applyPinToSpec, checkPinWrites, readTarget, recordPinChange } from './apply-pin.ts';
+import { listDataPlaces, listOccupiedNodeIds } from './data-places.ts';
+import { listHostNames, listPinNodes, writePinLabels } from './labels.ts';
+import { type PinDeps, resolvePinTarget } from './resolve.ts';
+import { formatData, type PinSubject, toDataFinding, warnOfRestart } from './validate-pin.ts';
+
+export const unpinServiceMutation = defineMutation(
+  'unpinService',
+  'service:write',
+  z.object({ cluster: referenceSchema, service: referenceSchema }),
+  ['node:label'],
+);
+
+/** A task that waits for its host starts elsewhere at once, which is a safety check. Any other may do so later. */
+const validateUnpin = async (deps: PinDeps, subject: PinSubject): Promise<ValidationWithEffect> => {
+  const { cluster, name, read } = subject;
+  if (!read || !hasPin(read.stored.spec)) return { effect: noEffect };
+  const { service, stored, tasks } = read;
+  const places = listDataPlaces(deps.dataTracker, cluster, name, read).filter(
+    ({ content }) => content === 'DATA',
+  );
+  const occupiedIds = listOccupiedNodeIds(read);
+  const isWaiting = tasks.some(
+    ({ nodeId, desiredState }) => nodeId === null && ['READY', 'RUNNING'].includes(desiredState),
+  );
+  const missed = isWaiting
+    ? places.filter(({ nodeId, move }) => !occupiedIds.includes(move?.nodeId ?? nodeId))
+    : [];
+  const now = toDataFinding(
+    subject,
+    `${name} would start without its data`,
+    `waits for its host, and would start on another node without its data: ${formatData(missed)}`,
+  );
+  const later = toDataFinding(
+    subject,
+    `${name} may later start without its data`,
+    `may start on another node at its next restart, without its data: ${formatData(places)}`,
+  );
+  const change = {
+    current: { id: service.id, spec: stored.spec, tasks },
+    spec: removePin(stored.spec),
+    replacesAll: false,
+  };
+  return {
+    guards:
+      missed.length > 0
+        ? [
+            {
+              guard: 'LOCAL_DATA',
+              ...now,
+              nextSteps: [
+                nextStep('Bring the host with its data back first. See what it needs', skep.listProblems()),
+              ],
+            },
+          ]
+        : [],
+    warnings: [
+      ...(missed.length === 0 && places.length > 0
+        ? [{ code: 'LOCAL_DATA' as const, target: service.id, ...later }]
+        : []),
+      ...warnOfRestart(deps, cluster.id, read),
+    ],
+    effect: await predictSpecChanges(deps, cluster, [change], []),
+  };
+};
+
+export const unpinServiceAction = (deps: PinDeps) =>
+  defineAction({
+    ...unpinServiceMutation,
+    traits: {
+      stackAccess: 'object',
+      outOfService: null,
+      waitsForTasks: 'never',
+      excludesLegacyKeys: true,
+      writesPins: true,
+    },
+    writesServerData: true,
+    namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
+    resolve: async ({ cluster, service }, requester) =>
+      resolvePinTarget(deps, findWritableCluster(deps, cluster, requester), service),
+    isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    writes: ({ clusterId, name }, { targets }) => ({
+      nodes: { targets: listPinNodes(deps, clusterId, name) },
+      services: { targets },
+    }),
+    validate: async (plan, operation) => {
+      const { clusterId, name } = plan;
+      await deps.change.readForChange(clusterId);
+      const read = await readTarget(deps, plan, operation.targets[0]);
+      const subject = { cluster: getWritableCluster(deps, clusterId), name, read };
+      plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);
+      plan.isUnchanged = !checkPinWrites(deps, operation.actor, subject, []);
+      if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);
+      return validateUnpin(deps, subject);
+    },
+    execute: (run, plan) =>
+      run.forEachTarget(async (target) => {
+        const { clusterId, name } = plan;
+        if (plan.isUnchanged) return markUnchanged(run, target);
+        const read = await readTarget(deps, plan, target);
+        // With the labels first, Swarm would stop the tasks.
+        if (read) await applyPinToSpec(deps, run, clusterId, read, 0);
+        await deps.pins.save({ clusterId, serviceName: name, hostIds: [] });
+        recordPinChange(run, target, plan, []);
+        await writePinLabels(deps, run, clusterId, name);
+      }),
+  });

@@ -1,0 +1,164 @@
+// Finds the services that have local data and no pin, and decides which of them `skep service pin --all` skips.
+import { followsPin, getPinnedName } from '../../../../../shared/service-pins.ts';
+import { formatNames } from '../../../../platform/format-names.ts';
+import { mutationStep, type NextStep, nextStep } from '../../../../platform/next-step.ts';
+import { skep } from '../../../../platform/steps/skep.ts';
+import type { Cluster } from '../../../clusters/cluster.ts';
+import { disposableLabel, formatAnonymousData, hasLocalData } from '../../../nodes/impact/local-data.ts';
+import { suggestDisposable, suggestKeepingWithData } from '../../../nodes/impact/remedies.ts';
+import type { SavedCredentials } from '../../../registries/saved.ts';
+import { matchesConstraint, parseConstraint } from '../../../tasks/constraints.ts';
+import type { Task } from '../../../tasks/tasks.ts';
+import { getServiceKind } from '../../kinds/service-kind.ts';
+import { listTasksWithOlderCredentials } from '../../moved-tasks.ts';
+import { toSpecChange } from '../../options.ts';
+import type { CachedService, SwarmState } from '../../state.ts';
+import type { DataTracker } from '../inventory/tracker.ts';
+import { type DataPlace, isHome, isLocal } from '../locate-data.ts';
+import { listCachedMounts, locateCachedData } from '../service-data.ts';
+import { findPinObstacle } from './rules.ts';
+
+export const pinSkipReasons = {
+  DISPOSABLE: { description: 'All of its local data is marked as disposable.' },
+  TIED_TO_NODE: { description: 'A constraint names one node.' },
+  PERIODIC: { description: 'It is a periodic or one-time service, or a job.' },
+  SEVERAL_REPLICAS: { description: 'A pin would limit its replicas and its update order.' },
+  WOULD_RESTART: { description: 'A pin could replace its task.' },
+  NOT_PINNABLE: { description: 'Skep cannot choose a host, or a pin would keep none of its data.' },
+} as const;
+
+export type UnpinnedService = {
+  service: CachedService;
+  skipReason: keyof typeof pinSkipReasons | null;
+  /** Whether Docker could start the service without data that it needs. */
+  isAtRisk: boolean;
+  message: string;
+  /** A risk that remains with a pin. */
+  note?: string;
+  nextSteps: readonly NextStep[];
+};
+
+export type UnpinnedDeps = {
+  state: SwarmState;
+  dataTracker: DataTracker;
+  registries: { list(clusterId: string): readonly SavedCredentials[] };
+};
+
+export const mayNeedPin = (service: CachedService): boolean =>
+  service.mounts.length > 0 && !service.mode.startsWith('GLOBAL') && !followsPin(service);
+
+/** A role or an ordinary label does not count, because the next node that joins may have it too. */
+const namesOneNode = ({ nodes }: Cluster, text: string): boolean => {
+  if (getPinnedName(text) !== null)
+    return [...nodes.values()].filter((node) => matchesConstraint(text, node)).length === 1;
+  const constraint = parseConstraint(text);
+  return constraint?.isEqual === true && /^node\.(?:id|hostname)$/i.test(constraint.key);
+};
+
+const assess = (
+  { registries }: UnpinnedDeps,
+  cluster: Cluster,
+  read: { service: CachedService; tasks: Task[] },
+  places: readonly DataPlace[],
+): UnpinnedService => {
+  const { service } = read;
+  const { name, image, labels, replicas, updateStatus } = service;
+  const toResult = (skipReason: UnpinnedService['skipReason'], detail: string, ...nextSteps: NextStep[]) => ({
+    service,
+    skipReason,
+    isAtRisk: skipReason !== 'TIED_TO_NODE' && places.length > 0,
+    message: `${name} ${detail}`,
+    nextSteps,
+  });
+  if (places.some(({ move }) => move !== null)) {
+    const step = nextStep(`Choose which data ${name} keeps`, skep.listProblems());
+    return toResult('WOULD_RESTART', 'runs on another node than the one with its data', step);
+  }
+  const tie = service.constraints.find((text) => namesOneNode(cluster, text));
+  if (tie) return toResult('TIED_TO_NODE', `is already tied to one node by ${tie}`);
+
+  const nodeIds = [...new Set(places.map(({ nodeId }) => nodeId))];
+  const nodes = nodeIds.flatMap((id) => cluster.nodes.get(id) ?? []);
+  const isLocated = nodes.length > 0 && nodes.length === nodeIds.length;
+  const obstacle = findPinObstacle(read, nodes);
+  const keepStep =
+    isLocated && !obstacle
+      ? mutationStep(`Pin ${name} anyway`, skep.pinService(name))
+      : nextStep(`Add a constraint that keeps ${name} on the nodes with its data`);
+  const { kind } = getServiceKind(read);
+  if (kind !== 'server')
+    return toResult('PERIODIC', kind === 'once' ? 'is a one-time service' : 'is periodic', keepStep);
+  if ((replicas ?? 0) > 1) {
+    const steps = obstacle?.details.nextSteps ?? [keepStep];
+    return toResult('SEVERAL_REPLICAS', `has ${replicas} replicas`, ...steps, suggestDisposable(service));
+  }
+  if (!isLocated || nodes.length > 1) {
+    const step = nextStep('Name the host', skep.pinService(name, ['HOST']));
+    const detail = isLocated ? `has data on ${nodes.length} nodes` : 'has no known data on a current node';
+    return toResult('NOT_PINNABLE', detail, step);
+  }
+  if (obstacle)
+    return toResult(
+      'NOT_PINNABLE',
+      `cannot be pinned: ${obstacle.message}`,
+      ...(obstacle.details.nextSteps ?? [keepStep]),
+    );
+  if (updateStatus && !/completed$/i.test(updateStatus.state))
+    return toResult(
+      'WOULD_RESTART',
+      'has an unfinished update',
+      nextStep('Finish the update or roll it back first'),
+    );
+  const stored = { spec: toSpecChange({ image, labels }) };
+  if (listTasksWithOlderCredentials({ ...read, stored }, registries.list(cluster.id)).length > 0)
+    return toResult('WOULD_RESTART', 'may restart, because its registry credentials were renewed', keepStep);
+  return toResult(null, `has data on ${nodes[0]?.hostname} and no pin`, suggestKeepingWithData(name));
+};
+
+/** Returns null if the service is pinned or global, or mounts no local data. */
+export const findUnpinnedData = (
+  deps: UnpinnedDeps,
+  cluster: Cluster,
+  service: CachedService,
+  tasks: readonly Task[],
+): UnpinnedService | null => {
+  if (!mayNeedPin(service)) return null;
+  const homes = locateCachedData(deps, cluster, service, tasks).filter(isHome);
+  if (homes.length > 0 && !homes.some(isLocal)) return null;
+  if (homes.length > 0 || hasLocalData({ mounts: listCachedMounts(service, tasks) }))
+    return assess(deps, cluster, { service, tasks: [...tasks] }, homes.filter(isLocal));
+  const labels = service.labels.filter(({ key }) => key !== disposableLabel);
+  if (!hasLocalData({ mounts: listCachedMounts({ ...service, labels }, tasks) })) return null;
+  const message = `${service.name} has only disposable data`;
+  return { service, skipReason: 'DISPOSABLE', isAtRisk: false, message, nextSteps: [] };
+};
+
+/** A pin cannot keep an anonymous volume, but it is still useful for the service's other data. */
+export const noteAnonymousData = (
+  { dataTracker }: UnpinnedDeps,
+  service: CachedService,
+  unpinned: UnpinnedService | null,
+): UnpinnedService | null => {
+  const { clusterId, id, name } = service;
+  const volumes = dataTracker
+    .listOfService(clusterId, id)
+    .filter(
+      ({ role, taskId, isEmpty, isExempt }) =>
+        role === 'ANONYMOUS' && taskId && isEmpty === false && !isExempt,
+    );
+  if (volumes.length === 0) return unpinned;
+  const message = `${name} ${followsPin(service) ? 'is already pinned' : 'has no data that a pin can keep'}`;
+  return {
+    ...(unpinned ?? { service, skipReason: 'NOT_PINNABLE', message, nextSteps: [] }),
+    isAtRisk: true,
+    note: `${name} loses its ${formatNames(volumes.map(formatAnonymousData), 3)} with every new task, also with a pin. Copy that data to a named volume, and mount the volume at the same path`,
+  };
+};
+
+/** Uses the cached services and tasks. The result is sorted by name. */
+export const listUnpinnedServices = (deps: UnpinnedDeps, cluster: Cluster): UnpinnedService[] =>
+  deps.state
+    .services(cluster.id)
+    .flatMap(
+      (service) => findUnpinnedData(deps, cluster, service, deps.state.tasks(cluster.id, service.id)) ?? [],
+    );
