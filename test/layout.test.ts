@@ -5,6 +5,26 @@ import { isBuiltin } from 'node:module';
 import { describe, expect, it } from 'vitest';
 import { type Import, readSources } from './source-imports.ts';
 
+/** Both the groups and the features of each are in the order of their imports. */
+const featureGroups = {
+  admin: ['backup', 'key-rotation'],
+  inspect: ['usage', 'logs', 'shell'],
+  deploy: ['stacks', 'versions', 'git', 'undo'],
+  storage: ['volumes', 'move'],
+  machines: [
+    'adoption',
+    'decommission',
+    'auto-join',
+    'fleet',
+    'rebalance',
+    'maintenance',
+    'replacement',
+    'ephemeral',
+  ],
+  'disaster-recovery': ['what-if', 'recovery', 'rebuild'],
+  monitoring: ['problems', 'webhooks', 'notifications', 'metrics', 'tracing'],
+};
+
 /** The folders of server/ in a line: each imports only from those before it. */
 const slices = [
   'platform',
@@ -27,35 +47,13 @@ const slices = [
   'swarm/last-known',
   'swarm/drain',
   'swarm/objects',
-  'swarm',
-  'features/admin/backup',
-  'features/admin/key-rotation',
-  'features/inspect/usage',
-  'features/storage/volumes',
-  'features/inspect/logs',
-  'features/inspect/shell',
-  'features/deploy/stacks',
-  'features/machines/adoption',
-  'features/deploy/versions',
   'swarm/child-operations',
-  'features/storage/move',
-  'features/machines/decommission',
-  'features/machines/auto-join',
-  'features/machines/fleet',
-  'features/deploy/git',
-  'features/machines/rebalance',
-  'features/machines/maintenance',
-  'features/disaster-recovery/what-if',
-  'features/disaster-recovery/recovery',
-  'features/machines/replacement',
-  'features/machines/ephemeral',
-  'features/monitoring/problems',
-  'features/deploy/undo',
-  'features/monitoring/webhooks',
-  'features/monitoring/notifications',
-  'features/disaster-recovery/rebuild',
-  'features/monitoring/metrics',
-  'features/monitoring/tracing',
+  'swarm',
+  'features/deps.ts',
+  ...Object.entries(featureGroups).flatMap(([group, features]) => [
+    ...features.map((feature) => `features/${group}/${feature}`),
+    `features/${group}`,
+  ]),
   'features',
 ];
 
@@ -153,11 +151,13 @@ const imports = [...server, ...agent].flatMap((source) => source.imports);
 
 /** The folder of server/ that a file belongs to, null for the top: app.ts, main.ts … */
 const sliceOf = (path: string): string | null =>
-  /^server\/((?:swarm\/|features\/)?[^/]+)\//.exec(path)?.[1] ?? null;
+  path === 'server/features/deps.ts'
+    ? 'features/deps.ts'
+    : (/^server\/((?:swarm\/|features\/(?:[^/]+\/)?)?[^/]+)\//.exec(path)?.[1] ?? null);
 /** A slice's `schema.ts` and the files of the folder `schema/` beside it, which lie no deeper. */
 const isSchema = (path: string): boolean =>
   slices.includes(sliceOf(path) ?? '') &&
-  /^server\/(?:swarm\/|features\/)?[^/]+\/schema(\/[^/]+)?\.ts$/.test(path);
+  /^server\/(?:swarm\/|features\/[^/]+\/)?[^/]+\/schema(\/[^/]+)?\.ts$/.test(path);
 
 /** Agents of before 0.2 speak GraphQL. */
 const isOlderAgents = (path: string): boolean => path.startsWith('server/hosts/agents/older-agents/');
