@@ -5,19 +5,16 @@ import { removeDeferredRollback } from './deferred-rollback.ts';
 import { isObject, type Json } from './json.ts';
 import type { ServiceSpec } from './service-spec.ts';
 
-/**
- * An exclusion keeps tasks off a node, and an affinity keeps them on it. The kind of an affinity is PIN, as in its stored
- * label, but it has nothing to do with the pins of service-pins.ts.
- */
-export type TemporaryConstraint = { kind: 'EXCLUSION' | 'PIN'; nodeId: string; operationId: string };
+/** An exclusion keeps tasks off a node, and an affinity keeps them on it. */
+export type TemporaryConstraint = { kind: 'EXCLUSION' | 'AFFINITY'; nodeId: string; operationId: string };
 /** One more replica than the user's `replicas`. */
 export type TemporaryReplica = { kind: 'REPLICA'; replicas: number; operationId: string };
 /**
  * Leaves the replicas of one node no other node to start on, without touching the other replicas: it excludes the
  * nodes that have none, and limits the replicas per node so that the remaining ones are full.
  */
-export type TemporaryHold = {
-  kind: 'HOLD';
+export type TemporaryConfinement = {
+  kind: 'CONFINEMENT';
   nodeId: string;
   operationId: string;
   maxReplicas: number;
@@ -27,7 +24,7 @@ export type TemporaryHold = {
 };
 /** No replicas instead of the user's `replicas`, while a move copies the service's data. */
 export type TemporaryStop = { kind: 'STOP'; replicas: number; operationId: string };
-export type TemporaryChange = TemporaryConstraint | TemporaryReplica | TemporaryHold | TemporaryStop;
+export type TemporaryChange = TemporaryConstraint | TemporaryReplica | TemporaryConfinement | TemporaryStop;
 
 export const isReplicaChange = (change: TemporaryChange): change is TemporaryReplica | TemporaryStop =>
   change.kind === 'REPLICA' || change.kind === 'STOP';
@@ -36,29 +33,37 @@ export const isReplicaChange = (change: TemporaryChange): change is TemporaryRep
 export const getTemporaryReplicas = ({ kind, replicas }: TemporaryReplica | TemporaryStop): number =>
   kind === 'STOP' ? 0 : replicas + 1;
 
+/** These names are stored in the labels of services, so they never change. */
+const labelNames = {
+  EXCLUSION: 'exclusion',
+  AFFINITY: 'pin',
+  CONFINEMENT: 'hold',
+  REPLICA: 'replica',
+  STOP: 'stop',
+} as const;
 const labelPattern = /^skep\.temporary\.(?:(exclusion|pin|hold)\.([a-z0-9]+)|(replica|stop)\.(\d{1,9}))$/;
 
 export const toTemporaryLabel = (change: TemporaryChange): string =>
-  `skep.temporary.${change.kind.toLowerCase()}.${isReplicaChange(change) ? change.replicas : change.nodeId}`;
+  `skep.temporary.${labelNames[change.kind]}.${isReplicaChange(change) ? change.replicas : change.nodeId}`;
 
-/** The value is the id of the operation that made the change. A hold adds its other fields. */
+/** The value is the id of the operation that made the change. A confinement adds its other fields. */
 export const toTemporaryLabelValue = (change: TemporaryChange): string =>
-  change.kind === 'HOLD'
+  change.kind === 'CONFINEMENT'
     ? [change.operationId, change.maxReplicas, change.userMaxReplicas, ...change.excludedNodeIds].join(',')
     : change.operationId;
 
-const parseHold = (nodeId: string, value: string): TemporaryHold[] => {
+const parseConfinement = (nodeId: string, value: string): TemporaryConfinement[] => {
   if (!/^[^,]+(?:,\d{1,9}){2}(?:,[a-z0-9]+)*$/.test(value)) return [];
   const [operationId = '', max, userMax, ...excludedNodeIds] = value.split(',');
   const limits = { maxReplicas: Number(max), userMaxReplicas: Number(userMax) };
-  return [{ kind: 'HOLD', nodeId, operationId, ...limits, excludedNodeIds }];
+  return [{ kind: 'CONFINEMENT', nodeId, operationId, ...limits, excludedNodeIds }];
 };
 
 /** Swarm ignores the case of `node.ID`. The unusual spelling keeps it apart from a constraint of the user. */
 export const toConstraint = ({ kind, nodeId }: Pick<TemporaryConstraint, 'kind' | 'nodeId'>): string =>
-  `node.ID${kind === 'PIN' ? '==' : '!='}${nodeId}`;
+  `node.ID${kind === 'AFFINITY' ? '==' : '!='}${nodeId}`;
 
-export const listHoldConstraints = ({ excludedNodeIds }: TemporaryHold): string[] =>
+export const listConfinementConstraints = ({ excludedNodeIds }: TemporaryConfinement): string[] =>
   excludedNodeIds.map((nodeId) => toConstraint({ kind: 'EXCLUSION', nodeId }));
 
 /** Recognizes the spelling of `toConstraint`. A label would prove nothing, because any operator can set one. */
@@ -76,10 +81,16 @@ export const listTemporaryChanges = (labels: unknown): TemporaryChange[] =>
     const [match, kind, nodeId, countKind, replicas] = labelPattern.exec(key) ?? [];
     if (match === undefined) return [];
     const operationId = String(value);
-    if (kind === 'hold' && nodeId !== undefined) return parseHold(nodeId, operationId);
+    if (kind === labelNames.CONFINEMENT && nodeId !== undefined) return parseConfinement(nodeId, operationId);
     return nodeId === undefined
-      ? [{ kind: countKind === 'stop' ? 'STOP' : 'REPLICA', replicas: Number(replicas), operationId }]
-      : [{ kind: kind === 'pin' ? 'PIN' : 'EXCLUSION', nodeId, operationId }];
+      ? [
+          {
+            kind: countKind === labelNames.STOP ? 'STOP' : 'REPLICA',
+            replicas: Number(replicas),
+            operationId,
+          },
+        ]
+      : [{ kind: kind === labelNames.AFFINITY ? 'AFFINITY' : 'EXCLUSION', nodeId, operationId }];
   });
 
 const getConstraints = (spec: ServiceSpec): readonly string[] =>
@@ -101,17 +112,21 @@ const withMaxReplicas = (spec: ServiceSpec, MaxReplicas: number): ServiceSpec =>
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
 };
 
-const addHold = (spec: ServiceSpec, hold: TemporaryHold): ServiceSpec =>
-  withConstraints(withMaxReplicas(spec, hold.maxReplicas), [
+const addConfinement = (spec: ServiceSpec, confinement: TemporaryConfinement): ServiceSpec =>
+  withConstraints(withMaxReplicas(spec, confinement.maxReplicas), [
     ...getConstraints(spec),
-    ...listHoldConstraints(hold).filter((constraint) => !getConstraints(spec).includes(constraint)),
+    ...listConfinementConstraints(confinement).filter(
+      (constraint) => !getConstraints(spec).includes(constraint),
+    ),
   ]);
 
 /** A limit that a user has changed meanwhile stays. */
-const removeHold = (spec: ServiceSpec, hold: TemporaryHold): ServiceSpec => {
-  const added = listHoldConstraints(hold);
+const removeConfinement = (spec: ServiceSpec, confinement: TemporaryConfinement): ServiceSpec => {
+  const added = listConfinementConstraints(confinement);
   return withConstraints(
-    getMaxReplicas(spec) === hold.maxReplicas ? withMaxReplicas(spec, hold.userMaxReplicas) : spec,
+    getMaxReplicas(spec) === confinement.maxReplicas
+      ? withMaxReplicas(spec, confinement.userMaxReplicas)
+      : spec,
     getConstraints(spec).filter((constraint) => !added.includes(constraint)),
   );
 };
@@ -124,10 +139,10 @@ const withReplicas = (spec: ServiceSpec, Replicas: number): ServiceSpec => ({
 /** False if a user has removed the constraint or scaled the service, so that only the label is left. */
 export const isInEffect = (spec: ServiceSpec, change: TemporaryChange): boolean => {
   if (isReplicaChange(change)) return spec.Mode?.Replicated?.Replicas === getTemporaryReplicas(change);
-  if (change.kind !== 'HOLD') return getConstraints(spec).includes(toConstraint(change));
+  if (change.kind !== 'CONFINEMENT') return getConstraints(spec).includes(toConstraint(change));
   return (
     getMaxReplicas(spec) === change.maxReplicas &&
-    listHoldConstraints(change).every((constraint) => getConstraints(spec).includes(constraint))
+    listConfinementConstraints(change).every((constraint) => getConstraints(spec).includes(constraint))
   );
 };
 
@@ -137,7 +152,7 @@ export const addTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): 
     Labels: { ...spec.Labels, [toTemporaryLabel(change)]: toTemporaryLabelValue(change) },
   };
   if (isInEffect(spec, change)) return labelled;
-  if (change.kind === 'HOLD') return addHold(labelled, change);
+  if (change.kind === 'CONFINEMENT') return addConfinement(labelled, change);
   return isReplicaChange(change)
     ? withReplicas(labelled, getTemporaryReplicas(change))
     : withConstraints(labelled, [...getConstraints(spec), toConstraint(change)]);
@@ -147,7 +162,7 @@ export const addTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): 
 export const removeTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): ServiceSpec => {
   const { [toTemporaryLabel(change)]: _, ...Labels } = spec.Labels ?? {};
   const unlabelled = { ...spec, Labels };
-  if (change.kind === 'HOLD') return removeHold(unlabelled, change);
+  if (change.kind === 'CONFINEMENT') return removeConfinement(unlabelled, change);
   if (!isInEffect(spec, change)) return unlabelled;
   if (isReplicaChange(change)) return withReplicas(unlabelled, change.replicas);
   const constraint = toConstraint(change);
@@ -171,7 +186,7 @@ export const carryOverTemporaryChanges = (current: Json, next: Json): ServiceSpe
     .filter((change) => isInEffect(current, change))
     .filter((change) => !isReplicaChange(change) || stripped.Mode?.Replicated?.Replicas === change.replicas)
     .map((change) =>
-      change.kind === 'HOLD' ? { ...change, userMaxReplicas: getMaxReplicas(stripped) } : change,
+      change.kind === 'CONFINEMENT' ? { ...change, userMaxReplicas: getMaxReplicas(stripped) } : change,
     )
     .reduce(addTemporaryChange, stripped);
 };

@@ -5,7 +5,7 @@ import type { Json } from '../../shared/json.ts';
 import { findDenial, type HostAccessPermissions } from '../../shared/spec-policy/authorize.ts';
 import { classifyService, classifyWrite } from '../../shared/spec-policy/classify.ts';
 import { networkFields, type StructField, serviceFields } from '../../shared/spec-policy/fields.ts';
-import type { Finding } from '../../shared/spec-policy/finding.ts';
+import type { AccessFinding } from '../../shared/spec-policy/finding.ts';
 import { canonicalizePath, enginePaths, pathsOverlap } from '../../shared/spec-policy/host-paths.ts';
 import { InvalidSpecError, normalizeSpec } from '../../shared/spec-policy/normalize.ts';
 import { classifyUnknownFields } from '../../shared/spec-policy/unknown-fields.ts';
@@ -54,7 +54,7 @@ export function createServiceRules({
       protectedPaths.some((protectedPath) => pathsOverlap(protectedPath, path)),
     );
 
-  const assertAgentAllows = (findings: readonly Finding[]): void => {
+  const assertAgentAllows = (findings: readonly AccessFinding[]): void => {
     const denial = findDenial(findings, { mayPrivileged: allowsPrivileged, mayControlEngine: allowsEngine });
     if (denial === null) return;
     const { level, summary } = denial;

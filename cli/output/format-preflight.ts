@@ -72,11 +72,11 @@ const formatMatrix = (links: readonly Link[]): string => {
   );
 };
 
-type Finding = ReadinessFieldsFragment['findings'][number];
+type ReadinessFinding = ReadinessFieldsFragment['findings'][number];
 
 /** Findings that differ only in the host are merged into one that lists the other hosts. */
 const formatFindings = ({ hosts, findings }: ReadinessFieldsFragment): string => {
-  const groups = new Map<string, { first: Finding; otherHosts: string[] }>();
+  const groups = new Map<string, { first: ReadinessFinding; otherHosts: string[] }>();
   for (const finding of findings) {
     const { severity, code, message, remedy, hostId, groupKey } = finding;
     const host = hosts.find(({ id }) => id !== null && id === hostId)?.name;

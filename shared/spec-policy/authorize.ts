@@ -1,5 +1,5 @@
 // Compares the findings of a spec with a caller's permissions or an agent's allow list.
-import type { AccessLevel, Finding } from './finding.ts';
+import type { AccessFinding, AccessLevel } from './finding.ts';
 
 /** `mayControlEngine` implies `mayPrivileged`. Older servers and stored plans omit it. */
 export type HostAccessPermissions = {
@@ -13,7 +13,10 @@ export type Denial = { readonly level: AccessLevel; readonly summary: string };
 const maxListed = 10;
 
 /** Returns the highest level of findings that the permissions do not cover, or null if they cover all. */
-export function findDenial(findings: readonly Finding[], permissions: HostAccessPermissions): Denial | null {
+export function findDenial(
+  findings: readonly AccessFinding[],
+  permissions: HostAccessPermissions,
+): Denial | null {
   const levels: AccessLevel[] = ['invalid'];
   if (!permissions.mayControlEngine) levels.push('engine');
   if (!permissions.mayControlEngine && !permissions.mayPrivileged) levels.push('privileged');
@@ -25,7 +28,7 @@ export function findDenial(findings: readonly Finding[], permissions: HostAccess
 }
 
 /** Lists the findings, first those that control the engine. */
-export function summarizeFindings(findings: readonly Finding[]): string {
+export function summarizeFindings(findings: readonly AccessFinding[]): string {
   const engineFindings = findings.filter(({ level }) => level === 'engine');
   const listed = new Set(engineFindings.map(({ description }) => description));
   const engine = listDescriptions(engineFindings);
@@ -35,7 +38,7 @@ export function summarizeFindings(findings: readonly Finding[]): string {
     .join(', and ');
 }
 
-function listDescriptions(findings: readonly Finding[]): string {
+function listDescriptions(findings: readonly AccessFinding[]): string {
   const descriptions = [...new Set(findings.map(({ description }) => description))];
   const more = descriptions.length > maxListed ? ` and ${descriptions.length - maxListed} more` : '';
   return `${descriptions.slice(0, maxListed).join(', ')}${more}`;

@@ -1,7 +1,7 @@
 // Decides which host path a volume with the option `o: bind` reaches. The local driver splits `o` at commas, compares
 // each flag exactly, and calls mount(2), which then ignores the type and all other options:
 // moby daemon/volume/local/local_unix.go, and moby/sys mount/flags_unix.go
-import type { Finding } from './finding.ts';
+import type { AccessFinding } from './finding.ts';
 import { findPathRemedy } from './host-paths.ts';
 import { hasTemplate } from './templates.ts';
 
@@ -14,7 +14,7 @@ export const bindVolumeRemedy = 'for a folder, write type: none, o: bind and its
 export function getVolumeResources(
   driver: string,
   options: Readonly<Record<string, string>>,
-): Pick<Finding, 'resources' | 'remedy'> {
+): Pick<AccessFinding, 'resources' | 'remedy'> {
   const { type = '', device = '', o = '', ...others } = options;
   const flags = o.split(',');
   if (driver !== '' && driver !== 'local') return { remedy: 'leave out its driver, or use a bind mount' };

@@ -6,7 +6,7 @@ import { getAtPath, isObject, type Json } from '../json.ts';
 import { isPinConstraint, removePin } from '../service-pins.ts';
 import { isTemporaryConstraint, stripTemporaryChanges } from '../temporary-changes.ts';
 import { serviceFields } from './fields.ts';
-import type { Finding } from './finding.ts';
+import type { AccessFinding } from './finding.ts';
 import { type EnginePathTest, isEnginePath as isUsualEnginePath } from './host-paths.ts';
 import { classifyMount, classifyRawPath } from './mounts.ts';
 import { hasArbitraryTemplate } from './templates.ts';
@@ -29,7 +29,11 @@ export const hostNetworkDescription = 'the host network';
 const containerSpecPath = 'TaskTemplate.ContainerSpec';
 
 /** Classifies a spec that is about to be written. @param stored the spec that it replaces */
-export function classifyWrite(spec: Json, stored: Json | undefined, context: HostContext = {}): Finding[] {
+export function classifyWrite(
+  spec: Json,
+  stored: Json | undefined,
+  context: HostContext = {},
+): AccessFinding[] {
   return [...classifyService(spec, context), ...classifyUnknownFields(serviceFields, spec, stored)];
 }
 
@@ -37,13 +41,13 @@ export function classifyWrite(spec: Json, stored: Json | undefined, context: Hos
 export function classifyService(
   spec: Json,
   { hostNetworks, isEnginePath = isUsualEnginePath, includeExempt = false }: HostContext = {},
-): Finding[] {
+): AccessFinding[] {
   const capabilities = getListAt(spec, `${containerSpecPath}.CapabilityAdd`);
   const privileges = listAddedPrivileges(getAtPath(spec, `${containerSpecPath}.Privileges`));
   const isOnHostNetwork = listSpecNetworks(spec).some(
     (target) => target === 'host' || hostNetworks?.has(target),
   );
-  const privileged: Omit<Finding, 'level'>[] = [];
+  const privileged: Omit<AccessFinding, 'level'>[] = [];
   if (capabilities.length > 0)
     privileged.push({
       description: `added capabilities (${capabilities.join(', ')})`,
@@ -59,7 +63,7 @@ export function classifyService(
     ...getListAt(spec, `${containerSpecPath}.Mounts`).flatMap((mount) =>
       classifyMount(Object(mount), isEnginePath),
     ),
-    ...privileged.map((finding): Finding => ({ level: 'privileged', ...finding })),
+    ...privileged.map((finding): AccessFinding => ({ level: 'privileged', ...finding })),
     ...classifyRuntime(spec),
     ...classifyLogOptions(spec, isEnginePath),
   ].filter(({ isExempt }) => includeExempt || !isExempt);
@@ -132,7 +136,7 @@ function listAddedPrivileges(privileges: unknown): string[] {
   );
 }
 
-function classifyRuntime(spec: Json): Finding[] {
+function classifyRuntime(spec: Json): AccessFinding[] {
   const runtime = getAtPath(spec, 'TaskTemplate.Runtime') || 'container';
   const plugin = getAtPath(spec, 'TaskTemplate.PluginSpec');
   if (runtime !== 'container' && runtime !== 'plugin')
@@ -152,9 +156,9 @@ const systemLogSockets: ReadonlySet<string> = new Set([
 const logFileOption = /^(?:syslog-tls-(?:ca-cert|cert|key)|splunk-capath)$/;
 
 /** Log drivers run in the engine, as root. They write a task's output to any socket, and read any key file. */
-function classifyLogOptions(spec: Json, isEnginePath: EnginePathTest): Finding[] {
+function classifyLogOptions(spec: Json, isEnginePath: EnginePathTest): AccessFinding[] {
   const options = Object.entries(Object(getAtPath(spec, 'TaskTemplate.LogDriver.Options')));
-  return options.flatMap(([name, value]): Finding[] => {
+  return options.flatMap(([name, value]): AccessFinding[] => {
     if (typeof value !== 'string' || value === '') return [];
     const description = `a host path in the log option ${name}`;
     if (logFileOption.test(name))

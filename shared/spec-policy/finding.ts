@@ -13,7 +13,7 @@ type HostResource = {
   readonly readOnly: boolean;
 };
 
-export type Finding = {
+export type AccessFinding = {
   readonly level: AccessLevel;
   /** Viewers read this, so it never contains the value of a driver option. */
   readonly description: string;

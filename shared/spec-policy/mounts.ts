@@ -2,7 +2,7 @@
 import { getAtPath, type Json } from '../json.ts';
 import { bindVolumeRemedy, getVolumeResources } from './bound-volumes.ts';
 import { foldCase } from './fields.ts';
-import type { AccessLevel, Finding } from './finding.ts';
+import type { AccessFinding, AccessLevel } from './finding.ts';
 import { type EnginePathTest, findPathRemedy, hasParentSegment } from './host-paths.ts';
 import { hasArbitraryTemplate, hasTemplate } from './templates.ts';
 
@@ -19,7 +19,7 @@ const timeZonePaths: ReadonlySet<string> = new Set([
   '/usr/share/zoneinfo',
 ]);
 
-export function classifyMount(mount: Json, isEnginePath: EnginePathTest): Finding[] {
+export function classifyMount(mount: Json, isEnginePath: EnginePathTest): AccessFinding[] {
   const type = String(mount.Type || 'bind');
   switch (type) {
     case 'tmpfs':
@@ -36,7 +36,7 @@ export function classifyMount(mount: Json, isEnginePath: EnginePathTest): Findin
   }
 }
 
-function classifyBind(mount: Json, isEnginePath: EnginePathTest): Finding {
+function classifyBind(mount: Json, isEnginePath: EnginePathTest): AccessFinding {
   const source = String(mount.Source ?? '');
   if (!source.startsWith('/'))
     return { level: 'invalid', description: `the bind mount '${source}' is not an absolute path` };
@@ -53,7 +53,7 @@ function classifyBind(mount: Json, isEnginePath: EnginePathTest): Finding {
 }
 
 /** Shared propagation lets a task mount over the host's folders. */
-function getBindResources(mount: Json): Pick<Finding, 'resources' | 'remedy'> {
+function getBindResources(mount: Json): Pick<AccessFinding, 'resources' | 'remedy'> {
   const name = String(mount.Source ?? '');
   const { CreateMountpoint, ReadOnlyNonRecursive, Propagation } = Object(mount.BindOptions);
   const remedy = ['shared', 'rshared'].includes(Propagation)
@@ -81,18 +81,22 @@ export function classifyRawPath(path: string, isEnginePath: EnginePathTest): Acc
 }
 
 /** The local driver passes `type`, `device` and `o` to mount(2): moby daemon/volume/local/local_unix.go. */
-function classifyVolume(mount: Json, isEnginePath: EnginePathTest): Finding[] {
+function classifyVolume(mount: Json, isEnginePath: EnginePathTest): AccessFinding[] {
   const driver = getAtPath(mount, 'VolumeOptions.DriverConfig');
   const getOption = (name: string): string => String(getAtPath(driver, `Options.${name}`) ?? '');
   const [type, device, flags] = [getOption('type'), getOption('device'), getOption('o')];
-  const toFindings = (level: AccessLevel, behaviour: string, details: Partial<Finding>): Finding[] => [
+  const toFindings = (
+    level: AccessLevel,
+    behaviour: string,
+    details: Partial<AccessFinding>,
+  ): AccessFinding[] => [
     {
       ...details,
       level,
       description: `a volume that ${behaviour} (${String(mount.Source || mount.Target || 'anonymous')})`,
     },
   ];
-  const classifyDevice = (): Finding[] =>
+  const classifyDevice = (): AccessFinding[] =>
     toFindings(
       classifyRawPath(device, isEnginePath),
       'mounts a host path',

@@ -1,13 +1,13 @@
 // Finds fields that are not in the allow list. A newer engine may give host access through any of them.
 import { isObject, type Json } from '../json.ts';
 import { type Field, findMember, type StructField } from './fields.ts';
-import type { Finding } from './finding.ts';
+import type { AccessFinding } from './finding.ts';
 
 /** `identity` is equal for a field that has the same place and value in another spec. */
 type UnknownField = { path: string; identity: string };
 
 /** @param stored the engine's current spec. Unknown fields that are unchanged from it need no permission. */
-export function classifyUnknownFields(fields: StructField, spec: Json, stored: Json = {}): Finding[] {
+export function classifyUnknownFields(fields: StructField, spec: Json, stored: Json = {}): AccessFinding[] {
   const unknownFields = findUnknown(fields, spec, '', '');
   if (unknownFields.length === 0) return [];
   const untouched = new Set(findUnknown(fields, stored, '', '').map(({ identity }) => identity));

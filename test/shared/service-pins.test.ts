@@ -48,7 +48,7 @@ it('does not let a pin replace another constraint without host access', () => {
 
 const withHold = (spec: ServiceSpec, maxReplicas: number, userMaxReplicas: number): ServiceSpec =>
   addTemporaryChange(spec, {
-    kind: 'HOLD',
+    kind: 'CONFINEMENT',
     nodeId: 'a',
     operationId: 'operation',
     maxReplicas,

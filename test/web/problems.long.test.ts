@@ -99,7 +99,11 @@ describe.skipIf(browserSkipReason)(`problems (SIMULATED engines)${browserSkipRea
     await perform('createService', { cluster, name: 'db', image: 'bb:1', constraints, labels });
     const api = createEngineApi(at(system.members, 0).host);
     const { ID, Version, Spec } = await api.get('/services/db');
-    const pinned = addTemporaryChange(Spec, { kind: 'PIN', nodeId: 'a'.repeat(25), operationId: 'ended' });
+    const pinned = addTemporaryChange(Spec, {
+      kind: 'AFFINITY',
+      nodeId: 'a'.repeat(25),
+      operationId: 'ended',
+    });
     await api.post(`/services/${ID}/update?version=${Version.Index}`, pinned);
     await goto(`/services/${cluster}/db`);
     await page

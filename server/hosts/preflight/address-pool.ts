@@ -5,7 +5,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { normalizeSubnet, subnetsOverlap } from '../../platform/subnet.ts';
 import { listCandidateAddresses } from '../addresses.ts';
 import type { Host } from '../host.ts';
-import { type Finding, warningFinding } from './readiness.ts';
+import { type ReadinessFinding, warningFinding } from './readiness.ts';
 
 /** The options of `docker swarm init`. Null means Docker's default. */
 export type AddressPool = { defaultAddrPool: readonly string[] | null; subnetSize: number | null };
@@ -35,7 +35,7 @@ export const describeHostsInSubnet = (hosts: readonly Host[], subnet: string): s
 export const checkAddressPool = (
   hosts: readonly Host[],
   { defaultAddrPool, subnetSize }: AddressPool = { defaultAddrPool: null, subnetSize: null },
-): Finding[] => {
+): ReadinessFinding[] => {
   const pool = defaultAddrPool?.[0] ?? defaultAddressPool;
   const [start = '', length = ''] = pool.split('/');
   const size = subnetSize ?? defaultSubnetSize;
@@ -63,9 +63,9 @@ export type ListClusterNetworks = (
 export const findSubnetOverlaps = (
   hosts: readonly Host[],
   networks: Awaited<ReturnType<ListClusterNetworks>>,
-): Finding[] =>
+): ReadinessFinding[] =>
   networks.flatMap(({ name, subnets }) =>
-    subnets.flatMap(({ subnet }): Finding[] => {
+    subnets.flatMap(({ subnet }): ReadinessFinding[] => {
       const within = describeHostsInSubnet(hosts, subnet);
       if (within === null) return [];
       const free = alternativePools.find((other) => describeHostsInSubnet(hosts, other) === null);
@@ -84,4 +84,4 @@ export const checkNetworkSubnets = async (
   hosts: readonly Host[],
   clusterId: string,
   listNetworks: ListClusterNetworks,
-): Promise<Finding[]> => findSubnetOverlaps(hosts, await listNetworks(clusterId));
+): Promise<ReadinessFinding[]> => findSubnetOverlaps(hosts, await listNetworks(clusterId));

@@ -6,7 +6,7 @@ import { formatList } from '../../../shared/wording.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { gossipPort } from './pairs.ts';
 import type { ProbedLink, ProbeEnd } from './probe-ports.ts';
-import { aboutHost, blockingFinding, type Finding, warningFinding } from './readiness.ts';
+import { aboutHost, blockingFinding, type ReadinessFinding, warningFinding } from './readiness.ts';
 
 export const isBlocked = ({ result }: ProbedLink): boolean => result === 'CLOSED' || result === 'FILTERED';
 
@@ -64,7 +64,7 @@ const describeFirewall = (
   ends: readonly ProbeEnd[],
   links: readonly ProbedLink[],
   blocked: readonly ProbedLink[],
-): Finding[] => {
+): ReadinessFinding[] => {
   const [first] = blocked;
   const target = first && ends[first.to];
   if (!target) return [];
@@ -105,13 +105,13 @@ export const checkBlockedPorts = (
   ends: readonly ProbeEnd[],
   links: readonly ProbedLink[],
   { isForJoin = false } = {},
-): Finding[] => {
+): ReadinessFinding[] => {
   const getNameAndAddress = (index: number, isData: boolean): { name: string; address: string } => {
     const end = ends[index];
     return { name: end?.name ?? '', address: (isData ? end?.dataPath : end?.address) ?? '' };
   };
   const isolated = findIsolatedHosts(ends, links);
-  const isolatedFindings = [...isolated].flatMap(([index, lacks]): Finding[] => {
+  const isolatedFindings = [...isolated].flatMap(([index, lacks]): ReadinessFinding[] => {
     const { name, address } = getNameAndAddress(index, false);
     const others = [...lacks].map((other) => ends[other]?.name ?? '');
     const more = others.length - maxNamedSources;
@@ -131,7 +131,7 @@ export const checkBlockedPorts = (
     [from, to].every((index) => ends[index]?.isMember);
   const isMoved = ({ to }: ProbedLink): boolean => ends[to]?.movedTo != null;
   const movedFindings = listGroups(blocked.filter(isMoved), ({ to }) => String(to)).flatMap(
-    ([first]): Finding[] => {
+    ([first]): ReadinessFinding[] => {
       const end = first && ends[first.to];
       if (!end) return [];
       return [
@@ -155,7 +155,7 @@ export const checkBlockedPorts = (
     ({ to, port, protocol, result, detail, isData }) =>
       `${to} ${port} ${protocol} ${result} ${detail} ${isData}`,
   );
-  const portFindings = groups.flatMap((group): Finding[] => {
+  const portFindings = groups.flatMap((group): ReadinessFinding[] => {
     const [first] = group;
     if (!first) return [];
     const target = getNameAndAddress(first.to, first.isData);
@@ -189,7 +189,10 @@ export const checkBlockedPorts = (
  * Warns about TCP links that could not be tested, because they may be closed. UDP is skipped: the engine of
  * every member holds 7946, and the data path has its own findings.
  */
-export const checkUntestedPorts = (ends: readonly ProbeEnd[], links: readonly ProbedLink[]): Finding[] =>
+export const checkUntestedPorts = (
+  ends: readonly ProbeEnd[],
+  links: readonly ProbedLink[],
+): ReadinessFinding[] =>
   listGroups(
     links.filter(({ result, protocol }) => result === 'UNTESTABLE' && protocol === 'tcp'),
     ({ to, detail }) => `${to} ${detail}`,
@@ -216,7 +219,10 @@ export const checkUntestedPorts = (ends: readonly ProbeEnd[], links: readonly Pr
 /**
  * Reports ports that are already in use on hosts outside a swarm, because the engine could not listen there.
  */
-export const checkTakenPorts = (ends: readonly ProbeEnd[], links: readonly ProbedLink[]): Finding[] => {
+export const checkTakenPorts = (
+  ends: readonly ProbeEnd[],
+  links: readonly ProbedLink[],
+): ReadinessFinding[] => {
   const taken = links.filter(({ taken: isTaken, to, isData }) => {
     const end = ends[to];
     // The kernel may hold the data path port for unrelated networks.

@@ -16,17 +16,23 @@ import {
   isEngineTooOld,
   usesNftables,
 } from './engine-faults.ts';
-import { aboutHost, blockingFinding, type Finding, type ReadyHost, warningFinding } from './readiness.ts';
+import {
+  aboutHost,
+  blockingFinding,
+  type ReadinessFinding,
+  type ReadyHost,
+  warningFinding,
+} from './readiness.ts';
 
 /** The addresses at which a host should be reachable, and any problems with them. */
-export type HostAddresses = { address: string | null; dataPath: string | null; findings: Finding[] };
+export type HostAddresses = { address: string | null; dataPath: string | null; findings: ReadinessFinding[] };
 export type RequestedAddresses = { advertiseAddr: string | null; dataPathAddr: string | null };
 
 const checkRequestedAddress = (
   host: Host,
   requested: string,
   input: string,
-): { address: string | null; findings: Finding[] } => {
+): { address: string | null; findings: ReadinessFinding[] } => {
   const address = host.report && resolveHostAddress(host.report, requested);
   if (!address || isUnusableAddress(address))
     return {
@@ -59,7 +65,7 @@ const checkRequestedAddress = (
 const detectAddress = (
   host: Host,
   others: readonly string[],
-): { address: string | null; findings: Finding[] } => {
+): { address: string | null; findings: ReadinessFinding[] } => {
   const { report } = host;
   const only = report && findOnlyAddress(report);
   if (only) return { address: only, findings: [] };
@@ -134,7 +140,7 @@ const certificateLifetimeMs = 90 * 24 * 3_600_000;
 const requiredMtu = 1_500;
 const vxlanBytes = 50;
 
-const checkEngine = ({ id, name, engineVersion }: ReadyHost): Finding[] => {
+const checkEngine = ({ id, name, engineVersion }: ReadyHost): ReadinessFinding[] => {
   if (engineVersion === null) return [];
   if (isEngineTooOld(engineVersion))
     return [
@@ -172,7 +178,9 @@ const formatDuration = (ms: number): string =>
     : `${(Math.abs(ms) / 3_600_000).toFixed(1)} h`;
 
 /** @param leads how far the clock is ahead of each one that is closer to the server's. */
-const describeClockEffect = (leads: readonly number[]): Pick<Finding, 'severity'> & { effect: string } => {
+const describeClockEffect = (
+  leads: readonly number[],
+): Pick<ReadinessFinding, 'severity'> & { effect: string } => {
   if (leads.some((leadMs) => leadMs < -clockBlockMs))
     return {
       severity: 'BLOCKS',
@@ -196,7 +204,7 @@ const describeClockEffect = (leads: readonly number[]): Pick<Finding, 'severity'
 export const checkClocks = (
   hosts: readonly ClockReading[],
   others: readonly ClockReading[] = hosts,
-): Finding[] =>
+): ReadinessFinding[] =>
   hosts.flatMap(({ id, name, clockAheadMs: aheadMs }) => {
     if (aheadMs === null || Math.abs(aheadMs) <= clockWarnMs) return [];
     const otherOffsets = others.flatMap((other) => (other.id === id ? [] : (other.clockAheadMs ?? [])));
@@ -229,7 +237,7 @@ const getAddressFamily = (address: string): 'IPv4' | 'IPv6' => (address.includes
 export const checkAddressFamilies = (
   hosts: readonly { id: string | null; name: string; addresses: readonly (string | null)[] }[],
   others: readonly (string | null)[],
-): Finding[] => {
+): ReadinessFinding[] => {
   const otherAddresses = others.filter((address) => address !== null && address !== '') as string[];
   const count = (family: string): number =>
     otherAddresses.filter((address) => getAddressFamily(address) === family).length;
@@ -254,7 +262,7 @@ export const checkAddressFamilies = (
   });
 };
 
-const checkMtu = ({ id, name, mtu }: ReadyHost): Finding[] =>
+const checkMtu = ({ id, name, mtu }: ReadyHost): ReadinessFinding[] =>
   mtu === null || mtu >= requiredMtu
     ? []
     : [
@@ -271,7 +279,7 @@ const checkMtu = ({ id, name, mtu }: ReadyHost): Finding[] =>
       ];
 
 /** Checks clocks, engines, MTUs and address families, and the differences between the hosts. */
-export const checkHosts = (hosts: readonly ReadyHost[]): Finding[] => {
+export const checkHosts = (hosts: readonly ReadyHost[]): ReadinessFinding[] => {
   const withMtu = hosts.filter(({ mtu }) => mtu !== null);
   const mtus = [...new Set(withMtu.map(({ mtu }) => mtu))].sort((a, b) => Number(a) - Number(b));
   const mtuDescriptions = mtus.map(
@@ -306,7 +314,7 @@ export const checkHosts = (hosts: readonly ReadyHost[]): Finding[] => {
 };
 
 /** Reports settings with which an engine refuses to be in any swarm. */
-export const checkEngineSettings = (hosts: readonly Host[]): Finding[] =>
+export const checkEngineSettings = (hosts: readonly Host[]): ReadinessFinding[] =>
   hosts.flatMap((host) => {
     const reason = getSwarmIncompatibility(host);
     return reason === null
@@ -325,7 +333,7 @@ export const checkEngineSettings = (hosts: readonly Host[]): Finding[] =>
  * An engine does not report whether its settings allow a swarm with nftables, so this only warns and leaves
  * the decision to the engine.
  */
-export const checkFirewallBackends = (hosts: readonly Host[]): Finding[] =>
+export const checkFirewallBackends = (hosts: readonly Host[]): ReadinessFinding[] =>
   hosts
     .filter((host) => usesNftables(host) && host.report?.swarm?.localState !== 'ACTIVE')
     .map(({ id, name }) =>
@@ -341,7 +349,7 @@ export const checkFirewallBackends = (hosts: readonly Host[]): Finding[] =>
     );
 
 /** A rootless engine can join a swarm, but has no overlay networks (Docker's manual, "Rootless mode"). */
-export const checkRootless = (hosts: readonly Host[]): Finding[] =>
+export const checkRootless = (hosts: readonly Host[]): ReadinessFinding[] =>
   hosts
     .filter(({ report }) => report?.engine?.isRootless)
     .map(({ id, name }) =>
@@ -358,7 +366,7 @@ export const checkRootless = (hosts: readonly Host[]): Finding[] =>
     );
 
 /** Warns about missing kernel features that service networks need. A join needs none of them. */
-export const checkKernels = (hosts: readonly Host[]): Finding[] =>
+export const checkKernels = (hosts: readonly Host[]): ReadinessFinding[] =>
   hosts.flatMap((host) =>
     kernelFeatures
       .filter((feature) => getKernelFeatureState(host, feature) === 'MISSING')
@@ -376,7 +384,7 @@ export const checkKernels = (hosts: readonly Host[]): Finding[] =>
   );
 
 /** Swarm accepts two nodes with the same hostname, but the name then identifies neither. */
-export const checkHostnames = (hosts: readonly Host[]): Finding[] => {
+export const checkHostnames = (hosts: readonly Host[]): ReadinessFinding[] => {
   const byName = new Map<string, Host[]>();
   for (const host of hosts) {
     const name = host.report?.hostname;

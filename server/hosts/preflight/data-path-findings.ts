@@ -13,7 +13,7 @@ import {
 } from './check-data-paths.ts';
 import { mtuOption } from './overlay-mtu.ts';
 import type { ProbedLink } from './probe-ports.ts';
-import { blockingFinding, type Finding, warningFinding } from './readiness.ts';
+import { blockingFinding, type ReadinessFinding, warningFinding } from './readiness.ts';
 
 /** The headers of VXLAN, IP and ICMP around the payload of a ping. */
 const pingOverheadBytes = 78;
@@ -46,7 +46,7 @@ const describeManualTest = (link: CheckedDataPath): string =>
   `test it by hand. On ${link.to.host.name}, find ADDRESS: docker network inspect ingress --format '{{index (split (index .Containers "ingress-sbox").IPv4Address "/") 0}}'. On ${link.from.host.name}, as root: nsenter --net=/var/run/docker/netns/ingress_sbox ping -c 3 -s ${quoteForShell(getTestedBytes(link) - pingOverheadBytes)} ADDRESS. If only a ping without -s is answered, the MTU is too small`;
 
 /** Names the members that were tested at their node address, although they have others. */
-export const checkGuessedAddresses = (checked: readonly CheckedDataPath[]): Finding[] => {
+export const checkGuessedAddresses = (checked: readonly CheckedDataPath[]): ReadinessFinding[] => {
   const guessed = checked
     .filter(({ result }) => result.state !== 'UNSUPPORTED')
     .flatMap(({ from, to }) => [from, to])
@@ -64,10 +64,10 @@ export const checkGuessedAddresses = (checked: readonly CheckedDataPath[]): Find
 };
 
 /** Blocked ports are reported with all other ports, by `checkBlockedPorts`. */
-export const listDataPathFindings = (checked: readonly CheckedDataPath[]): Finding[] => {
+export const listDataPathFindings = (checked: readonly CheckedDataPath[]): ReadinessFinding[] => {
   const getGroupKey = ({ result }: CheckedDataPath): string =>
     result.state === 'INCONCLUSIVE' ? result.reason : JSON.stringify(result);
-  return [...groupBy(checked, getGroupKey).values()].flatMap((group): Finding[] => {
+  return [...groupBy(checked, getGroupKey).values()].flatMap((group): ReadinessFinding[] => {
     const [first] = group;
     if (first?.result.state === 'MTU_LOW')
       return [

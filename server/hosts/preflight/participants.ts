@@ -7,7 +7,7 @@ import { type DataPathDeps, findDataPathAddress } from './check-data-paths.ts';
 import { type HostAddresses, type RequestedAddresses, resolveHostAddresses } from './check-hosts.ts';
 import type { LinkEnd } from './member-links.ts';
 import { managerPort } from './pairs.ts';
-import { aboutHost, type Finding, warningFinding } from './readiness.ts';
+import { aboutHost, type ReadinessFinding, warningFinding } from './readiness.ts';
 
 type HostSelection = {
   cluster: string | null;
@@ -51,7 +51,7 @@ export const isMember = ({ report }: Host): boolean => report?.swarm?.localState
 export const listParticipants = (
   { hosts, agentConnections }: Pick<HostDeps, 'hosts' | 'agentConnections'>,
   plan: HostSelection,
-): { participants: Participant[]; unreachableFindings: Finding[] } => {
+): { participants: Participant[]; unreachableFindings: ReadinessFinding[] } => {
   const named = plan.hosts.flatMap((requested) => {
     const host = hosts.find(requested.host);
     return host ? [{ host, requested }] : [];

@@ -46,8 +46,8 @@ import type { ProbeEnd, ProbePorts, ProbeReport } from './probe-ports.ts';
 import { checkPublishedPorts, type PublishedPortDeps } from './published-port-findings.ts';
 import {
   aboutHost,
-  type Finding,
   type Readiness,
+  type ReadinessFinding,
   type ReadyHost,
   type ReadyLink,
   warningFinding,
@@ -108,7 +108,7 @@ const toReadyHost = (
 const reportUnprobedHosts = (
   participants: readonly Participant[],
   observations: ProbeReport['observations'],
-): Finding[] =>
+): ReadinessFinding[] =>
   participants.flatMap(({ host }, index) => {
     const failure = observations[index];
     return failure instanceof Failure
@@ -176,7 +176,7 @@ const runPreflight = async (
       return checked ? { ...link, ...toLinkResult(checked) } : link;
     }),
   };
-  const findings: Finding[] = [
+  const findings: ReadinessFinding[] = [
     ...participants.flatMap(({ addresses }) => addresses.findings),
     ...checkBlockedPorts(ends, probed.links),
     ...listDataPathFindings(dataPaths),

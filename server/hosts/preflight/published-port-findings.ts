@@ -10,7 +10,7 @@ import {
   type PublishedPort,
   probePublishedPorts,
 } from './published-ports.ts';
-import { aboutHost, type Finding, warningFinding } from './readiness.ts';
+import { aboutHost, type ReadinessFinding, warningFinding } from './readiness.ts';
 
 export type PublishedPortDeps = PortProbeDeps & {
   listServedPorts: (clusterId: string, nodeId: string) => PublishedPort[];
@@ -20,7 +20,7 @@ const maxConcurrentHosts = 16;
 const meshRemedy =
   'the routing mesh may be broken. Check the firewall and the data path port, and that this prints 1 on the host: nsenter --net=/run/docker/netns/ingress_sbox sysctl -n net.ipv4.ip_forward';
 
-const checkHost = async (deps: PublishedPortDeps, host: Host): Promise<Finding[]> => {
+const checkHost = async (deps: PublishedPortDeps, host: Host): Promise<ReadinessFinding[]> => {
   const clusterId = getActiveClusterId(host);
   const { nodeId, nodeAddress: address } = host.report?.swarm ?? {};
   // Without a test from the host itself, an intended firewall rule would look like a fault.
@@ -49,7 +49,7 @@ const checkHost = async (deps: PublishedPortDeps, host: Host): Promise<Finding[]
 export const checkPublishedPorts = async (
   deps: PublishedPortDeps,
   hosts: readonly Host[],
-): Promise<Finding[]> => {
+): Promise<ReadinessFinding[]> => {
   const limit = createConcurrencyLimit(maxConcurrentHosts);
   return (await Promise.all(hosts.map((host) => limit(() => checkHost(deps, host))))).flat();
 };

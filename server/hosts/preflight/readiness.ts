@@ -5,7 +5,7 @@ import type { ProbeResult } from './probe-ports.ts';
 /** BLOCKS: a join would fail, or a running swarm loses traffic. WARNS: something will not work as it should. */
 export const findingSeverities = ['BLOCKS', 'WARNS'] as const;
 
-export type Finding = {
+export type ReadinessFinding = {
   severity: (typeof findingSeverities)[number];
   code: WarningCode;
   message: string;
@@ -17,7 +17,7 @@ export type Finding = {
   remedy: string | null;
 };
 
-type FindingText = Pick<Finding, 'message' | 'groupKey'>;
+type FindingText = Pick<ReadinessFinding, 'message' | 'groupKey'>;
 
 /**
  * Builds a message that can apply to several hosts.
@@ -33,7 +33,7 @@ export const blockingFinding = (
   code: WarningCode,
   text: string | FindingText,
   remedy: string,
-): Finding => ({
+): ReadinessFinding => ({
   severity: 'BLOCKS',
   code,
   ...(typeof text === 'string' ? { message: text } : text),
@@ -45,7 +45,7 @@ export const warningFinding = (
   code: WarningCode,
   text: string | FindingText,
   remedy: string,
-): Finding => ({
+): ReadinessFinding => ({
   ...blockingFinding(hostId, code, text, remedy),
   severity: 'WARNS',
 });
@@ -76,7 +76,7 @@ export type Readiness = {
   preflight: 1;
   hosts: ReadyHost[];
   links: ReadyLink[];
-  findings: Finding[];
+  findings: ReadinessFinding[];
 };
 
 /** Returns an operation's report if it is the result of a preflight, and null otherwise. */

@@ -5,10 +5,10 @@ import type { Context } from '../../graphql/context.ts';
 import { OperationRef } from '../../operations/schema/operation.ts';
 import { probeResults } from '../preflight/probe-ports.ts';
 import {
-  type Finding,
   findingSeverities,
   getReadiness,
   type Readiness,
+  type ReadinessFinding,
   type ReadyHost,
   type ReadyLink,
 } from '../preflight/readiness.ts';
@@ -30,7 +30,7 @@ const FindingSeverityEnum = builder.enumType('FindingSeverity', {
   values: findingSeverities,
 });
 
-const ReadinessFinding = builder.objectRef<Finding>('ReadinessFinding').implement({
+const ReadinessFindingRef = builder.objectRef<ReadinessFinding>('ReadinessFinding').implement({
   description: 'One result of checking whether hosts can form a swarm.',
   fields: (t) => ({
     severity: t.expose('severity', { type: FindingSeverityEnum }),
@@ -60,31 +60,36 @@ const currentHostField = {
   resolve: ({ id }: ReadyHost, _: unknown, context: Context) => findVisibleHost(id, context),
 } as const;
 
-const ReadinessHost = builder.objectRef<ReadyHost & { findings: Finding[] }>('ReadinessHost').implement({
-  description: 'A host at the time of the check.',
-  fields: (t) => ({
-    id: t.exposeID('id', { nullable: true, ...deprecateId('hostId') }),
-    hostId: t.exposeID('id', { nullable: true }),
-    name: t.exposeString('name'),
-    host: t.field(currentHostField),
-    address: t.exposeString('address', {
-      nullable: true,
-      description: 'Address used to test ports 2377 and 7946. Null if none could be chosen.',
+const ReadinessHost = builder
+  .objectRef<ReadyHost & { findings: ReadinessFinding[] }>('ReadinessHost')
+  .implement({
+    description: 'A host at the time of the check.',
+    fields: (t) => ({
+      id: t.exposeID('id', { nullable: true, ...deprecateId('hostId') }),
+      hostId: t.exposeID('id', { nullable: true }),
+      name: t.exposeString('name'),
+      host: t.field(currentHostField),
+      address: t.exposeString('address', {
+        nullable: true,
+        description: 'Address used to test ports 2377 and 7946. Null if none could be chosen.',
+      }),
+      dataPathAddress: t.exposeString('dataPathAddress', { nullable: true }),
+      engineVersion: t.exposeString('engineVersion', { nullable: true }),
+      apiVersion: t.exposeString('apiVersion', { nullable: true }),
+      clockAheadMs: t.exposeInt('clockAheadMs', {
+        nullable: true,
+        description: 'Milliseconds that the host’s clock is ahead of the server’s. Null if unknown.',
+      }),
+      mtu: t.exposeInt('mtu', {
+        nullable: true,
+        description: 'MTU in bytes of the data path interface. Null if unknown.',
+      }),
+      findings: t.expose('findings', {
+        type: [ReadinessFindingRef],
+        description: 'Problems of this host only.',
+      }),
     }),
-    dataPathAddress: t.exposeString('dataPathAddress', { nullable: true }),
-    engineVersion: t.exposeString('engineVersion', { nullable: true }),
-    apiVersion: t.exposeString('apiVersion', { nullable: true }),
-    clockAheadMs: t.exposeInt('clockAheadMs', {
-      nullable: true,
-      description: 'Milliseconds that the host’s clock is ahead of the server’s. Null if unknown.',
-    }),
-    mtu: t.exposeInt('mtu', {
-      nullable: true,
-      description: 'MTU in bytes of the data path interface. Null if unknown.',
-    }),
-    findings: t.expose('findings', { type: [ReadinessFinding], description: 'Problems of this host only.' }),
-  }),
-});
+  });
 
 const ReadinessEnd = builder.objectRef<ReadyHost>('ReadinessEnd').implement({
   description: 'One end of a link.',
@@ -155,7 +160,7 @@ export const ReadinessRef = builder.objectRef<Readiness>('Readiness').implement(
           .map((link) => toReadinessLink(readiness, link)),
     }),
     findings: t.expose('findings', {
-      type: [ReadinessFinding],
+      type: [ReadinessFindingRef],
       description: 'What to fix. Blocking problems first.',
     }),
   }),

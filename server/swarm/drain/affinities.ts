@@ -1,11 +1,11 @@
-// Removes the affinities and holds of a node. An affinity is a temporary constraint that keeps a service on one node.
+// Removes the affinities and confinements of a node. An affinity is a temporary constraint that keeps a service on one node.
 // Each stays until its service runs there again, because Swarm would otherwise start it elsewhere, without its data.
 
 import { sh } from '../../../shared/shell-quote.ts';
 import {
   listTemporaryChanges,
   type TemporaryChange,
-  type TemporaryHold,
+  type TemporaryConfinement,
   toConstraint,
 } from '../../../shared/temporary-changes.ts';
 import type { Run } from '../../operations/action.ts';
@@ -19,7 +19,7 @@ import type { Service } from '../services/swarm-service.ts';
 import { removeAllTemporary, retryRead, warnOfLeftover } from '../services/temporary/remove-temporary.ts';
 import { removeTemporary } from '../services/temporary/write-temporary.ts';
 import { hasNotEnded } from '../tasks/tasks.ts';
-import { canReleaseHold } from './confinement.ts';
+import { canReleaseConfinement } from './confinement.ts';
 import type { GracefulPlan } from './graceful.ts';
 
 type AffinityDeps = ServicesDeps & { read: ClusterReader };
@@ -37,21 +37,21 @@ const isActive = (clusters: Clusters, clusterId: string, nodeId: string): boolea
   return node?.availability === 'ACTIVE' && node.status.state === 'READY';
 };
 
-type Affinity = { kind: 'PIN'; nodeId: string; operationId: string };
+type Affinity = { kind: 'AFFINITY'; nodeId: string; operationId: string };
 
 /** Whether the change keeps tasks with their data. */
-export const keepsData = (change: TemporaryChange): change is Affinity | TemporaryHold =>
-  change.kind === 'PIN' || change.kind === 'HOLD';
+export const keepsData = (change: TemporaryChange): change is Affinity | TemporaryConfinement =>
+  change.kind === 'AFFINITY' || change.kind === 'CONFINEMENT';
 
 export const canRelease = (
   clusters: Clusters,
   clusterId: string,
-  change: Affinity | TemporaryHold,
+  change: Affinity | TemporaryConfinement,
   read: Pick<ServiceRead, 'service' | 'tasks'>,
 ): boolean => {
   const { nodeId } = change;
-  if (change.kind === 'HOLD')
-    return canReleaseHold(change, read, clusters.find(clusterId)?.nodes.values() ?? []);
+  if (change.kind === 'CONFINEMENT')
+    return canReleaseConfinement(change, read, clusters.find(clusterId)?.nodes.values() ?? []);
   return (
     isActive(clusters, clusterId, nodeId) &&
     read.tasks.filter(
@@ -60,8 +60,8 @@ export const canRelease = (
   );
 };
 
-/** Ends the hold of a node that is back as soon as it is full, because it keeps any further replica from starting. */
-export const releaseFullHold = async (
+/** Ends the confinement of a node that is back as soon as it is full, because it keeps any further replica from starting. */
+export const releaseFullConfinement = async (
   deps: ServicesDeps,
   run: Run,
   { clusterId, heldServices }: GracefulPlan,
@@ -73,7 +73,8 @@ export const releaseFullHold = async (
   const change = listTemporaryChanges(read?.service.labels)
     .filter(keepsData)
     .find(
-      (found) => found.kind === 'HOLD' && found.nodeId === nodeId && found.operationId === run.operation.id,
+      (found) =>
+        found.kind === 'CONFINEMENT' && found.nodeId === nodeId && found.operationId === run.operation.id,
     );
   if (read && change && canRelease(deps.clusters, clusterId, change, read))
     await removeTemporary(deps, run, { clusterId, serviceId, change, deadline: run.clock.now() });
@@ -111,16 +112,16 @@ const releaseServices = async (
   services: readonly Service[],
   { nodeId, includesOtherNodes }: AffinityScope,
 ): Promise<void> => {
-  const isOwnChange = (change: TemporaryChange): change is Affinity | TemporaryHold =>
+  const isOwnChange = (change: TemporaryChange): change is Affinity | TemporaryConfinement =>
     keepsData(change) &&
     change.operationId === run.operation.id &&
     (includesOtherNodes || change.nodeId === nodeId);
-  const findAffinity = (labels: unknown): Affinity | TemporaryHold | undefined =>
+  const findAffinity = (labels: unknown): Affinity | TemporaryConfinement | undefined =>
     listTemporaryChanges(labels).find(isOwnChange);
   if (!services.some(({ labels, previous }) => findAffinity(labels) ?? findAffinity(previous?.labels)))
     return;
   await run.step('unpin', nodeId, async () => {
-    const waiting = new Map<string, { service: Service; affinity: Affinity | TemporaryHold }>();
+    const waiting = new Map<string, { service: Service; affinity: Affinity | TemporaryConfinement }>();
     for (const service of services) {
       const affinity = findAffinity(service.labels);
       if (affinity) waiting.set(service.id, { service, affinity });
@@ -169,7 +170,7 @@ export const removeAffinities = async (
   const moved: Service[] = [];
   for (const [nodeId, serviceIds] of Object.entries(plan.pins ?? {})) {
     if (serviceIds.length === 0 || !(scope.includesOtherNodes || nodeId === scope.nodeId)) continue;
-    const affinity: Affinity = { kind: 'PIN', nodeId, operationId: run.operation.id };
+    const affinity: Affinity = { kind: 'AFFINITY', nodeId, operationId: run.operation.id };
     const withAffinity = services.filter(({ id }) => serviceIds.includes(id));
     const found = await findMovedServices(deps, run, clusterId, withAffinity, affinity);
     moved.push(...found);

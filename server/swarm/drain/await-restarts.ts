@@ -1,4 +1,4 @@
-// Waits for the restarts that an affinity or a hold causes after an engine upgrade (services/engine-upgrade.ts). If
+// Waits for the restarts that an affinity or a confinement causes after an engine upgrade (services/engine-upgrade.ts). If
 // the drain stopped one of the new tasks, Swarm would pause that update, and the change could not be removed.
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';

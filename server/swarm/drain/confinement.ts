@@ -1,30 +1,30 @@
 // Keeps the replicas of a node in maintenance with their data while the service runs on elsewhere. Docker cannot tie
-// one replica to a node, so a hold leaves them no other node. Swarm replaces no task for a new placement that its node
+// one replica to a node, so a confinement leaves them no other node. Swarm replaces no task for a new placement that its node
 // satisfies (swarmkit manager/orchestrator/task.go, IsTaskDirty).
 
 import { groupBy } from '../../../shared/group-by.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
-import { stripTemporaryChanges, type TemporaryHold } from '../../../shared/temporary-changes.ts';
+import { stripTemporaryChanges, type TemporaryConfinement } from '../../../shared/temporary-changes.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { toImpactService } from '../nodes/impact/state.ts';
 import type { ServiceRead } from '../services/read.ts';
 import { matchesAllConstraints } from '../tasks/constraints.ts';
 import { hasNotEnded, isRunning } from '../tasks/tasks.ts';
 
-export type HoldSettings = Omit<TemporaryHold, 'kind' | 'operationId'>;
+export type ConfinementSettings = Omit<TemporaryConfinement, 'kind' | 'operationId'>;
 
 /** Each one is a constraint, and a part of the label's value. */
 const maxExcludedNodes = 100;
 
 /**
  * @param nodes all nodes of the cluster.
- * @returns the settings, or why the replicas of the node cannot be held.
+ * @returns the settings, or why the replicas of the node cannot be confined.
  */
-export const planHold = (
+export const planConfinement = (
   { service, stored, tasks }: ServiceRead,
   nodes: readonly NodeObservation[],
   nodeId: string,
-): HoldSettings | string => {
+): ConfinementSettings | string => {
   const spec: ServiceSpec = stripTemporaryChanges(stored.spec);
   const { constraints, maxReplicas: userMaxReplicas, mounts, restarts } = toImpactService(service.id, spec);
   if (restarts === 'NEVER')
@@ -47,7 +47,7 @@ export const planHold = (
     .sort();
   if (excludedNodeIds.length > maxExcludedNodes)
     return `it may run on more than ${maxExcludedNodes} other nodes`;
-  // Replicas above the limit start when the hold ends, on any node. They must find data on each one.
+  // Replicas above the limit start when the confinement ends, on any node. They must find data on each one.
   const hasDataPerSlot = mounts.some(({ holdsData, source }) => holdsData && source.includes('.Slot'));
   if (ownCount > maxReplicas && (hasDataPerSlot || excludedNodeIds.length > 0))
     return 'it has more replicas there than on another node, so Docker may start one of them elsewhere';
@@ -55,12 +55,15 @@ export const planHold = (
 };
 
 /** False if the spec already leaves the replicas no other node, as with a pin on several hosts. */
-export const changesPlacement = ({ maxReplicas, userMaxReplicas, excludedNodeIds }: HoldSettings): boolean =>
-  maxReplicas !== userMaxReplicas || excludedNodeIds.length > 0;
+export const changesPlacement = ({
+  maxReplicas,
+  userMaxReplicas,
+  excludedNodeIds,
+}: ConfinementSettings): boolean => maxReplicas !== userMaxReplicas || excludedNodeIds.length > 0;
 
-/** Whether all replicas run, or as many as the hold has room for. */
-export const canReleaseHold = (
-  { nodeId, maxReplicas }: TemporaryHold,
+/** Whether all replicas run, or as many as the confinement has room for. */
+export const canReleaseConfinement = (
+  { nodeId, maxReplicas }: TemporaryConfinement,
   { service, tasks }: Pick<ServiceRead, 'service' | 'tasks'>,
   nodes: Iterable<NodeObservation>,
 ): boolean => {

@@ -33,7 +33,7 @@ import {
   readBaseline,
   recordBaseline,
 } from './baseline.ts';
-import { changesPlacement, type HoldSettings } from './confinement.ts';
+import { type ConfinementSettings, changesPlacement } from './confinement.ts';
 import { moveTasks } from './move-tasks.ts';
 import { type DrainPurpose, type Moves, planMoves } from './plan-moves.ts';
 
@@ -44,6 +44,7 @@ export type GracefulPlan = BaselinePlan & {
   graceful?: boolean;
   /** Why a node's move failed, by node id. It is stored first, so that a restart continues to restore the node. */
   moveFailures?: Record<string, FailureInfo>;
+  // Plans are stored, so these two keep their older names.
   /** The ids of the services with an affinity to a node, by node id. It reveals one that another client removed. */
   pins?: Record<string, string[]>;
   /** The ids of the services whose replicas wait for a node while the others run on, by node id. */
@@ -75,27 +76,28 @@ export const addAffinity = async (
   nodeId: string,
   deadline: Date,
 ): Promise<void> => {
-  const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
+  const change = { kind: 'AFFINITY', nodeId, operationId: run.operation.id } as const;
   await addAndAwaitRestarts(deps, run, { clusterId: plan.clusterId, serviceId, change, deadline });
   if (run.cancel.aborted) return;
   plan.pins = { ...plan.pins, [nodeId]: [...new Set([...(plan.pins?.[nodeId] ?? []), serviceId])] };
 };
 
-const addHold = async (
+const addConfinement = async (
   deps: GracefulDeps,
   run: Run,
   plan: GracefulPlan,
   serviceId: string,
-  settings: HoldSettings,
+  settings: ConfinementSettings,
   deadline: Date,
 ): Promise<void> => {
   const { clusterId } = plan;
   const { nodeId } = settings;
-  const change = { kind: 'HOLD', operationId: run.operation.id, ...settings } as const;
-  // A resumed operation may have written its hold, with the settings of that time.
+  const change = { kind: 'CONFINEMENT', operationId: run.operation.id, ...settings } as const;
+  // A resumed operation may have written its confinement, with the settings of that time.
   const read = await retryRead(run, () => deps.services.one(clusterId, serviceId));
   const isWritten = listTemporaryChanges(read?.service.labels).some(
-    (other) => other.kind === 'HOLD' && other.nodeId === nodeId && other.operationId === change.operationId,
+    (other) =>
+      other.kind === 'CONFINEMENT' && other.nodeId === nodeId && other.operationId === change.operationId,
   );
   if (!isWritten && changesPlacement(settings))
     await addAndAwaitRestarts(deps, run, { clusterId, serviceId, change, deadline });
@@ -135,12 +137,14 @@ export const planAndKeepData = async (
   plan.leftData = [...new Set([...(plan.leftData ?? []), ...moves.leavingData])];
   const added = plan.pins?.[nodeId] ?? [];
   const withoutAffinity = moves.withAffinity.filter((serviceId) => !added.includes(serviceId));
-  const unheld = moves.held.filter(({ serviceId }) => !plan.heldServices?.[nodeId]?.includes(serviceId));
-  if (withoutAffinity.length + unheld.length === 0) return moves;
+  const unconfined = moves.confined.filter(
+    ({ serviceId }) => !plan.heldServices?.[nodeId]?.includes(serviceId),
+  );
+  if (withoutAffinity.length + unconfined.length === 0) return moves;
   await run.step('pin', nodeId, async () => {
     for (const serviceId of withoutAffinity) await addAffinity(deps, run, plan, serviceId, nodeId, deadline);
-    for (const { serviceId, settings } of unheld)
-      await addHold(deps, run, plan, serviceId, settings, deadline);
+    for (const { serviceId, settings } of unconfined)
+      await addConfinement(deps, run, plan, serviceId, settings, deadline);
   });
   return moves;
 };

@@ -1,4 +1,4 @@
-// Decides for each service on a node what a graceful drain does with it: move it, keep it by an affinity or a hold, or leave it.
+// Decides for each service on a node what a graceful drain does with it: move it, keep it by an affinity or a confinement, or leave it.
 
 import { flattenLines } from '../../../shared/printable.ts';
 import { followsPin } from '../../../shared/service-pins.ts';
@@ -25,17 +25,17 @@ import { assertAgentsCanWrite, authorizeTemporary } from '../services/temporary/
 import { findUnfinishedUpdate } from '../services/update-status.ts';
 import { hasNotEnded } from '../tasks/tasks.ts';
 import type { WorkloadDeps } from './await-workload.ts';
-import { changesPlacement, type HoldSettings, planHold } from './confinement.ts';
+import { type ConfinementSettings, changesPlacement, planConfinement } from './confinement.ts';
 
 /** Only a node in maintenance is known to return. */
 export type DrainPurpose = 'DRAIN' | 'DECOMMISSION' | 'MAINTENANCE';
 
-/** The lists hold service ids. */
+/** The lists have service ids. */
 export type Moves = {
   moved: string[];
   withAffinity: string[];
   /** The services whose replicas on a node wait for it, while the others run on. */
-  held: { serviceId: string; settings: HoldSettings }[];
+  confined: { serviceId: string; settings: ConfinementSettings }[];
   /** The services that a stored pin keeps on the node. */
   tied: string[];
   plain: string[];
@@ -153,29 +153,29 @@ const readCandidate = async (
 };
 
 /**
- * @returns a hold for each of the nodes that has a replica, or why there can be none.
+ * @returns a confinement for each of the nodes that has a replica, or why there can be none.
  * @throws Failure UPDATE_PAUSED or BUSY
  */
-const planHolds = async (
+const planConfinements = async (
   deps: WorkloadDeps,
   { clusterId, actor, nodes }: MovesRequest,
   read: ServiceRead,
   nodeIds: ReadonlySet<string>,
-): Promise<HoldSettings[] | Failure | string> => {
-  const holds: HoldSettings[] = [];
+): Promise<ConfinementSettings[] | Failure | string> => {
+  const confinements: ConfinementSettings[] = [];
   for (const nodeId of nodeIds) {
     if (!read.tasks.some((task) => task.nodeId === nodeId && hasNotEnded(task))) continue;
-    const planned = planHold(read, nodes, nodeId);
+    const planned = planConfinement(read, nodes, nodeId);
     if (typeof planned === 'string') return planned;
-    holds.push(planned);
+    confinements.push(planned);
   }
-  if (!holds.some(changesPlacement)) return holds;
-  const denial = await authorizeTemporary(deps, actor, clusterId, read, 'HOLD').catch(catchFailure);
+  if (!confinements.some(changesPlacement)) return confinements;
+  const denial = await authorizeTemporary(deps, actor, clusterId, read, 'CONFINEMENT').catch(catchFailure);
   if (denial && toFailureInfo(denial).retryable) throw denial;
   if (denial) return denial;
   const unfinished = findUnfinishedUpdate(read);
   if (unfinished) throw unfinished;
-  return holds;
+  return confinements;
 };
 
 /** @throws Failure NOT_ALLOWED, UPDATE_PAUSED, BUSY, or that of a read. */
@@ -184,7 +184,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
   const moves: Moves = {
     moved: [],
     withAffinity: [],
-    held: [],
+    confined: [],
     tied: [],
     plain: [],
     leavingData: [],
@@ -261,19 +261,19 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
       request.leftData?.includes(serviceId) && impact.tasksStopping > 1 && impact.tasksUnplaced === 0;
     const needsAffinity = hasData && purpose === 'MAINTENANCE' && !movesAgain && runsOnlyOn(read, nodeIds);
     const isStaying = needsAffinity && !denial;
-    const needsHold =
+    const needsConfinement =
       hasData && purpose === 'MAINTENANCE' && !needsAffinity && !request.leftData?.includes(serviceId);
-    const holds = needsHold ? await planHolds(deps, request, read, nodeIds) : null;
-    if (Array.isArray(holds)) {
-      moves.held.push(...holds.map((settings) => ({ serviceId, settings })));
+    const confinements = needsConfinement ? await planConfinements(deps, request, read, nodeIds) : null;
+    if (Array.isArray(confinements)) {
+      moves.confined.push(...confinements.map((settings) => ({ serviceId, settings })));
       return;
     }
     if (hasData && !isStaying) {
       moves.leavingData.push(serviceId);
-      const cause = holds ?? denial ?? 'it has left its data on an earlier node';
+      const cause = confinements ?? denial ?? 'it has left its data on an earlier node';
       const obstacle = typeof cause === 'string' ? cause : flattenLines(cause.message);
       moves.guards.push(
-        (needsAffinity || needsHold) && typeof cause !== 'string' && cause.hint
+        (needsAffinity || needsConfinement) && typeof cause !== 'string' && cause.hint
           ? toAffinityDeniedGuard(impact, cause)
           : toLocalDataGuard(
               impact,

@@ -71,7 +71,7 @@ export const validateDrain = async (
         stayingServiceIds: new Set([
           ...moves.withAffinity,
           ...moves.tied,
-          ...moves.held.map(({ serviceId }) => serviceId),
+          ...moves.confined.map(({ serviceId }) => serviceId),
         ]),
       }
     : {};

@@ -8,7 +8,7 @@ import { wholeCluster } from '../../../shared/grants.ts';
 import type { Json } from '../../../shared/json.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
-import type { Finding } from '../../../shared/spec-policy/finding.ts';
+import type { AccessFinding } from '../../../shared/spec-policy/finding.ts';
 import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-fields.ts';
 import { isClusterMember } from '../../hosts/host.ts';
 import { describeHostsInSubnet } from '../../hosts/preflight/address-pool.ts';
@@ -196,7 +196,8 @@ const toCreateRequest = (desired: Omit<Plan, 'cluster' | 'spec'>): Json => ({
 
 export type NetworkDeps = ObjectDeps & AccessDeps;
 
-const findUnknownFields = ({ spec }: Plan): Finding[] => classifyUnknownFields(networkFields, spec ?? {});
+const findUnknownFields = ({ spec }: Plan): AccessFinding[] =>
+  classifyUnknownFields(networkFields, spec ?? {});
 
 export const createNetworkMutation = defineMutation('createNetwork', 'network:write', inputSchema);
 

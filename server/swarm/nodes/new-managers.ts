@@ -11,7 +11,7 @@ import { skep } from '../../platform/steps/skep.ts';
 import { isReachable, listMissingManagers, type Quorum } from '../clusters/health/quorum.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 
-type HostLookup = Pick<Hosts, 'findByMember' | 'list'>;
+type HostList = Pick<Hosts, 'findByMember' | 'list'>;
 
 export type NewManager = {
   name: string;
@@ -46,10 +46,7 @@ export const toJoiningManager = (joining: {
 };
 
 /** Docker does not report the port on which a worker would listen. */
-export const toPromotedManager = (
-  hosts: HostLookup,
-  { id, hostname, status }: NodeObservation,
-): NewManager => {
+export const toPromotedManager = (hosts: HostList, { id, hostname, status }: NodeObservation): NewManager => {
   const host = hosts.findByMember(id);
   return {
     name: host?.name ?? hostname,
@@ -70,7 +67,7 @@ const wouldAnswerFor = ({ advertised, port, addresses }: NewManager, manager: No
 };
 
 /** A replacement is refused while the old agent is connected. */
-const suggestRemoval = (hosts: HostLookup, manager: NodeObservation, successor?: NewManager): NextStep[] => {
+const suggestRemoval = (hosts: HostList, manager: NodeObservation, successor?: NewManager): NextStep[] => {
   const old = hosts.findByMember(manager.id);
   const removal = viewStep(
     `If the manager ${manager.hostname} is gone for good, remove its node`,
@@ -89,7 +86,7 @@ const suggestRemoval = (hosts: HostLookup, manager: NodeObservation, successor?:
 
 /** Each guard has the listed manager as its only subject. See clusters/health/shared-addresses.ts for the harm. */
 export const checkManagerAddresses = (
-  hosts: HostLookup,
+  hosts: HostList,
   nodes: readonly NodeObservation[],
   newManagers: readonly NewManager[],
 ): Guard[] =>
@@ -114,7 +111,7 @@ export const checkManagerAddresses = (
 
 /** Leaves out the managers whose address a new one has, because their guard names them. */
 export const warnAboutMissingManagers = (
-  hosts: HostLookup,
+  hosts: HostList,
   nodes: readonly NodeObservation[],
   newManagers: readonly NewManager[],
   { managers, reachable, tolerates }: Quorum,

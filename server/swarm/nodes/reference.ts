@@ -11,7 +11,7 @@ import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { findCluster, listClustersInScope } from '../clusters/find.ts';
 import { createMissingNodeFailure } from './missing-node.ts';
-import { findHostOfNode, type HostLookup } from './node-host.ts';
+import { findHostOfNode, type PastHostLookup } from './node-host.ts';
 
 export type NodeMatch = { cluster: Cluster; node: ObservedNode };
 
@@ -29,7 +29,7 @@ const idLength = 25;
  * Drops the earlier nodes of a host if a later one matches too, and then the nodes of retired hosts if others remain.
  * Nodes of different hosts stay, because a hostname does not say which is meant.
  */
-const dropEarlierNodes = (hosts: HostLookup, matches: readonly NodeMatch[]): readonly NodeMatch[] => {
+const dropEarlierNodes = (hosts: PastHostLookup, matches: readonly NodeMatch[]): readonly NodeMatch[] => {
   if (matches.length < 2) return matches;
   const ids = new Set(matches.map(({ node }) => node.id));
   const latest = matches.filter(({ node }) => {
@@ -54,7 +54,7 @@ const listNodes = (
 
 /** Ignores case and domain. */
 export const listNodeIdsByHostname = (
-  hosts: HostLookup,
+  hosts: PastHostLookup,
   clusters: readonly Cluster[],
   name: string,
 ): string[] => {
@@ -66,7 +66,7 @@ export const listNodeIdsByHostname = (
 
 /** Returns the nodes with this hostname, and the node of the host with this name. An id can occur twice. */
 export const listNodeIdsByName = (
-  hosts: HostLookup & Pick<Hosts, 'findByName'>,
+  hosts: PastHostLookup & Pick<Hosts, 'findByName'>,
   clusters: readonly Cluster[],
   name: string,
 ): string[] => {
@@ -82,7 +82,7 @@ export const createFindNodes = ({
   hosts,
   scopeOf,
 }: Pick<ClusterDeps, 'clusters' | 'scopeOf'> & {
-  hosts: HostLookup & Pick<Hosts, 'list'>;
+  hosts: PastHostLookup & Pick<Hosts, 'list'>;
 }) => {
   /** Returns the name of the node's host in Skep, even if the host is no longer that node. */
   const getHostName = (node: ObservedNode): string | null => findHostOfNode(hosts, node)?.name ?? null;

@@ -3,7 +3,7 @@
 import type { Json } from '../../../shared/json.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { classifyService, listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
-import type { Finding } from '../../../shared/spec-policy/finding.ts';
+import type { AccessFinding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Authorize } from '../../operations/action.ts';
 import { coversResource, type Resource } from '../approvals/approval.ts';
@@ -17,8 +17,10 @@ import type { ServiceRead } from './read.ts';
 
 export type ApprovedAccessDeps = { approvals: ApprovalStore; authorize: Authorize };
 
-export const classifyStoredSpec = ({ spec, hostNetworks }: StoredSpec, includeExempt: boolean): Finding[] =>
-  classifyService(spec, { hostNetworks: new Set(hostNetworks), includeExempt });
+export const classifyStoredSpec = (
+  { spec, hostNetworks }: StoredSpec,
+  includeExempt: boolean,
+): AccessFinding[] => classifyService(spec, { hostNetworks: new Set(hostNetworks), includeExempt });
 
 /**
  * Returns the stack whose approvals count for a write, or null. A label can be changed, but not the name that a
@@ -40,14 +42,14 @@ export const applyServiceApprovals = (
   { approvals, authorize }: ApprovedAccessDeps,
   actor: Actor,
   { clusterId, read, spec = read.stored.spec }: { clusterId: string; read: ServiceRead; spec?: Json },
-  findings: readonly Finding[],
-): Pick<AccessRequest, 'approveCommand'> & { findings: readonly Finding[] } => {
+  findings: readonly AccessFinding[],
+): Pick<AccessRequest, 'approveCommand'> & { findings: readonly AccessFinding[] } => {
   const stack = findings.length > 0 ? findApprovingStack(read, spec) : null;
   if (stack === null || !authorize(actor, 'service:write', { cluster: clusterId, stack }))
     return { findings };
   const current = classifyStoredSpec(read.stored, true).flatMap(({ resources = [] }) => resources);
   const isCurrent = (resource: Resource): boolean => current.some((other) => coversResource(other, resource));
-  const isInStoredSpec = ({ resources = [] }: Finding): boolean => resources.every(isCurrent);
+  const isInStoredSpec = ({ resources = [] }: AccessFinding): boolean => resources.every(isCurrent);
   const usable = approvals.listUsable(actor, clusterId, stack);
   const marked = findings.flatMap((finding) =>
     isInStoredSpec(finding) ? markApproved([finding], usable) : finding,

@@ -12,8 +12,8 @@ export const mayRestartUnder = (
   kind: TemporaryChange['kind'],
 ): boolean => {
   const { TaskTemplate, UpdateConfig } = stored.spec as ServiceSpec;
-  // A start-first update needs room for one more task on a node, which a hold does not leave.
-  const hasRoom = kind === 'PIN' || (kind === 'HOLD' && UpdateConfig?.Order !== 'start-first');
+  // A start-first update needs room for one more task on a node, which a confinement does not leave.
+  const hasRoom = kind === 'AFFINITY' || (kind === 'CONFINEMENT' && UpdateConfig?.Order !== 'start-first');
   return (
     hasRoom &&
     TaskTemplate?.ContainerSpec?.Healthcheck !== undefined &&

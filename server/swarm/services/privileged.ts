@@ -4,7 +4,7 @@ import type { Network } from '../../../protocol/results/networks.ts';
 import type { Place } from '../../../shared/grants.ts';
 import type { Json } from '../../../shared/json.ts';
 import { classifyWrite, listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
-import type { Finding } from '../../../shared/spec-policy/finding.ts';
+import type { AccessFinding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Authorize } from '../../operations/action.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
@@ -59,7 +59,7 @@ export const findHostAccess = async (
   clusterId: string,
   spec: Json,
   stored?: StoredSpec,
-): Promise<Finding[]> => {
+): Promise<AccessFinding[]> => {
   const knownNetworks = new Set(['host', ...listSpecNetworks(stored?.spec ?? {})]);
   // If the networks cannot be read here, the agent still recognizes the host network. All versions do.
   const networks = listSpecNetworks(spec).every((target) => knownNetworks.has(target))

@@ -16,13 +16,16 @@ const debounceMs = 1_500;
 
 type Readiness = NonNullable<CheckHostsMutation['preflight']['readiness']>;
 
-type Finding = Readiness['findings'][number] & {
+type ReadinessFinding = Readiness['findings'][number] & {
   /** The names of other hosts with the same finding. */ otherHosts: string[];
 };
 
 /** Merges findings that are the same for several hosts. */
-const groupFindings = (findings: Readiness['findings'], hosts: readonly HostSummary[]): Finding[] => {
-  const groups = new Map<string, Finding>();
+const groupFindings = (
+  findings: Readiness['findings'],
+  hosts: readonly HostSummary[],
+): ReadinessFinding[] => {
+  const groups = new Map<string, ReadinessFinding>();
   for (const finding of findings) {
     const name = hosts.find(({ id }) => id === finding.hostId)?.name;
     const text = finding.groupKey ?? finding.message;
@@ -33,7 +36,11 @@ const groupFindings = (findings: Readiness['findings'], hosts: readonly HostSumm
   return [...groups.values()];
 };
 
-const FindingLine = ({ finding: { severity, message, remedy, otherHosts } }: { finding: Finding }) => (
+const FindingLine = ({
+  finding: { severity, message, remedy, otherHosts },
+}: {
+  finding: ReadinessFinding;
+}) => (
   <div className="check">
     <Mark is={severity === 'BLOCKS' ? 'bad' : 'warn'} label={severity === 'BLOCKS' ? 'Problem' : 'Warning'} />
     <span>

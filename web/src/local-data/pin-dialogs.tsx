@@ -10,9 +10,9 @@ import { formatPinnedHosts } from '../services/service-actions.ts';
 import { toServicePlace } from '../session/grants.ts';
 import { TextField } from '../ui/field.tsx';
 import { formatNames } from '../ui/format.ts';
-import { type DataDialogProps, type DataPlace, useServiceData } from './use-service-data.ts';
+import { type DataDialogProps, type ServiceDataRow, useServiceData } from './use-service-data.ts';
 
-const DataTable = ({ places }: { places: readonly DataPlace[] }) => (
+const DataTable = ({ places }: { places: readonly ServiceDataRow[] }) => (
   <table className="t impact" aria-label="Local data">
     <thead>
       <tr>

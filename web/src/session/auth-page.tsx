@@ -8,7 +8,7 @@ import '../style/auth-page.css';
 import type { SignInError } from './session.ts';
 
 /** @param tabTitle by default, the title. */
-export const Door = ({
+export const AuthPage = ({
   title,
   tabTitle = title,
   children,
@@ -21,7 +21,7 @@ export const Door = ({
     document.title = `${tabTitle} · Skep`;
   }, [tabTitle]);
   return (
-    <main className="door">
+    <main className="auth-page">
       <header>
         <Logo />
         <Button variant="bare" icon="theme" label="Light or dark" onClick={toggleTheme} />

@@ -5,7 +5,7 @@ import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Loading } from '../ui/notice.tsx';
 import { formatTimeWithDay } from '../ui/time.tsx';
-import { Door, Refusal } from './auth-page.tsx';
+import { AuthPage, Refusal } from './auth-page.tsx';
 import { type SignInError, signOut, toSignInError, unreachableError } from './session.ts';
 import SignIn from './sign-in.tsx';
 
@@ -38,13 +38,13 @@ const Warning = ({ title, children }: { title: string; children: ReactNode }) =>
 );
 
 const PastedCode = ({ code }: { code: string }) => (
-  <Door title="Paste this code into your terminal">
+  <AuthPage title="Paste this code into your terminal">
     <Warning title="Never pass this code on">
       Whoever gets it can act as you. Paste it only into a skep login that you started yourself.
     </Warning>
     <CopyField text={code} label="Code" />
     <p className="note">The code works once, for 5 minutes.</p>
-  </Door>
+  </AuthPage>
 );
 
 export default () => {
@@ -64,16 +64,16 @@ export default () => {
   if (state === null || 'redirectUrl' in state) return <Loading what="Skep" />;
   if ('error' in state)
     return (
-      <Door title="This sign-in cannot continue">
+      <AuthPage title="This sign-in cannot continue">
         <Refusal error={state.error} />
         {state.error.code !== 'BAD_USER_INPUT' && <Button onClick={() => void send()}>Try again</Button>}
-      </Door>
+      </AuthPage>
     );
   if ('code' in state)
     return state.code === null ? (
-      <Door title="The login is cancelled">
+      <AuthPage title="The login is cancelled">
         <p>Close this tab, and press Ctrl-C in the terminal.</p>
-      </Door>
+      </AuthPage>
     ) : (
       <PastedCode code={state.code} />
     );
@@ -83,7 +83,7 @@ export default () => {
   const clientName = isCli ? 'the skep command' : client;
   if (!person) return <SignIn refusal={null} clientName={clientName} onDone={() => void send()} />;
   return (
-    <Door title={`Allow ${clientName} to act as you?`}>
+    <AuthPage title={`Allow ${clientName} to act as you?`}>
       <p>
         It gets the permissions of <b>{person.name}</b> until {formatTimeWithDay(person.expiresAt)}
         {isCli ? '' : ', but cannot manage keys and accounts, read join tokens or create install commands'}.
@@ -105,6 +105,6 @@ export default () => {
       <Button isBusy={isBusy} onClick={() => void signOut().then(() => send())}>
         Use another account
       </Button>
-    </Door>
+    </AuthPage>
   );
 };

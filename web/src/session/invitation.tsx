@@ -4,7 +4,7 @@ import { Button } from '../ui/button.tsx';
 import { TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { Loading } from '../ui/notice.tsx';
-import { Door, Refusal } from './auth-page.tsx';
+import { AuthPage, Refusal } from './auth-page.tsx';
 import { NewPasswordField } from './new-password-field.tsx';
 import { PasswordForm } from './password-form.tsx';
 import {
@@ -67,16 +67,16 @@ export default ({ secret, onDone }: { secret: string; onDone: () => void }) => {
 
   if (!invitation)
     return error ? (
-      <Door title="This link does not work" tabTitle="Invitation">
+      <AuthPage title="This link does not work" tabTitle="Invitation">
         <Refusal error={error} />
         <Button onClick={onDone}>Go to the sign-in</Button>
-      </Door>
+      </AuthPage>
     ) : (
       <Loading what="the invitation" />
     );
   if (isPasswordSet)
     return (
-      <Door title="Your password is set" tabTitle="Sign in">
+      <AuthPage title="Your password is set" tabTitle="Sign in">
         <p>To sign in, also enter the code of your second factor.</p>
         {error && <Refusal error={error} />}
         <PasswordForm
@@ -84,10 +84,10 @@ export default ({ secret, onDone }: { secret: string; onDone: () => void }) => {
           onSignIn={submitCredentials}
           isBusy={isBusy}
         />
-      </Door>
+      </AuthPage>
     );
   return (
-    <Door title="Choose your password" tabTitle="Invitation">
+    <AuthPage title="Choose your password" tabTitle="Invitation">
       <p>This link is from {invitation.issuedBy}, and works once.</p>
       {error && <Refusal error={error} />}
       <form
@@ -109,6 +109,6 @@ export default ({ secret, onDone }: { secret: string; onDone: () => void }) => {
           Set the password
         </Button>
       </form>
-    </Door>
+    </AuthPage>
   );
 };

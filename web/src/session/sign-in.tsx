@@ -4,7 +4,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { TextField } from '../ui/field.tsx';
-import { Door, Refusal } from './auth-page.tsx';
+import { AuthPage, Refusal } from './auth-page.tsx';
 import { PasswordForm } from './password-form.tsx';
 import { fetchSignInMethods, getProviderSignInUrl, type SignInMethods } from './provider.ts';
 import { type SignInError, signIn } from './session.ts';
@@ -85,7 +85,7 @@ export default ({
   };
   const isOnlyMethod = oidc === null && !passwords;
   return (
-    <Door title="Sign in to Skep" tabTitle="Sign in">
+    <AuthPage title="Sign in to Skep" tabTitle="Sign in">
       {clientName && <p>Then confirm that {clientName} may act as you.</p>}
       {refusal && <Refusal error={refusal} />}
       {oidc && (
@@ -111,6 +111,6 @@ export default ({
           </details>
         </>
       )}
-    </Door>
+    </AuthPage>
   );
 };

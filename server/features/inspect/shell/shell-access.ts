@@ -3,7 +3,7 @@
 import type { Place } from '../../../../shared/grants.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { classifyService } from '../../../../shared/spec-policy/classify.ts';
-import type { Finding } from '../../../../shared/spec-policy/finding.ts';
+import type { AccessFinding } from '../../../../shared/spec-policy/finding.ts';
 import type { Principals } from '../../../access/principals.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Host } from '../../../hosts/host.ts';
@@ -29,7 +29,7 @@ export const getShellPlace = ({ clusterId, task }: ShellTarget): Place => ({
 });
 
 /** Classifies the settings that the agent checks on the container. */
-const classifyContainer = (read: ServiceRead): Finding[] => {
+const classifyContainer = (read: ServiceRead): AccessFinding[] => {
   const { TaskTemplate, Networks }: ServiceSpec = read.stored.spec;
   const { Mounts, CapabilityAdd } = TaskTemplate?.ContainerSpec ?? {};
   return classifyService(
@@ -52,7 +52,7 @@ export const checkShellAccess = (
   actor: Actor,
   target: ShellTarget,
   read: ServiceRead | null,
-): { denial: AccessDenial | null; findings: readonly Finding[] } => {
+): { denial: AccessDenial | null; findings: readonly AccessFinding[] } => {
   const { clusterId, task, host } = target;
   const findings = read ? classifyContainer(read) : [];
   const access =

@@ -7,9 +7,11 @@ import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
 import { getWritableCluster } from '../../../swarm/clusters/find.ts';
 import type { ManagerDeps } from '../../../swarm/clusters/managers/query-manager.ts';
-import { type HoldDeps, isHoldOver } from './holds.ts';
+import { isHoldOver, type JoinHoldDeps } from './holds.ts';
 
-export type DecisionDeps = HoldDeps & Pick<ClusterDeps, 'agentConnections'> & Pick<ManagerDeps, 'managers'>;
+export type DecisionDeps = JoinHoldDeps &
+  Pick<ClusterDeps, 'agentConnections'> &
+  Pick<ManagerDeps, 'managers'>;
 
 /** ATTEMPT: run joinHosts. An object is stored with the host. Null: nothing to do now. */
 export type Decision = 'ATTEMPT' | Pick<AutoJoin, 'state' | 'cause'> | null;

@@ -14,14 +14,14 @@ import {
   type EmptyStartDeps,
 } from '../../../swarm/services/data/warnings/empty-starts.ts';
 
-export type HoldDeps = Pick<ClusterDeps, 'clusters' | 'hosts'> & EmptyStartDeps;
+export type JoinHoldDeps = Pick<ClusterDeps, 'clusters' | 'hosts'> & EmptyStartDeps;
 
 /** The server reads the services a moment after it has started. */
 const servicesTimeoutMs = 30_000;
 
 /** Constraints ignore the case of a hostname. Of two nodes that a line joins at once, the earlier one keeps it. */
 const findNamesake = (
-  { hosts }: HoldDeps,
+  { hosts }: JoinHoldDeps,
   cluster: Cluster,
   node: NodeObservation,
 ): ObservedNode | undefined => {
@@ -34,7 +34,12 @@ const findNamesake = (
   });
 };
 
-const findHold = (deps: HoldDeps, cluster: Cluster, host: Host, node: NodeObservation): JoinHold | null => {
+const findHold = (
+  deps: JoinHoldDeps,
+  cluster: Cluster,
+  host: Host,
+  node: NodeObservation,
+): JoinHold | null => {
   const namesake = findNamesake(deps, cluster, node);
   if (namesake)
     return {
@@ -61,7 +66,7 @@ const findHold = (deps: HoldDeps, cluster: Cluster, host: Host, node: NodeObserv
 };
 
 export const findJoinHold = async (
-  deps: HoldDeps,
+  deps: JoinHoldDeps,
   run: Run,
   clusterId: string,
   host: Host,
@@ -75,7 +80,7 @@ export const findJoinHold = async (
  * Whether the line may activate the node now. A service that was only stopped or removed may come back and start
  * there, so each must be pinned or run again. A person decides about a shared hostname.
  */
-export const isHoldOver = (deps: HoldDeps, cluster: Cluster, host: Host, node: ObservedNode): boolean => {
+export const isHoldOver = (deps: JoinHoldDeps, cluster: Cluster, host: Host, node: ObservedNode): boolean => {
   const { cause, heldFor = [] } = host.autoJoin ?? {};
   const isSettled = (serviceId: string): boolean => {
     const service = deps.state.service(cluster.id, serviceId);

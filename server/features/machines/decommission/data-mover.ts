@@ -54,7 +54,7 @@ const pauseNodes = async (deps: Deps, run: Run, plan: RetirementPlan): Promise<v
       const waiting = dataMoves
         .flatMap(({ source, services }) => (source.nodeId === nodeId ? services : []))
         .filter(({ name, replicas }) => replicas > 0 && !deps.pins.find(clusterId, name));
-      const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
+      const change = { kind: 'AFFINITY', nodeId, operationId: run.operation.id } as const;
       for (const { id: serviceId } of waiting)
         await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
       if (run.cancel.aborted) return;

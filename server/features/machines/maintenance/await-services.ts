@@ -3,7 +3,7 @@ import type { Run } from '../../../operations/action.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
-import { releaseFullHold } from '../../../swarm/drain/affinities.ts';
+import { releaseFullConfinement } from '../../../swarm/drain/affinities.ts';
 import { waitForKnownNodes } from '../../../swarm/drain/await-known-nodes.ts';
 import { awaitWorkload, createWorkloadCheck, formatShortfalls } from '../../../swarm/drain/await-workload.ts';
 import type { Baseline } from '../../../swarm/drain/baseline.ts';
@@ -65,7 +65,7 @@ export const waitForServices = async (
         node: 'BACK',
         deadline: computeDeadline(run.clock, new Date(work.activatedAt ?? work.since), seconds),
         repair: async (serviceId) => {
-          await releaseFullHold(deps, run, plan, nodeId, serviceId);
+          await releaseFullConfinement(deps, run, plan, nodeId, serviceId);
           await restartService(serviceId);
         },
         failFast: isOverridden,

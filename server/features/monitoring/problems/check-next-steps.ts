@@ -30,7 +30,7 @@ import type { DataTracker } from '../../../swarm/services/data/inventory/tracker
 import { warnAboutWaitingTasks } from '../../../swarm/services/data/warnings/waiting-tasks.ts';
 import { getCachedImpactState } from '../../../swarm/services/impact-state.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
-import type { Explanation, Finding } from './problem.ts';
+import type { DetectedProblem, Explanation } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   db: Database;
@@ -131,7 +131,10 @@ const toRisks = (warnings: readonly Warning[]): string[] =>
       target === null ? message : subjects.map(formatSubject),
     );
 
-const findRemovalRisks = ({ dataTracker, cluster }: Context, { id, name }: Finding['subject']): string[] => {
+const findRemovalRisks = (
+  { dataTracker, cluster }: Context,
+  { id, name }: DetectedProblem['subject'],
+): string[] => {
   const data = dataTracker.listStoredData(id).map(formatRecord);
   return data.length === 0
     ? []
@@ -165,7 +168,11 @@ const findNodeRisks = async (
 /** Updates of only these fields replace no task that is in its place. */
 const inPlaceFields: readonly string[] = ['constraints', 'maxReplicasPerNode', 'labels', 'updateConfig'];
 
-const findRisks = async (context: Context, { kind, subject }: Finding, step: NextStep): Promise<string[]> => {
+const findRisks = async (
+  context: Context,
+  { kind, subject }: DetectedProblem,
+  step: NextStep,
+): Promise<string[]> => {
   const { mutation, fields = [] } = step.calls?.[0] ?? {};
   // The steps of these problems are about the data, and explain themselves.
   if (['DATA_LEFT_BEHIND', 'STALE_DATA', 'ANONYMOUS_DATA', 'REPLACEMENT_WITHOUT_DATA'].includes(kind))
@@ -178,7 +185,7 @@ const findRisks = async (context: Context, { kind, subject }: Finding, step: Nex
   return step.mutation ? findNodeRisks(context, step.mutation) : [];
 };
 
-const checkStep = async (context: Context, finding: Finding, step: NextStep): Promise<NextStep> => {
+const checkStep = async (context: Context, finding: DetectedProblem, step: NextStep): Promise<NextStep> => {
   if (finding.kind === 'SINGLE_MANAGER') return choosePromotion(context, step, 2);
   if (finding.kind === 'EVEN_MANAGERS') return choosePromotion(context, step, 1);
   const risks = await findRisks(context, finding, step);
@@ -196,7 +203,10 @@ const createContext = (deps: Deps, cluster: Cluster): Context => {
   return { ...deps, cluster, getModel };
 };
 
-export const checkNextSteps = (deps: Deps, findings: readonly Finding[]): Promise<Finding[]> => {
+export const checkNextSteps = (
+  deps: Deps,
+  findings: readonly DetectedProblem[],
+): Promise<DetectedProblem[]> => {
   const contexts = new Map(deps.clusters.list().map((cluster) => [cluster.id, createContext(deps, cluster)]));
   return mapInSlices(findings, async (finding) => {
     const context = contexts.get(finding.clusterId ?? '');

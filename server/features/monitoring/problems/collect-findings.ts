@@ -68,7 +68,7 @@ import { detectSyncDrift } from './detect-sync-drift.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import { detectTwoWriters } from './detect-two-writers.ts';
 import { detectUnprotectedData } from './detect-unprotected-data.ts';
-import type { Finding, Problem } from './problem.ts';
+import type { DetectedProblem, Problem } from './problem.ts';
 import { refineForEphemeralHosts } from './refine-ephemeral.ts';
 import { refineOutage } from './refine-outages.ts';
 import { refineRollbacks } from './refine-rollbacks.ts';
@@ -152,7 +152,7 @@ export const createFindingCollector = (
   sources.pins.onChange(wake);
   const unsubscribe = state.onChange(wake);
 
-  const collect = async (now: Date, operations: readonly Operation[]): Promise<Finding[]> => {
+  const collect = async (now: Date, operations: readonly Operation[]): Promise<DetectedProblem[]> => {
     const findings = detectServerProblems(rejectedAgents.list(), auditUnavailableSince);
     findings.push(
       ...detectServerCertificate(now),
@@ -195,7 +195,7 @@ export const createFindingCollector = (
           ),
         ),
       );
-      const leftBehind: Finding[] = [];
+      const leftBehind: DetectedProblem[] = [];
       for (const [id, records] of dataTracker.listHomes(cluster.id)) {
         const service = records.some(({ move }) => move !== null) && state.service(cluster.id, id);
         if (!service) continue;

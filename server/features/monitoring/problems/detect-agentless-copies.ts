@@ -5,7 +5,7 @@ import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** A machine with two routes to the managers can change its address at each election, but not this often. */
 const minSwitches = 5;
@@ -26,7 +26,12 @@ const recordAddress = (before: AddressHistory | undefined, address: string, now:
 const hasAddress = (host: Host | null, address: string): boolean =>
   host?.report?.addresses.some((other) => other.address === address) ?? false;
 
-const toFinding = (cluster: Cluster, node: ObservedNode, host: Host | null, addresses: string[]): Finding => {
+const toFinding = (
+  cluster: Cluster,
+  node: ObservedNode,
+  host: Host | null,
+  addresses: string[],
+): DetectedProblem => {
   const machines = addresses.map((address) =>
     hasAddress(host, address) ? `${address} (${host?.name})` : address,
   );
@@ -48,10 +53,10 @@ const toFinding = (cluster: Cluster, node: ObservedNode, host: Host | null, addr
 /** The detector must see each change of the clusters. It leaves out the nodes that several hosts report. */
 export const createAgentlessCopyDetector = (hosts: Pick<Hosts, 'listByNode' | 'findByNode'>) => {
   let histories = new Map<string, AddressHistory>();
-  return (clusters: readonly Cluster[], now: Date): Finding[] => {
+  return (clusters: readonly Cluster[], now: Date): DetectedProblem[] => {
     const earlier = histories;
     histories = new Map();
-    const findings: Finding[] = [];
+    const findings: DetectedProblem[] = [];
     for (const cluster of clusters.filter(({ dissolvedAt, readError }) => !dissolvedAt && !readError))
       for (const node of cluster.nodes.values()) {
         const { state, address } = node.status;

@@ -10,12 +10,12 @@ import {
 } from '../../../swarm/nodes/impact/local-data.ts';
 import type { DataRecord } from '../../../swarm/services/data/inventory/record.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 export const detectAnonymousData = (
   service: CachedService | null,
   records: readonly DataRecord[],
-): Finding[] => {
+): DetectedProblem[] => {
   const label = service?.labels.find(({ key }) => key === disposableLabel)?.value;
   const data = records.filter(
     ({ isEmpty, path }) => isEmpty === false && !isSelectedByLabel(label, { Target: path }),

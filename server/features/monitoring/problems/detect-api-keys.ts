@@ -4,7 +4,7 @@ import { formatTime } from '../../../../shared/format-time.ts';
 import { type ApiKey, isSignInLinkKey } from '../../../access/api-keys.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 const dayMs = 86_400_000;
 const noticeMs = 14 * dayMs;
@@ -15,7 +15,7 @@ const afterExpiryMs = 7 * dayMs;
 /** A key for one job or one day is meant to expire. */
 const minLifetimeMs = dayMs;
 
-const detectExpiringKey = (key: ApiKey, now: Date): Finding[] => {
+const detectExpiringKey = (key: ApiKey, now: Date): DetectedProblem[] => {
   const { id, name, createdAt, expiresAt, lastUsedAt, revokedAt } = key;
   if (expiresAt === null || revokedAt !== null || isSignInLinkKey(key)) return [];
   const lifetimeMs = expiresAt.getTime() - createdAt.getTime();
@@ -45,5 +45,5 @@ const detectExpiringKey = (key: ApiKey, now: Date): Finding[] => {
   ];
 };
 
-export const detectExpiringKeys = (keys: readonly ApiKey[], now: Date): Finding[] =>
+export const detectExpiringKeys = (keys: readonly ApiKey[], now: Date): DetectedProblem[] =>
   keys.flatMap((key) => detectExpiringKey(key, now));

@@ -5,7 +5,7 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import { nextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { BackupSchedule } from '../../admin/backup/schedule.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 export type BackupSource = Pick<BackupSchedule, 'folder' | 'isDue' | 'getStatus'>;
 
@@ -20,7 +20,10 @@ const common = {
   graceMs: 0,
 } as const;
 
-const detectMissingBackup = ({ folder, isDue, getStatus }: BackupSource, now: Date): Finding | null => {
+const detectMissingBackup = (
+  { folder, isDue, getStatus }: BackupSource,
+  now: Date,
+): DetectedProblem | null => {
   const { last, failure } = getStatus();
   const lastBackup = last ? `the last backup is from ${formatTime(last.at)}` : 'the server has no backup';
   if (folder === null)
@@ -58,7 +61,7 @@ const detectMissingBackup = ({ folder, isDue, getStatus }: BackupSource, now: Da
   };
 };
 
-export const detectBackupProblems = (backups: BackupSource, now: Date): Finding[] => {
+export const detectBackupProblems = (backups: BackupSource, now: Date): DetectedProblem[] => {
   const missing = detectMissingBackup(backups, now);
   const auditFault = backups.getStatus().last?.auditFault;
   const findings = missing ? [missing] : [];

@@ -6,7 +6,7 @@ import { nextStep, stepView } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../../swarm/clusters/settings.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** The certificate that the server presents, in PEM, or null without TLS. */
 export type GetServerCertificate = () => { cert: string; isSelfSigned: boolean } | null;
@@ -26,7 +26,7 @@ const detectNodeCertificate = (
   { id, hostname, downSince }: ObservedNode,
   lifetimeMs: number,
   now: Date,
-): Finding[] => {
+): DetectedProblem[] => {
   const downMs = Date.parse(downSince ?? '');
   const [earliestMs, latestMs] = [downMs + minRemainingRatio * lifetimeMs, downMs + lifetimeMs];
   const noticeMs = (downMs + earliestMs) / 2;
@@ -55,7 +55,7 @@ const detectNodeCertificate = (
   ];
 };
 
-export const detectNodeCertificates = ({ id, nodes, swarm }: Cluster, now: Date): Finding[] => {
+export const detectNodeCertificates = ({ id, nodes, swarm }: Cluster, now: Date): DetectedProblem[] => {
   const all = [...nodes.values()];
   const down = all.filter(({ status }) => status.state === 'DOWN');
   if (down.length === 0 || !swarm) return [];
@@ -69,7 +69,7 @@ export const detectNodeCertificates = ({ id, nodes, swarm }: Cluster, now: Date)
 
 export const createServerCertificateDetector = (getCertificate: GetServerCertificate) => {
   let parsed: { pem: string; fromMs: number; toMs: number } | null = null;
-  return (now: Date): Finding[] => {
+  return (now: Date): DetectedProblem[] => {
     const certificate = getCertificate();
     if (!certificate) return [];
     if (parsed?.pem !== certificate.cert) {

@@ -11,7 +11,7 @@ import { isListedMissing } from '../../../swarm/clusters/health/diagnose-node.ts
 import { findOfflineMajority, listManagers } from '../../../swarm/clusters/health/manager-states.ts';
 import { getReminders, type ReminderCode } from '../../../swarm/clusters/health/reminders.ts';
 import type { WatchedDeclaration } from '../../machines/fleet/declarations.ts';
-import { type Finding, getTopicProblemId, type ProblemKind, type Severity } from './problem.ts';
+import { type DetectedProblem, getTopicProblemId, type ProblemKind, type Severity } from './problem.ts';
 
 /** Old tokens and few managers can be deliberate, but an expired certificate stops the cluster. */
 const reminderSeverities: Readonly<Record<ReminderCode, Severity>> = {
@@ -35,13 +35,13 @@ const brokenStates: Readonly<Record<string, BrokenState>> = {
 const detectStateProblems = (
   cluster: Cluster,
   hosts: Hosts,
-  base: Pick<Finding, 'clusterId' | 'subject'>,
+  base: Pick<DetectedProblem, 'clusterId' | 'subject'>,
   connectionGraceMs: number,
-): Finding[] => {
+): DetectedProblem[] => {
   const { name, readError, split } = cluster;
   const state = getClusterState(cluster);
   const broken = brokenStates[state];
-  const getAdvice = (): Pick<Finding, 'cause' | 'next' | 'alternative'> => {
+  const getAdvice = (): Pick<DetectedProblem, 'cause' | 'next' | 'alternative'> => {
     const advice = getClusterAdvice(cluster, hosts);
     const next = viewStep('See what each manager needs', skep.showAdvice(name));
     // The only way to give a manager up is offered at once, unless the cluster has no quorum to remove it.
@@ -96,8 +96,8 @@ const detectDrift = (
   { name }: Cluster,
   hosts: Hosts,
   declaration: WatchedDeclaration | null,
-  base: Pick<Finding, 'clusterId' | 'subject'>,
-): Finding[] => {
+  base: Pick<DetectedProblem, 'clusterId' | 'subject'>,
+): DetectedProblem[] => {
   const differences = declaration?.drift.differences ?? [];
   const [count, first] = [differences.length, differences[0]];
   // A maintenance pauses and drains its nodes.
@@ -137,13 +137,13 @@ export const detectClusterProblems = (
   declaration: WatchedDeclaration | null,
   now: Date,
   connectionGraceMs: number,
-): Finding[] => {
+): DetectedProblem[] => {
   const base = {
     clusterId: cluster.id,
     subject: { kind: 'CLUSTER' as const, id: cluster.id, name: cluster.name },
   };
   const reminders = getReminders(cluster, hosts, now).map(
-    ({ code, key, nodeId, title, cause, next, since, due }): Finding => ({
+    ({ code, key, nodeId, title, cause, next, since, due }): DetectedProblem => ({
       ...base,
       // The topic includes the key, because two tokens can be old or two managers locked at once.
       topic: `${code}-${key}`,

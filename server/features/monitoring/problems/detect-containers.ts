@@ -6,7 +6,7 @@ import { getHostClusterId, type Host } from '../../../hosts/host.ts';
 import { type NextStep, nextStep } from '../../../platform/next-step.ts';
 import { hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
 import type { ReportedTask } from '../../inspect/usage/usage.ts';
-import type { Finding, ProblemKind } from './problem.ts';
+import type { DetectedProblem, ProblemKind } from './problem.ts';
 
 /** The managers and the host learn that a container has ended at slightly different times. */
 const leftRunningGraceMs = 15_000;
@@ -29,7 +29,7 @@ export const detectContainerProblems = (
   reportedTasks: ReadonlyMap<string, ReportedTask>,
   getServiceTasks: (clusterId: string, serviceId: string) => readonly Task[] | null,
   pauseGraceMs: number,
-): Finding[] =>
+): DetectedProblem[] =>
   [...reportedTasks].flatMap(([id, { service, serviceName, isPaused }]) => {
     const clusterId = getHostClusterId(host);
     const tasks = clusterId === null ? null : getServiceTasks(clusterId, service);
@@ -44,7 +44,7 @@ export const detectContainerProblems = (
       cause: string,
       next: NextStep,
       graceMs: number,
-    ): Finding[] => [
+    ): DetectedProblem[] => [
       {
         // Each task is a separate problem, because one may recover before the others.
         topic: `container-${id}`,

@@ -15,7 +15,7 @@ import type { CachedService } from '../../../swarm/services/state.ts';
 import { matchesAllConstraints } from '../../../swarm/tasks/constraints.ts';
 import { isRunning, type Task } from '../../../swarm/tasks/tasks.ts';
 import { listNodeReferences, planReturn } from './plan-return.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** Replicas that swap nodes during an update leave their data only for a moment. */
 const swapGraceMs = 30_000;
@@ -141,7 +141,7 @@ export const detectDataProblems = (
   homes: readonly DataHome[],
   tasks: readonly Task[],
   replacedHostIds: readonly string[] = [],
-): Finding[] => {
+): DetectedProblem[] => {
   const leftBehind = homes.filter(({ move }) => move !== null);
   const moves = homes.flatMap(({ move }) => move ?? []);
   if (!service || moves.length === 0) return [];

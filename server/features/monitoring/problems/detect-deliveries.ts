@@ -1,7 +1,7 @@
 // Detects notification channels and webhooks that cannot deliver. The other channels report it.
 import { mutationStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** The fields of a webhook or channel that are needed here. Their slice comes after this one. */
 export type DeliveryTarget = {
@@ -51,8 +51,8 @@ const diagnose = (target: DeliveryTarget) => {
   );
 };
 
-export const detectFailingDeliveries = (targets: readonly DeliveryTarget[]): Finding[] =>
-  targets.flatMap((target): Finding[] => {
+export const detectFailingDeliveries = (targets: readonly DeliveryTarget[]): DetectedProblem[] =>
+  targets.flatMap((target): DetectedProblem[] => {
     const { id, name, channel, disabled } = target;
     const diagnosis = disabled?.reason === 'BY_OPERATOR' ? null : diagnose(target);
     if (!diagnosis) return [];

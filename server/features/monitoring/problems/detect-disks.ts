@@ -8,7 +8,7 @@ import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { Task } from '../../../swarm/tasks/tasks.ts';
 import { type DiskDiagnosis, type DiskSpace, minFreeBytes } from '../../inspect/usage/diagnose-disk.ts';
 import type { Usage } from '../../inspect/usage/usage.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 export type DiagnoseDisk = (host: Host, space: DiskSpace) => Promise<DiskDiagnosis>;
 
@@ -46,8 +46,8 @@ const toFinding = (
   host: Host,
   resource: string,
   ratio: number,
-  diagnosis: Pick<Finding, 'cause' | 'next'>,
-): Finding => ({
+  diagnosis: Pick<DetectedProblem, 'cause' | 'next'>,
+): DetectedProblem => ({
   kind: 'DISK_FULL',
   severity: ratio >= fullRatio ? 'ERROR' : 'WARNING',
   clusterId: getHostClusterId(host),
@@ -124,7 +124,7 @@ export const createDiskDetector = ({
   };
 
   return {
-    detect: (host: Host): Finding[] => {
+    detect: (host: Host): DetectedProblem[] => {
       const usage = usageByHost.getHostUsage(host.id);
       if (!usage || host.status !== 'CONNECTED' || !host.report?.swarm) return [];
       const { name } = host;

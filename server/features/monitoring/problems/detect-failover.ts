@@ -2,10 +2,10 @@
 import { getHostClusterId, type Host, isRetiredAndOffline } from '../../../hosts/host.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** @param agentUrls the addresses of all servers (SKEP_AGENT_URL). */
-export const detectFailoverProblems = (host: Host, agentUrls: readonly string[]): Finding[] => {
+export const detectFailoverProblems = (host: Host, agentUrls: readonly string[]): DetectedProblem[] => {
   const { id, name, status, report } = host;
   // Agents of earlier versions do not report their addresses.
   const configuredUrls = report?.servers;

@@ -7,7 +7,7 @@ import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../../swarm/clusters/settings.ts';
 import { findOutageManagerId, mapNodesInMaintenance } from '../../../swarm/nodes/in-maintenance.ts';
-import { type Finding, getProblemId, type Problem } from './problem.ts';
+import { type DetectedProblem, getProblemId, type Problem } from './problem.ts';
 
 const minOutages = 3;
 /** A node's outages are forgotten when this long has passed without a new one. */
@@ -72,7 +72,7 @@ const suggestFix = (cluster: Cluster, hostname: string, { rebootCount }: Outages
       );
 };
 
-const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Outages): Finding => {
+const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Outages): DetectedProblem => {
   const { count, rebootCount } = outages;
   const reason =
     rebootCount > 0
@@ -95,7 +95,7 @@ const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Ou
 };
 
 /** The warning replaces the node's other problem, so it has to say that the node is down and how to bring it back. */
-const withCurrentOutage = (warning: Finding, down: Finding): Finding => ({
+const withCurrentOutage = (warning: DetectedProblem, down: DetectedProblem): DetectedProblem => ({
   ...warning,
   what: `${down.what}, and keeps dropping out`,
   cause: `${down.cause}. In all, ${warning.cause}`,
@@ -126,15 +126,15 @@ export const createFlappingDetector = (
 
   /** Returns the findings with these warnings in place of the short outages that they stand for. */
   return (
-    findings: Finding[],
+    findings: DetectedProblem[],
     clusters: readonly Cluster[],
     operations: readonly Operation[],
     now: Date,
-  ): Finding[] => {
+  ): DetectedProblem[] => {
     const inMaintenance = mapNodesInMaintenance(operations);
     const previous = histories;
     histories = new Map();
-    const warnings = new Map<string, Finding>();
+    const warnings = new Map<string, DetectedProblem>();
     const absentIds = new Set<string>();
     for (const cluster of clusters.filter(({ dissolvedAt }) => !dissolvedAt)) {
       // After a manager outage, any node may reconnect too late.
@@ -159,7 +159,7 @@ export const createFlappingDetector = (
       }
     }
     if (warnings.size === 0) return findings;
-    const others = findings.flatMap((finding): Finding[] => {
+    const others = findings.flatMap((finding): DetectedProblem[] => {
       if (warnings.has(getProblemId(finding))) return [];
       const { unavailableNodeIds = [], coveredBy } = finding;
       // Errors are never listed under a warning, so the node's services wait until it counts as down.

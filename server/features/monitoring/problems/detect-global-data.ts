@@ -11,7 +11,7 @@ import { hasRun } from '../../../swarm/services/data/inventory/homes.ts';
 import { holdsLocalData, isOfMount } from '../../../swarm/services/data/inventory/record.ts';
 import type { EmptyStartDeps } from '../../../swarm/services/data/warnings/empty-starts.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & EmptyStartDeps;
 
@@ -22,7 +22,7 @@ const detectForService = (
   { clusters, state, dataTracker }: Deps,
   { id, name, clusterId, mounts }: CachedService,
   successors: ReadonlyMap<string, Successor>,
-): Finding[] => {
+): DetectedProblem[] => {
   const nodes = clusters.find(clusterId)?.nodes;
   const missed = dataTracker.listOfService(clusterId, id).flatMap((record) => {
     const successor = successors.get(record.hostId ?? '');
@@ -63,7 +63,7 @@ export const detectGlobalEmptyStarts = (
   deps: Deps,
   likely: readonly LikelyReplacement[],
   suggestReplacing: (pair: LikelyReplacement) => NextStep,
-): Finding[] => {
+): DetectedProblem[] => {
   const successors = new Map<string, Successor>();
   for (const host of deps.hosts.list()) for (const { id } of host.replaces) successors.set(id, { host });
   for (const pair of likely)

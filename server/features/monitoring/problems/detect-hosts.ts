@@ -18,14 +18,17 @@ import {
   startAgentStep,
 } from '../../../swarm/clusters/health/node-remedies.ts';
 import type { HostUsage } from '../../inspect/usage/usage.ts';
-import { type Finding, getTopicProblemId } from './problem.ts';
+import { type DetectedProblem, getTopicProblemId } from './problem.ts';
 
 const nearlyFullRatio = 0.85;
 const fullRatio = 0.95;
 const warningGraceMs = 60_000;
 const maxClockSkewMs = 2_000;
 
-const detectFullMemory = (base: Pick<Finding, 'clusterId' | 'subject'>, usage: HostUsage): Finding[] => {
+const detectFullMemory = (
+  base: Pick<DetectedProblem, 'clusterId' | 'subject'>,
+  usage: HostUsage,
+): DetectedProblem[] => {
   const { name } = base.subject;
   const { memoryUsedBytes: used, memoryTotalBytes: total } = usage;
   const ratio = used !== null && total ? used / total : 0;
@@ -46,7 +49,10 @@ const detectFullMemory = (base: Pick<Finding, 'clusterId' | 'subject'>, usage: H
   ];
 };
 
-const detectClockSkew = (base: Pick<Finding, 'clusterId' | 'subject'>, aheadMs: number | null): Finding[] => {
+const detectClockSkew = (
+  base: Pick<DetectedProblem, 'clusterId' | 'subject'>,
+  aheadMs: number | null,
+): DetectedProblem[] => {
   if (aheadMs === null || Math.abs(aheadMs) < maxClockSkewMs) return [];
   const { name } = base.subject;
   // Docker backdates a new certificate by an hour.
@@ -68,9 +74,9 @@ const detectClockSkew = (base: Pick<Finding, 'clusterId' | 'subject'>, aheadMs: 
 };
 
 const detectUnreadableDisk = (
-  base: Pick<Finding, 'clusterId' | 'subject' | 'graceMs'>,
+  base: Pick<DetectedProblem, 'clusterId' | 'subject' | 'graceMs'>,
   disk?: UnreadableDisk | null,
-): Finding[] => {
+): DetectedProblem[] => {
   // An agent that cannot see the host's folders at all was configured that way, and logs it.
   if (!disk || disk.code === 'ENOENT') return [];
   const { name } = base.subject;
@@ -89,9 +95,9 @@ const detectUnreadableDisk = (
 
 /** @param clockAheadMs null if it is not known yet. */
 const detectWrongClock = (
-  base: Omit<Finding, 'kind' | 'severity' | 'what' | 'cause' | 'next'>,
+  base: Omit<DetectedProblem, 'kind' | 'severity' | 'what' | 'cause' | 'next'>,
   clockAheadMs: number | null,
-): Finding[] => {
+): DetectedProblem[] => {
   const { topic: _, ...baseWithoutTopic } = base;
   const { id, name } = base.subject;
   const skews = detectClockSkew(baseWithoutTopic, clockAheadMs);
@@ -118,7 +124,7 @@ export const detectHostProblems = (
   }: { usage: HostUsage | null; clockAheadMs: number | null; unreadableDisk?: UnreadableDisk | null },
   connectionGraceMs: number,
   allHosts: readonly Host[] = [],
-): Finding[] => {
+): DetectedProblem[] => {
   const { id, name, status, report, quarantine, lastSeenAt, membership } = host;
   const coveredBy = membership ? getTopicProblemId('node', membership.nodeId) : null;
   const base = {

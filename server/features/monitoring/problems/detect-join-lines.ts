@@ -6,7 +6,7 @@ import type { JoinLine, JoinLines } from '../../../hosts/join-lines.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 export type JoinLineSources = {
   joinLines: JoinLines;
@@ -23,10 +23,10 @@ const minLifetimeMs = dayMs;
 
 const toFinding = (
   { id, hostName }: JoinLine,
-  kind: Finding['kind'],
+  kind: DetectedProblem['kind'],
   state: string,
   cause: string,
-): Finding => ({
+): DetectedProblem => ({
   kind,
   severity: 'WARNING',
   clusterId: null,
@@ -52,7 +52,7 @@ const findBreakage = ({ clusters, getLineTrust }: JoinLineSources, line: JoinLin
     : 'the server’s certificate has a new key and is from a private CA, so the install command works only on machines that trust this CA. If yours do, this ends when the next one joins';
 };
 
-const detectLineProblem = (sources: JoinLineSources, line: JoinLine, now: Date): Finding[] => {
+const detectLineProblem = (sources: JoinLineSources, line: JoinLine, now: Date): DetectedProblem[] => {
   const { createdAt, expiresAt, revokedAt } = line;
   const remainingMs = expiresAt.getTime() - now.getTime();
   if (revokedAt || line.isUsedUp || remainingMs <= -afterExpiryMs) return [];
@@ -74,5 +74,5 @@ const detectLineProblem = (sources: JoinLineSources, line: JoinLine, now: Date):
   ];
 };
 
-export const detectJoinLineProblems = (sources: JoinLineSources, now: Date): Finding[] =>
+export const detectJoinLineProblems = (sources: JoinLineSources, now: Date): DetectedProblem[] =>
   sources.joinLines.list().flatMap((line) => detectLineProblem(sources, line, now));

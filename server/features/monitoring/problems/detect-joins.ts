@@ -11,13 +11,17 @@ import { mutationStep, nextStep, stepView, viewStep } from '../../../platform/ne
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { findPinHosts } from '../../../swarm/services/data/pins/offer.ts';
-import type { HoldDeps } from '../../machines/auto-join/holds.ts';
-import { type Explanation, type Finding, getProblemId } from './problem.ts';
+import type { JoinHoldDeps } from '../../machines/auto-join/holds.ts';
+import { type DetectedProblem, type Explanation, getProblemId } from './problem.ts';
 
 /** An engine or a cluster that is still starting takes less than this. */
 const waitingGraceMs = 600_000;
 
-const detectFailedJoin = ({ hosts, clusters }: HoldDeps, host: Host, autoJoin: AutoJoin): Finding[] => {
+const detectFailedJoin = (
+  { hosts, clusters }: JoinHoldDeps,
+  host: Host,
+  autoJoin: AutoJoin,
+): DetectedProblem[] => {
   const { state, failures, cause, since } = autoJoin;
   const nodeId = getHostNodeId(host) ?? '';
   const node = clusters.findByNode(nodeId)?.nodes.get(nodeId);
@@ -58,7 +62,7 @@ const detectFailedJoin = ({ hosts, clusters }: HoldDeps, host: Host, autoJoin: A
 };
 
 const explainHold = (
-  { hosts, state, dataTracker }: HoldDeps,
+  { hosts, state, dataTracker }: JoinHoldDeps,
   cluster: Cluster,
   host: Host,
   node: ObservedNode,
@@ -100,7 +104,7 @@ const explainHold = (
   };
 };
 
-const detectHeldJoin = (deps: HoldDeps, host: Host, autoJoin: AutoJoin): Finding[] => {
+const detectHeldJoin = (deps: JoinHoldDeps, host: Host, autoJoin: AutoJoin): DetectedProblem[] => {
   const cluster = deps.clusters.findByNode(autoJoin.nodeId ?? '');
   const node = cluster?.nodes.get(autoJoin.nodeId ?? '');
   if (!cluster || cluster.readError || node?.availability !== 'DRAIN' || node.status.state !== 'READY')
@@ -120,7 +124,7 @@ const detectHeldJoin = (deps: HoldDeps, host: Host, autoJoin: AutoJoin): Finding
 };
 
 /** Repeats the checks that warned, so that the problem ends with its cause. Ports and clocks have their own kinds. */
-const detectJoinWarning = ({ state }: HoldDeps, host: Host): Finding[] => {
+const detectJoinWarning = ({ state }: JoinHoldDeps, host: Host): DetectedProblem[] => {
   const codes = host.autoJoin?.warnings?.map(({ code }) => code);
   const clusterId = getHostClusterId(host);
   if (!codes || !clusterId || host.status !== 'CONNECTED' || !isStillMember(host)) return [];
@@ -145,7 +149,7 @@ const detectJoinWarning = ({ state }: HoldDeps, host: Host): Finding[] => {
 };
 
 /** Returns all findings with those about joins. The note about a drained node would only advise to activate it. */
-export const addJoinFindings = (deps: HoldDeps, findings: Finding[]): Finding[] => {
+export const addJoinFindings = (deps: JoinHoldDeps, findings: DetectedProblem[]): DetectedProblem[] => {
   const added = deps.hosts.list().flatMap((host) => {
     const { autoJoin } = host;
     if (autoJoin?.state === 'JOINED') return detectJoinWarning(deps, host);

@@ -3,10 +3,10 @@
 import { describeNodeChange } from '../../../../shared/node-change-verbs.ts';
 import {
   addTemporaryChange,
-  listHoldConstraints,
+  listConfinementConstraints,
   listTemporaryChanges,
   type TemporaryChange,
-  type TemporaryHold,
+  type TemporaryConfinement,
   toConstraint,
   toTemporaryLabel,
 } from '../../../../shared/temporary-changes.ts';
@@ -21,8 +21,8 @@ import type { NodeChangeEntry, NodeChangeHistory } from '../../../swarm/nodes/ch
 import { toNodeView } from '../../../swarm/nodes/node.ts';
 import { toNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import type { CachedService } from '../../../swarm/services/state.ts';
-import { toHoldParts } from '../../../swarm/services/temporary/temporary-spec-parts.ts';
-import type { Finding } from './problem.ts';
+import { toConfinementParts } from '../../../swarm/services/temporary/temporary-spec-parts.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** A reboot takes less than this. */
 const drainedGraceMs = 300_000;
@@ -41,9 +41,9 @@ const describeDrain = (change: NodeChangeEntry | null): string => {
 /** Returns a detector that reads each node's history once per version of the node. */
 export const createDrainedNodeDetector = (nodeChanges: NodeChangeHistory) => {
   const lastChanges = new WeakMap<NodeObservation, NodeChangeEntry | null>();
-  return async (cluster: Cluster, openOperations: readonly Operation[]): Promise<Finding[]> => {
+  return async (cluster: Cluster, openOperations: readonly Operation[]): Promise<DetectedProblem[]> => {
     const busyIds = new Set(openOperations.flatMap(({ targets }) => targets.map(({ id }) => id)));
-    const findings: Finding[] = [];
+    const findings: DetectedProblem[] = [];
     for (const node of cluster.nodes.values()) {
       if (node.availability !== 'DRAIN' || node.status.state !== 'READY' || busyIds.has(node.id)) continue;
       if (!lastChanges.has(node))
@@ -68,40 +68,40 @@ export const createDrainedNodeDetector = (nodeChanges: NodeChangeHistory) => {
   };
 };
 
-const describeHold = (
+const describeConfinement = (
   cluster: Cluster,
   { id, name }: Pick<CachedService, 'id' | 'name'>,
-  hold: TemporaryHold,
-): Pick<Finding, 'what' | 'cause' | 'next' | 'alternative'> => {
-  const node = cluster.nodes.get(hold.nodeId);
+  confinement: TemporaryConfinement,
+): Pick<DetectedProblem, 'what' | 'cause' | 'next' | 'alternative'> => {
+  const node = cluster.nodes.get(confinement.nodeId);
   const flags = {
-    'constraint-rm': listHoldConstraints(hold),
-    'replicas-max-per-node': hold.userMaxReplicas,
-    'label-rm': toTemporaryLabel(hold),
+    'constraint-rm': listConfinementConstraints(confinement),
+    'replicas-max-per-node': confinement.userMaxReplicas,
+    'label-rm': toTemporaryLabel(confinement),
   };
-  const { within, without } = toHoldParts(hold, addTemporaryChange({}, hold));
+  const { within, without } = toConfinementParts(confinement, addTemporaryChange({}, confinement));
   const release = mutationStep(
     'Let the replica start elsewhere, without its data',
     skep.updateService(name, flags, { service: id, from: within, spec: without }),
     cluster.id,
   );
-  const held = {
+  const description = {
     what: `a replica of ${name} still waits for ${node?.hostname ?? 'a node that is gone'}`,
     cause: 'maintenance kept it for the node with its data, and ended before it ran there again',
   };
-  if (!node) return { ...held, next: release };
+  if (!node) return { ...description, next: release };
   const next =
     node.availability === 'ACTIVE'
       ? viewStep(`Bring ${node.hostname} back. The replica then starts there`, skep.listTasks(name))
       : activateStep(`Activate ${node.hostname} when it is up. The replica then starts there`, cluster, node);
-  return { ...held, next, alternative: release };
+  return { ...description, next, alternative: release };
 };
 
 const describeLeftover = (
   cluster: Cluster,
   { id, name, labels }: CachedService,
   change: TemporaryChange,
-): Pick<Finding, 'what' | 'cause' | 'next' | 'alternative'> => {
+): Pick<DetectedProblem, 'what' | 'cause' | 'next' | 'alternative'> => {
   const unfinished = {
     cause:
       'Skep made this change to move its tasks, and cannot remove it while an update is paused or running',
@@ -120,7 +120,7 @@ const describeLeftover = (
   const node = cluster.nodes.get(change.nodeId);
   const hostname = node?.hostname ?? change.nodeId;
   if (change.kind === 'EXCLUSION') return { what: `${name} is still kept off ${hostname}`, ...unfinished };
-  if (change.kind === 'HOLD') return describeHold(cluster, { id, name }, change);
+  if (change.kind === 'CONFINEMENT') return describeConfinement(cluster, { id, name }, change);
   const label = toTemporaryLabel(change);
   const flags = { 'constraint-rm': toConstraint(change), 'label-rm': label };
   const from = {
@@ -133,11 +133,11 @@ const describeLeftover = (
     skep.updateService(name, flags, { service: id, from, spec }),
     cluster.id,
   );
-  const held = {
+  const description = {
     what: `${name} is still kept on ${hostname}`,
     cause: `a maintenance or move added a temporary constraint for the node with its data, and ended before its task ran there again`,
   };
-  if (!node) return { ...held, next: release };
+  if (!node) return { ...description, next: release };
   const next =
     node.availability === 'ACTIVE'
       ? viewStep(
@@ -145,16 +145,16 @@ const describeLeftover = (
           skep.listTasks(name),
         )
       : activateStep(`Activate ${hostname} when it is up. Skep then removes the constraint`, cluster, node);
-  return { ...held, next, alternative: release };
+  return { ...description, next, alternative: release };
 };
 
 export const detectTemporaryChanges = (
   cluster: Cluster,
   services: readonly CachedService[],
   openOperations: readonly Operation[],
-): Finding[] => {
+): DetectedProblem[] => {
   const openIds = new Set(openOperations.map(({ id }) => id));
-  return services.flatMap((service): Finding[] => {
+  return services.flatMap((service): DetectedProblem[] => {
     const leftovers = listTemporaryChanges(service.labels).filter(
       ({ operationId }) => !openIds.has(operationId),
     );

@@ -3,7 +3,7 @@
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { findMovedManager } from '../../../swarm/clusters/health/moved-manager.ts';
-import { type Finding, getProblemId } from './problem.ts';
+import { type DetectedProblem, getProblemId } from './problem.ts';
 
 /** Workers retry with a growing pause, so they stay down for a while after the address is back. */
 const reconnectMs = 60_000;
@@ -20,7 +20,7 @@ const isCutOff = ({ id, status }: ObservedNode, hosts: Hosts): boolean => {
 const detectMovedManager = (
   cluster: Cluster,
   hosts: Hosts,
-): { finding: Finding; explained: string[] } | null => {
+): { finding: DetectedProblem; explained: string[] } | null => {
   const moved = findMovedManager(cluster, hosts);
   if (!moved) return null;
   const { node, host } = moved;
@@ -61,13 +61,17 @@ const explainedKinds: ReadonlySet<string> = new Set([
 export const createManagerAddressDetector = (hosts: Hosts) => {
   /** By the id of each subject whose problem is explained. */
   const covers = new Map<string, { problemId: string; observedAtMs: number }>();
-  return (clusters: readonly Cluster[], findings: readonly Finding[], now: Date): Finding[] => {
+  return (
+    clusters: readonly Cluster[],
+    findings: readonly DetectedProblem[],
+    now: Date,
+  ): DetectedProblem[] => {
     const nowMs = now.getTime();
     const moved = clusters.flatMap((cluster) => detectMovedManager(cluster, hosts) ?? []);
     for (const { finding, explained } of moved)
       for (const id of explained) covers.set(id, { problemId: getProblemId(finding), observedAtMs: nowMs });
     for (const [id, { observedAtMs }] of covers) if (nowMs - observedAtMs > reconnectMs) covers.delete(id);
-    const markCovered = (finding: Finding): Finding => {
+    const markCovered = (finding: DetectedProblem): DetectedProblem => {
       const cover = explainedKinds.has(finding.kind) ? covers.get(finding.subject.id) : undefined;
       if (!cover) return finding;
       // A covered problem stays hidden for one more grace period.

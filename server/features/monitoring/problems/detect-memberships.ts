@@ -10,7 +10,7 @@ import type { Cluster, ObservedNode } from '../../../swarm/clusters/cluster.ts';
 import { getMembership } from '../../../swarm/clusters/observe/host-membership.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import { describeCopiedNode } from '../../../swarm/nodes/copied-nodes.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** A machine that was moved still counts as connected at its old place for up to two heartbeats of 10 seconds. */
 const copyGraceMs = 25_000;
@@ -20,7 +20,7 @@ export const detectCopiedNode = (
   node: ObservedNode,
   hosts: Hosts,
   connectionGraceMs: number,
-): Finding[] => {
+): DetectedProblem[] => {
   // The copy of an only manager splits the cluster, which is a problem of its own.
   const copied = cluster.split ? null : describeCopiedNode(hosts, cluster, node);
   if (!copied) return [];
@@ -47,7 +47,7 @@ export const detectOrphanedHost = (
   host: Host,
   { clusters, hosts }: { clusters: Clusters; hosts: Hosts },
   connectionGraceMs: number,
-): Finding[] => {
+): DetectedProblem[] => {
   const { id, name, status, membership } = host;
   if (status !== 'CONNECTED' || getMembership(host, clusters) !== 'ORPHANED') return [];
   const cluster = clusters.find(membership?.clusterId ?? '');

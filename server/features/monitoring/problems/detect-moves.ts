@@ -22,10 +22,10 @@ import {
   type MoveStore,
 } from '../../storage/move/store.ts';
 import { listStrayData } from '../../storage/move/stray-data.ts';
-import type { Finding, ProblemKind } from './problem.ts';
+import type { DetectedProblem, ProblemKind } from './problem.ts';
 
 type MoveSources = { moves: Pick<MoveStore, 'list'>; dataTracker: DataTracker };
-type Description = Pick<Finding, 'severity' | 'what' | 'cause' | 'next' | 'alternative'>;
+type Description = Pick<DetectedProblem, 'severity' | 'what' | 'cause' | 'next' | 'alternative'>;
 
 /** A service shows these between the steps of its move. */
 const intermediateKinds: ReadonlySet<ProblemKind> = new Set([
@@ -184,7 +184,7 @@ const toFinding = (
   { id, name }: Pick<MovedService, 'id' | 'name'>,
   kind: ProblemKind,
   description: Description,
-): Finding => ({
+): DetectedProblem => ({
   kind,
   clusterId,
   subject: { kind: 'SERVICE', id, name },
@@ -193,7 +193,7 @@ const toFinding = (
   ...description,
 });
 
-const detectMove = ({ dataTracker }: MoveSources, move: MoveRecord, isOpen: boolean): Finding[] => {
+const detectMove = ({ dataTracker }: MoveSources, move: MoveRecord, isOpen: boolean): DetectedProblem[] => {
   const { services, pending, isAccepted, obstacle } = move;
   if (isOpen || (isAccepted && obstacle === null && pending.includes('SERVICES')))
     return services
@@ -223,7 +223,7 @@ const detectMove = ({ dataTracker }: MoveSources, move: MoveRecord, isOpen: bool
 };
 
 /** Whether the finding's advice is to activate a node that the move keeps paused. */
-const awaitsPausedNode = ({ next }: Finding, { source, target, pending }: MoveRecord): boolean => {
+const awaitsPausedNode = ({ next }: DetectedProblem, { source, target, pending }: MoveRecord): boolean => {
   const nodeIds = listActivatedNodeIds(next);
   return (
     (pending.includes('SOURCE') && nodeIds.includes(source.nodeId)) ||
@@ -231,7 +231,7 @@ const awaitsPausedNode = ({ next }: Finding, { source, target, pending }: MoveRe
   );
 };
 
-const refineForMove = (finding: Finding, move: MoveRecord, isOpen: boolean): Finding[] => {
+const refineForMove = (finding: DetectedProblem, move: MoveRecord, isOpen: boolean): DetectedProblem[] => {
   const { kind, clusterId, subject, severity } = finding;
   if (clusterId !== move.clusterId) return [finding];
   const isMoved = move.pending.includes('SERVICES') && move.services.some(({ id }) => id === subject.id);
@@ -247,8 +247,8 @@ const refineForMove = (finding: Finding, move: MoveRecord, isOpen: boolean): Fin
 export const addMoveFindings = (
   sources: MoveSources,
   operations: readonly Operation[],
-  findings: Finding[],
-): Finding[] =>
+  findings: DetectedProblem[],
+): DetectedProblem[] =>
   sources.moves.list().reduce((all, move) => {
     const isOpen = operations.some(({ id }) => id === move.operationId);
     return [

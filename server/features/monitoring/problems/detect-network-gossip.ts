@@ -6,7 +6,7 @@ import { formatSortedNames } from '../../../platform/format-names.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /**
  * An engine that restarted tries to rejoin once a minute, the state of a network spreads within 30 seconds,
@@ -81,7 +81,10 @@ const findCutOffNodes = (gaps: readonly Gap[], allGaps: readonly Gap[]): GossipM
 };
 
 /** An engine keeps advertising the address with which it joined. */
-const explainLostAddress = ({ name, lostAddress }: GossipMember): Pick<Finding, 'cause' | 'next'>[] =>
+const explainLostAddress = ({
+  name,
+  lostAddress,
+}: GossipMember): Pick<DetectedProblem, 'cause' | 'next'>[] =>
   lostAddress
     ? [
         {
@@ -94,7 +97,11 @@ const explainLostAddress = ({ name, lostAddress }: GossipMember): Pick<Finding, 
       ]
     : [];
 
-const toFinding = (cluster: Cluster, allGaps: readonly Gap[], lastingGaps: readonly Gap[]): Finding => {
+const toFinding = (
+  cluster: Cluster,
+  allGaps: readonly Gap[],
+  lastingGaps: readonly Gap[],
+): DetectedProblem => {
   const isLasting = lastingGaps.length > 0;
   const gaps = isLasting ? lastingGaps : allGaps;
   const cutOff = new Set(findCutOffNodes(gaps, allGaps));
@@ -127,7 +134,7 @@ export const createGossipDetector = (hosts: Pick<Hosts, 'findByMember'>) => {
   /** By cluster id, when each gap was first observed. */
   const observedSince = new Map<string, ReadonlyMap<string, number>>();
   return {
-    detect: (cluster: Cluster, now: Date): Finding[] => {
+    detect: (cluster: Cluster, now: Date): DetectedProblem[] => {
       const members = listMembers(cluster, hosts);
       const before = observedSince.get(cluster.id) ?? new Map<string, number>();
       const isLasting = (sinceMs: number): boolean => now.getTime() - sinceMs >= graceMs;

@@ -7,13 +7,13 @@ import type { Hosts } from '../../../hosts/registry.ts';
 import { viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 export const detectDataPathProblems = (
   cluster: Cluster,
   faults: readonly DataPathFault[],
   hosts: Pick<Hosts, 'find'>,
-): Finding[] => {
+): DetectedProblem[] => {
   const getName = (id: string): string => hosts.find(id)?.name ?? id;
   const summarize = (group: readonly DataPathFault[]) => {
     // A preflight tests both directions between a named host and all others. The host with more faults is
@@ -36,7 +36,7 @@ export const detectDataPathProblems = (
       },
     };
   };
-  const findings: Finding[] = [];
+  const findings: DetectedProblem[] = [];
   const blocked = faults.filter(({ kind }) => kind === 'BLOCKED');
   if (blocked[0]) {
     const { directions, command, base } = summarize(blocked);

@@ -9,7 +9,7 @@ import {
   suggestLargerSubnet,
 } from '../../../swarm/services/full-subnet.ts';
 import { lacksAddress } from '../../../swarm/tasks/task-cause.ts';
-import { type Finding, getProblemId } from './problem.ts';
+import { type DetectedProblem, getProblemId } from './problem.ts';
 
 /** An update briefly needs addresses for old and new tasks. */
 const nearlyFullGraceMs = 120_000;
@@ -19,9 +19,9 @@ export const detectFullSubnets = (
   cluster: Cluster,
   usages: readonly AddressUsage[],
   now: Date,
-): { findings: Finding[]; causes: Map<string, string> } => {
+): { findings: DetectedProblem[]; causes: Map<string, string> } => {
   const causes = new Map<string, string>();
-  const findings = usages.filter(isNearlyFull).map((usage): Finding => {
+  const findings = usages.filter(isNearlyFull).map((usage): DetectedProblem => {
     const { network, capacity, needed, services } = usage;
     const starved = services.filter(
       ({ service, tasks }) =>
@@ -32,7 +32,7 @@ export const detectFullSubnets = (
     const room = `${formatSubnets(network)} has room for ${capacity} addresses, and ${describeAddressUsers(network)}`;
     const names = services.map(({ service }) => service.name);
     const isFull = starved.length > 0;
-    const finding: Finding = {
+    const finding: DetectedProblem = {
       topic: `subnet-${network.id}`,
       kind: 'SUBNET_FULL',
       severity: isFull ? 'ERROR' : 'WARNING',

@@ -7,7 +7,7 @@ import { createManagerAddressDetector } from './detect-manager-address.ts';
 import { createGossipDetector } from './detect-network-gossip.ts';
 import { detectDataPathProblems } from './detect-network-paths.ts';
 import { detectFullSubnets } from './detect-network-subnets.ts';
-import type { Finding, Problem, ProblemKind } from './problem.ts';
+import type { DetectedProblem, Problem, ProblemKind } from './problem.ts';
 
 type Sources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
@@ -31,8 +31,8 @@ export const createNetworkDetector = ({ clusters, hosts, state, dataPathFaults }
 
   return {
     /** Returns the findings of all other detectors, with those of the network. */
-    addFindings: (others: readonly Finding[], now: Date): Finding[] => {
-      const findings: Finding[] = [];
+    addFindings: (others: readonly DetectedProblem[], now: Date): DetectedProblem[] => {
+      const findings: DetectedProblem[] = [];
       const causes = new Map<string, string>();
       const live = clusters.list().filter(({ dissolvedAt }) => !dissolvedAt);
       for (const cluster of live) {

@@ -11,9 +11,9 @@ import { findAddressChange, isSwarmError } from '../../../swarm/clusters/health/
 import { type HealthCause, healthCauses } from '../../../swarm/clusters/health/node-health.ts';
 import { getNodeRemedy } from '../../../swarm/clusters/health/node-remedies.ts';
 import { removeUnfinishedJoins } from '../../../swarm/membership/join/unfinished-joins.ts';
-import { type Finding, getTopicProblemId } from './problem.ts';
+import { type DetectedProblem, getTopicProblemId } from './problem.ts';
 
-export type CauseAndSteps = Pick<Finding, 'cause' | 'next' | 'alternative'>;
+export type CauseAndSteps = Pick<DetectedProblem, 'cause' | 'next' | 'alternative'>;
 
 /** With these causes, the engine still runs the tasks that the managers start elsewhere. */
 const cutOffCauses: ReadonlySet<HealthCause> = new Set(['NO_HEARTBEAT', 'ADDRESS_CHANGED']);
@@ -35,7 +35,7 @@ export const detectNodeProblems = (
   hosts: Pick<Hosts, 'find' | 'findByMember' | 'list'>,
   connectionGraceMs: number,
   extendCutOff = (explanation: CauseAndSteps): CauseAndSteps => explanation,
-): Finding[] => {
+): DetectedProblem[] => {
   const { state, cause } = diagnoseNode(cluster, node, hosts);
   if (cause === null) return [];
   const { id, hostname, status } = node;

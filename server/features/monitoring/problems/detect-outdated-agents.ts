@@ -6,7 +6,7 @@ import { mutationStep, type NextStep, viewStep } from '../../../platform/next-st
 import { skep } from '../../../platform/steps/skep.ts';
 import { compareVersions } from '../../../swarm/clusters/managers/suitable-managers.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 const listNames = (hosts: readonly Host[]): string[] => hosts.map(({ name }) => name).sort();
 
@@ -21,7 +21,7 @@ export const detectOutdatedAgents = (
   hosts: readonly Host[],
   clusters: Pick<Clusters, 'find'>,
   serverVersion: string,
-): Finding[] => {
+): DetectedProblem[] => {
   const outdated = hosts
     .filter((host) => !isRetiredAndOffline(host))
     .filter(
@@ -29,7 +29,7 @@ export const detectOutdatedAgents = (
         status !== 'REVOKED' && report && compareVersions(report.agentVersion, serverVersion) < 0,
     );
   const findCluster = (host: Host) => clusters.find(getHostClusterId(host) ?? '');
-  return [...new Set(outdated.map(findCluster))].map((cluster): Finding => {
+  return [...new Set(outdated.map(findCluster))].map((cluster): DetectedProblem => {
     const members = outdated.filter((host) => findCluster(host) === cluster);
     const names = formatNames(listNames(members));
     return {

@@ -22,10 +22,10 @@ import { listLastingConflicts } from '../../../swarm/services/data/pins/rules.ts
 import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
 import type { CachedService, SwarmState } from '../../../swarm/services/state.ts';
 import { formatFileReminder } from './plan-return.ts';
-import { type Finding, getProblemId } from './problem.ts';
+import { type DetectedProblem, getProblemId } from './problem.ts';
 
 type Sources = { hosts: Hosts; state: SwarmState; pins: PinStore; dataTracker: DataTracker };
-type Diagnosis = Pick<Finding, 'kind' | 'severity' | 'summary' | 'cause' | 'next' | 'alternative'>;
+type Diagnosis = Pick<DetectedProblem, 'kind' | 'severity' | 'summary' | 'cause' | 'next' | 'alternative'>;
 
 /** `recorded` has the hosts of the record, and `labelled` the nodes with the label. `current` are the nodes of the former. */
 type PinState = {
@@ -159,7 +159,7 @@ export const detectPinProblems = (
   sources: Sources,
   cluster: Cluster,
   operations: readonly Operation[],
-): Finding[] => {
+): DetectedProblem[] => {
   const { hosts, state, pins } = sources;
   // The label of an earlier node, or of a forgotten machine, has no effect while that node is Down.
   const candidates = [...cluster.nodes.values()].filter(
@@ -167,7 +167,7 @@ export const detectPinProblems = (
       Object.keys(labels).some(isPinLabel) &&
       (status.state !== 'DOWN' || listNodeIdsOfHosts(hosts, [hosts.findByMember(id)?.id ?? '']).includes(id)),
   );
-  return state.services(cluster.id).flatMap((service): Finding[] => {
+  return state.services(cluster.id).flatMap((service): DetectedProblem[] => {
     const { id, name } = service;
     const hostIds = pins.find(cluster.id, name)?.hostIds ?? [];
     const labelled = candidates.filter((node) => hasPinLabel(node, name));
@@ -206,7 +206,7 @@ export const detectPinProblems = (
 };
 
 /** Lists the missing tasks of a service under the problem of its pin. */
-export const linkToPinProblems = (findings: readonly Finding[]): Finding[] => {
+export const linkToPinProblems = (findings: readonly DetectedProblem[]): DetectedProblem[] => {
   const causes = new Map(
     findings
       .filter(({ kind }) => kind === 'PIN_HOST_GONE')

@@ -13,7 +13,7 @@ import {
   type RemainingWork,
   type RemainingWorkDeps,
 } from '../../disaster-recovery/recovery/remaining-work.ts';
-import { type Finding, getProblemId, type Severity } from './problem.ts';
+import { type DetectedProblem, getProblemId, type Severity } from './problem.ts';
 
 const severityByWork: Partial<Record<RemainingWork['kind'], Severity>> = {
   stop: 'ERROR',
@@ -32,7 +32,7 @@ const toFinding = (
   { clusters }: RemainingWorkDeps,
   { from, into }: RebuildRecord,
   { kind, name = from, hostId, ...work }: RemainingWork,
-): Finding => ({
+): DetectedProblem => ({
   ...work,
   kind: kind === 'stop' ? 'OLD_SWARM_RUNNING' : 'REBUILD_UNFINISHED',
   severity: severityByWork[kind] ?? 'WARNING',
@@ -51,7 +51,7 @@ const toFinding = (
 });
 
 /** Until the takeover, the grants and channels of teams name only the lost cluster. */
-const toLostClusterFinding = ({ from, name }: RebuildRecord, finding: Finding): Finding => ({
+const toLostClusterFinding = ({ from, name }: RebuildRecord, finding: DetectedProblem): DetectedProblem => ({
   ...finding,
   clusterId: from,
   subject: { kind: 'CLUSTER', id: from, name },
@@ -62,7 +62,7 @@ const toLostClusterFinding = ({ from, name }: RebuildRecord, finding: Finding): 
 export const detectUnfinishedRebuilds = async (
   deps: RemainingWorkDeps & { log: Log },
   operations: readonly Operation[],
-): Promise<Finding[]> => {
+): Promise<DetectedProblem[]> => {
   const { rebuilds, log } = deps;
   // The list of problems must also work while the database does not.
   for (const record of rebuilds.list())
@@ -96,7 +96,7 @@ const changesService = ({ calls = [], view }: NextStep): boolean =>
   view?.kind === 'SERVICE_EDITOR' || calls.some(({ mutation }) => serviceChanges.has(mutation));
 
 /** A change of a service fails the rebuild that still waits for it. */
-const deferToRebuild = (finding: Finding, rebuild: Operation): Finding => {
+const deferToRebuild = (finding: DetectedProblem, rebuild: Operation): DetectedProblem => {
   const text = `Wait for the rebuild. To change ${finding.subject.name} now, cancel it and run it again afterwards`;
   const next = suggestWaiting(rebuild, text);
   const { alternative: _, stackExplanation, ...rest } = finding;
@@ -111,12 +111,12 @@ const deferToRebuild = (finding: Finding, rebuild: Operation): Finding => {
 export const refineForRebuilds = (
   deps: RemainingWorkDeps,
   operations: readonly Operation[],
-  findings: Finding[],
-): Finding[] => {
+  findings: DetectedProblem[],
+): DetectedProblem[] => {
   const records = deps.rebuilds.list();
   if (records.length === 0) return findings;
   const lostHostIds = new Set(records.flatMap((record) => listLostHosts(deps, record)).map(({ id }) => id));
-  const isAbandoned = ({ clusterId, subject }: Finding): boolean =>
+  const isAbandoned = ({ clusterId, subject }: DetectedProblem): boolean =>
     subject.kind === 'HOST'
       ? lostHostIds.has(subject.id)
       : isReplacedCluster(deps, clusterId) && deps.clusters.find(clusterId ?? '')?.adoptedAt === null;

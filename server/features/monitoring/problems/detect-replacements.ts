@@ -23,12 +23,12 @@ import {
 } from '../../../swarm/services/data/warnings/empty-starts.ts';
 import { describeHold } from '../../../swarm/services/data/warnings/replacement-hold.ts';
 import { detectGlobalEmptyStarts } from './detect-global-data.ts';
-import { type Finding, getProblemId, type Problem, type ProblemKind } from './problem.ts';
+import { type DetectedProblem, getProblemId, type Problem, type ProblemKind } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & EmptyStartDeps & { connectionGraceMs: number };
 
 /** `subjectIds` are the hosts, nodes and services whose problems the finding explains. */
-type Explanation = { finding: Finding; subjectIds: readonly string[] };
+type Explanation = { finding: DetectedProblem; subjectIds: readonly string[] };
 
 /** These would advise to start the old machine, or to activate the new one. */
 const coveredKinds: ReadonlySet<ProblemKind> = new Set(['NODE_DOWN', 'AGENT_SILENT', 'NODE_DRAINED']);
@@ -63,7 +63,7 @@ const detectLikelyReplacement = (deps: Deps, pair: LikelyReplacement): Explanati
   if (node ? node.status.state !== 'DOWN' : old.status !== 'DISCONNECTED') return [];
   if (node && deps.hosts.findByNode(node.id)?.status === 'CONNECTED') return [];
   const wasManager = Boolean(cluster) && wasManagerBefore(deps, old);
-  const finding: Finding = {
+  const finding: DetectedProblem = {
     kind: 'HOST_REPLACED',
     severity: node ? 'ERROR' : old.retiredAt ? 'NOTE' : 'WARNING',
     clusterId: cluster?.id ?? null,
@@ -99,7 +99,7 @@ const detectHeldNode = (deps: Deps, host: Host, cluster: Cluster, node: Observed
   if (starts.length === 0) return [];
   const hold = { name: host.name, node, availability: node.availability, nodes: [...cluster.nodes.values()] };
   const { title, subjects, restore, accept } = describeHold(hold, starts);
-  const finding: Finding = {
+  const finding: DetectedProblem = {
     kind: 'REPLACEMENT_WITHOUT_DATA',
     // A global service still runs on the other nodes.
     severity: starts.every(({ isGlobal }) => isGlobal) ? 'WARNING' : 'ERROR',
@@ -127,7 +127,11 @@ const detectHeldNodes = (deps: Deps): Explanation[] =>
   });
 
 /** The managers can take a minute to list the old node as Down, and the replacement is refused until then. */
-const mentionReplacement = (deps: Deps, pairs: readonly LikelyReplacement[], finding: Finding): Finding => {
+const mentionReplacement = (
+  deps: Deps,
+  pairs: readonly LikelyReplacement[],
+  finding: DetectedProblem,
+): DetectedProblem => {
   const { kind, subject, clusterId } = finding;
   // A lost leader is a problem before it is Down.
   const isLostLeader =
@@ -147,7 +151,7 @@ const mentionReplacement = (deps: Deps, pairs: readonly LikelyReplacement[], fin
 };
 
 /** Skep refuses to activate a held node. The text names no service, because the finding may be shown to a team. */
-const withoutActivation = (holds: readonly Explanation[], finding: Finding): Finding => {
+const withoutActivation = (holds: readonly Explanation[], finding: DetectedProblem): DetectedProblem => {
   const held = holds.find((hold) => listActivatedNodeIds(finding.next).includes(hold.finding.subject.id));
   if (!held) return finding;
   const { id, name } = held.finding.subject;
@@ -161,7 +165,7 @@ const withoutActivation = (holds: readonly Explanation[], finding: Finding): Fin
 };
 
 /** Returns all findings with those about replacements, which take the place of the ones that they explain. */
-export const addReplacementFindings = (deps: Deps, findings: Finding[]): Finding[] => {
+export const addReplacementFindings = (deps: Deps, findings: DetectedProblem[]): DetectedProblem[] => {
   const pairs = listLikelyReplacements(deps.hosts.list());
   const holds = detectHeldNodes(deps);
   const explanations = [...pairs.flatMap((pair) => detectLikelyReplacement(deps, pair)), ...holds];
@@ -175,7 +179,7 @@ export const addReplacementFindings = (deps: Deps, findings: Finding[]): Finding
   return [
     ...explanations.map(({ finding }) => finding),
     ...emptyStarts,
-    ...findings.map((original): Finding => {
+    ...findings.map((original): DetectedProblem => {
       const finding = withoutActivation(holds, original);
       const problemId = problemIds.get(finding.subject.id);
       if (problemId === undefined) return mentionReplacement(deps, pairs, finding);

@@ -12,7 +12,7 @@ import { requiresRsaKey } from '../../deploy/git/repository/providers.ts';
 import { getDeployKeyType } from '../../deploy/git/repository/ssh-keys.ts';
 import type { StoredRepository } from '../../deploy/git/repository/store.ts';
 import { parseRepositoryUrl } from '../../deploy/git/repository/url.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** These do not end by themselves, so they get no grace period. */
 const permanentKinds: readonly FetchErrorKind[] = [
@@ -58,8 +58,8 @@ export const detectOverdueFetches = (
   repositories: readonly StoredRepository[],
   sources: readonly GitSource[],
   connectionGraceMs: number,
-): Finding[] =>
-  repositories.flatMap((repository): Finding[] => {
+): DetectedProblem[] =>
+  repositories.flatMap((repository): DetectedProblem[] => {
     const { id, clusterId, name, status } = repository;
     if (!status.failure) return [];
     const { kind, message, since } = status.failure;

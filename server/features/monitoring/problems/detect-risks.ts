@@ -19,7 +19,7 @@ import { toNodeReference } from '../../../swarm/nodes/node-reference.ts';
 import { getCachedImpactState } from '../../../swarm/services/impact-state.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import { countFreeSlots } from '../../../swarm/tasks/placement.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** Deployments and drains pass through such states. */
 const graceMs = 60_000;
@@ -27,7 +27,11 @@ const minIntervalMs = 5_000;
 /** The analysis takes at most one part in this many of the server's time. */
 const pauseFactor = 100;
 
-const detectSharedNode = (cluster: Cluster, model: ClusterModel, service: ServiceModel): Finding[] => {
+const detectSharedNode = (
+  cluster: Cluster,
+  model: ClusterModel,
+  service: ServiceModel,
+): DetectedProblem[] => {
   const { spec, replicas, running } = service;
   const [position] = replicas.keys();
   if (spec.mode !== 'REPLICATED' || running < 2 || replicas.size > 1 || position === undefined) return [];
@@ -67,7 +71,7 @@ const toReservationsOnly = (service: ImpactService): ImpactService => ({
   restarts: 'ALWAYS',
 });
 
-const detectLowCapacity = async (cluster: Cluster, state: ImpactState): Promise<Finding[]> => {
+const detectLowCapacity = async (cluster: Cluster, state: ImpactState): Promise<DetectedProblem[]> => {
   const services = state.services.filter(hasReservation).map(toReservationsOnly);
   if (services.length === 0) return [];
   const model = await buildClusterModel({ ...state, services });
@@ -107,8 +111,8 @@ export const createRiskDetector = ({
   log,
   wake,
 }: Pick<Platform, 'log'> & { state: SwarmState; clock: Clock; wake: () => void }) => {
-  const results = new Map<string, { findings: readonly Finding[] | null; dueMs: number }>();
-  const analyze = async (cluster: Cluster): Promise<Finding[]> => {
+  const results = new Map<string, { findings: readonly DetectedProblem[] | null; dueMs: number }>();
+  const analyze = async (cluster: Cluster): Promise<DetectedProblem[]> => {
     const cached = await getCachedImpactState(state, cluster);
     const model = await buildClusterModel(cached);
     const shared = await mapInSlices(model.services.values(), (service) =>
@@ -118,7 +122,7 @@ export const createRiskDetector = ({
   };
   return {
     /** Returns the latest findings, and starts the next analysis if it is due. */
-    detect: (cluster: Cluster): readonly Finding[] => {
+    detect: (cluster: Cluster): readonly DetectedProblem[] => {
       const result = results.get(cluster.id) ?? { findings: null, dueMs: Number.NEGATIVE_INFINITY };
       results.set(cluster.id, result);
       const startMs = clock.monotonicMs();

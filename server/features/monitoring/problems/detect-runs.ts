@@ -10,7 +10,7 @@ import { hasCrashed } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import { hasCompleted, isDelayed, type Task } from '../../../swarm/tasks/tasks.ts';
 import { findVacatedNodes } from './displaced-tasks.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 import { type DetectionContext, identifyFinding } from './service-finding.ts';
 import { getStartupGraceMs, getStateAgeMs, isRunning } from './task-timing.ts';
 
@@ -86,7 +86,7 @@ export const detectRunProblem = async (
   service: Service,
   tasks: readonly Task[],
   context: DetectionContext,
-): Promise<Finding | null> => {
+): Promise<DetectedProblem | null> => {
   const { clusterId, explainTask, now, nodes } = context;
   const { name } = service;
   const problems = listSlotRuns(service, tasks, nodes).flatMap((slot) => {

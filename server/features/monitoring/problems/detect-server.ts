@@ -3,14 +3,14 @@
 import { capitalize } from '../../../../shared/wording.ts';
 import type { RejectedAgent } from '../../../hosts/agents/rejected-agents.ts';
 import { nextStep } from '../../../platform/next-step.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** The agent stops only after the leave, so that the problem lasts as long as the swarm's state does. */
 const retireCommand =
   "{ docker swarm leave --force || docker info | grep -q 'Swarm: inactive'; } && { systemctl disable --now skep-agent || docker rm --force skep-agent; }";
 
 /** The cause is the same for all affected agents, so it is reported once. */
-const detectOtherServer = (rejected: readonly RejectedAgent[]): Finding[] =>
+const detectOtherServer = (rejected: readonly RejectedAgent[]): DetectedProblem[] =>
   rejected
     .filter(({ code }) => code === 'OTHER_SERVER')
     .slice(0, 1)
@@ -30,7 +30,7 @@ const detectOtherServer = (rejected: readonly RejectedAgent[]): Finding[] =>
 export const detectServerProblems = (
   rejected: readonly RejectedAgent[],
   auditUnavailableSince: Date | null,
-): Finding[] => [
+): DetectedProblem[] => [
   ...(auditUnavailableSince
     ? [
         {
@@ -50,7 +50,7 @@ export const detectServerProblems = (
   ...rejected
     .filter(({ code }) => code !== 'OTHER_SERVER')
     .map(
-      ({ hostname, sourceAddress, message, remedy, at, isReplaced }): Finding => ({
+      ({ hostname, sourceAddress, message, remedy, at, isReplaced }): DetectedProblem => ({
         kind: 'HOST_REJECTED',
         severity: 'WARNING',
         clusterId: null,

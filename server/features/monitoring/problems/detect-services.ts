@@ -9,12 +9,16 @@ import { hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
 import { detectRunProblem } from './detect-runs.ts';
 import { detectTaskProblem, detectUnplaceable } from './detect-tasks.ts';
 import { detectUpdateProblem } from './detect-updates.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 import type { DetectionContext } from './service-finding.ts';
 import { unknownExplanation } from './stack-view.ts';
 
 /** A bad release is one problem. Its tasks show the damage and the cause, and its update the way back. */
-const mergeFindings = (ofTasks: Finding | null, ofUpdate: Finding | null, now: Date): Finding | null => {
+const mergeFindings = (
+  ofTasks: DetectedProblem | null,
+  ofUpdate: DetectedProblem | null,
+  now: Date,
+): DetectedProblem | null => {
   if (!ofTasks || !ofUpdate) return ofTasks ?? ofUpdate;
   if (ofTasks.since && ofTasks.graceMs > 0 && now.getTime() - ofTasks.since.getTime() < ofTasks.graceMs)
     return ofUpdate;
@@ -33,7 +37,7 @@ const detectWorkloadProblem = async (
   service: Service,
   tasks: readonly Task[],
   context: DetectionContext,
-): Promise<Finding | null> => {
+): Promise<DetectedProblem | null> => {
   if (!isJudgedByRuns(service, tasks)) return detectTaskProblem(service, tasks, context);
   const lacksTasks =
     getServiceKind({ service, tasks }).kind === 'periodic' ? !tasks.some(hasNotEnded) : tasks.length === 0;
@@ -46,7 +50,7 @@ const detectServiceProblem = async (
   service: Service,
   tasks: readonly Task[],
   context: DetectionContext,
-): Promise<Finding | null> =>
+): Promise<DetectedProblem | null> =>
   mergeFindings(
     await detectWorkloadProblem(service, tasks, context),
     await detectUpdateProblem(service, tasks, context),
@@ -55,11 +59,11 @@ const detectServiceProblem = async (
 
 /** Explains the problem again without the names of other stacks' services and of users. */
 const addStackExplanation = async (
-  finding: Finding,
+  finding: DetectedProblem,
   service: Service,
   tasks: readonly Task[],
   context: DetectionContext,
-): Promise<Finding> => {
+): Promise<DetectedProblem> => {
   const stack = getStackName(service);
   if (stack === null) return finding;
   const explainTask: TaskExplainer = {
@@ -81,8 +85,8 @@ export const detectServiceProblems = async (
   services: readonly Service[],
   getServiceTasks: (id: string) => readonly Task[],
   context: DetectionContext,
-): Promise<Finding[]> => {
-  const findings: Finding[] = [];
+): Promise<DetectedProblem[]> => {
+  const findings: DetectedProblem[] = [];
   let checkedCount = 0;
   for (const service of services) {
     const tasks = getServiceTasks(service.id);

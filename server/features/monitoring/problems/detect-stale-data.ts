@@ -20,7 +20,7 @@ import type { EmptyStartDeps } from '../../../swarm/services/data/warnings/empty
 import type { CachedService } from '../../../swarm/services/state.ts';
 import { isRunning } from '../../../swarm/tasks/tasks.ts';
 import { formatFileReminder, planReturn } from './plan-return.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 type Sources = EmptyStartDeps & { pins: PinStore };
 
@@ -32,7 +32,7 @@ const detectForService = (
   cluster: Cluster,
   service: CachedService,
   staleCopies: readonly DataRecord[],
-): Finding[] => {
+): DetectedProblem[] => {
   const { id, name } = service;
   const tasks = state.tasks(cluster.id, id);
   const located = locateCachedData({ state, dataTracker }, cluster, service);
@@ -90,8 +90,8 @@ const detectForService = (
 const refineForFilledVolumes = (
   { dataTracker }: EmptyStartDeps,
   { id: clusterId, nodes }: Cluster,
-  finding: Finding,
-): Finding => {
+  finding: DetectedProblem,
+): DetectedProblem => {
   const { id, name } = finding.subject;
   const leftBehind = (dataTracker.listHomes(clusterId).get(id) ?? []).filter(({ move }) => move !== null);
   const filled = findFilledVolumes(
@@ -117,7 +117,11 @@ const refineForFilledVolumes = (
  * After Skep was restored from a backup, a service may run where a later move has put it, and going back would return
  * it to older data. That move has left its id on the volume, and its pin on the node.
  */
-const refineForLaterMove = ({ dataTracker, pins }: Sources, cluster: Cluster, finding: Finding): Finding => {
+const refineForLaterMove = (
+  { dataTracker, pins }: Sources,
+  cluster: Cluster,
+  finding: DetectedProblem,
+): DetectedProblem => {
   const { id, name } = finding.subject;
   const leftBehind = (dataTracker.listHomes(cluster.id).get(id) ?? []).filter(({ move }) => move !== null);
   const node = cluster.nodes.get(leftBehind[0]?.move?.nodeId ?? '');
@@ -156,8 +160,8 @@ const refineForLaterMove = ({ dataTracker, pins }: Sources, cluster: Cluster, fi
 export const addCopyFindings = (
   deps: Sources,
   cluster: Cluster,
-  leftBehind: readonly Finding[],
-): Finding[] => {
+  leftBehind: readonly DetectedProblem[],
+): DetectedProblem[] => {
   const staleCopies = deps.dataTracker.listInCluster(cluster.id).filter(isStaleCopy);
   const stale =
     staleCopies.length === 0

@@ -4,7 +4,7 @@ import { readSetting, writeSetting } from '../../../platform/database/metadata.t
 import { createLoop } from '../../../platform/loop.ts';
 import { nextStep } from '../../../platform/next-step.ts';
 import type { Platform } from '../../../platform/platform.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 export type StandbyDetector = Awaited<ReturnType<typeof createStandbyDetector>>;
 
@@ -49,7 +49,7 @@ export const createStandbyDetector = async ({
   if (isWatched) loop.start(poll, { delayMs: pollIntervalMs });
 
   return {
-    detect: (): Finding[] =>
+    detect: (): DetectedProblem[] =>
       isMissing && (isRemembered || agentUrls.length > 1)
         ? [
             {

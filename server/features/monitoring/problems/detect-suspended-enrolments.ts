@@ -4,9 +4,9 @@ import type { SuspendedEnrolment } from '../../../hosts/suspended-enrolments.ts'
 import { formatNames } from '../../../platform/format-names.ts';
 import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
-export const detectSuspendedEnrolments = (suspended: readonly SuspendedEnrolment[]): Finding[] => {
+export const detectSuspendedEnrolments = (suspended: readonly SuspendedEnrolment[]): DetectedProblem[] => {
   if (suspended.length === 0) return [];
   const names = formatNames(suspended.map(({ id, hostName }) => hostName ?? id));
   return [

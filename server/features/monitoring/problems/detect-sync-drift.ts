@@ -3,7 +3,7 @@ import { formatNames } from '../../../platform/format-names.ts';
 import type { GitSource } from '../../deploy/git/follow/source.ts';
 import { listDifferenceWarnings, type StateWarning } from '../../deploy/git/follow/state-warnings.ts';
 import type { Repositories } from '../../deploy/git/repository/repository.ts';
-import type { Finding, Severity } from './problem.ts';
+import type { DetectedProblem, Severity } from './problem.ts';
 
 type Deps = { repositories: Pick<Repositories, 'get'>; connectionGraceMs: number };
 
@@ -21,7 +21,7 @@ const describeWarning = ({ title, subjects = [] }: StateWarning): string => {
 };
 
 /** A paused stack is expected to differ. */
-export const detectSyncDrift = (deps: Deps, source: GitSource): Finding[] => {
+export const detectSyncDrift = (deps: Deps, source: GitSource): DetectedProblem[] => {
   const { id, clusterId, stack, pause, status } = source;
   const warnings = listDifferenceWarnings(deps, source).filter(({ code }) => code in severitiesByCode);
   const [first] = warnings;

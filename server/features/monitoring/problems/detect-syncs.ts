@@ -13,10 +13,10 @@ import { getAttemptIssue, getDeploymentState, getIssue } from '../../deploy/git/
 import type { Repositories } from '../../deploy/git/repository/repository.ts';
 import type { DeployPlan } from '../../deploy/stacks/deployment.ts';
 import { isFailedTarget } from '../../deploy/stacks/rollout/execute-steps.ts';
-import { type Finding, getProblemId } from './problem.ts';
+import { type DetectedProblem, getProblemId } from './problem.ts';
 
 type Deps = { repositories: Pick<Repositories, 'get'>; connectionGraceMs: number };
-type Details = Pick<Finding, 'severity' | 'what' | 'since' | 'cause' | 'next' | 'graceMs'>;
+type Details = Pick<DetectedProblem, 'severity' | 'what' | 'since' | 'cause' | 'next' | 'graceMs'>;
 
 /** Tasks may fail at first and then run. */
 const stallGraceMs = 30_000;
@@ -58,9 +58,12 @@ const describeIssue = (deps: Deps, source: GitSource, issue: SyncIssue): Details
 };
 
 /** Swarm pauses no update for a new service, so its problem appears while the deployment still waits. */
-const findFailingNewService = ({ plan }: Operation, others: readonly Finding[]): Finding | undefined => {
+const findFailingNewService = (
+  { plan }: Operation,
+  others: readonly DetectedProblem[],
+): DetectedProblem | undefined => {
   const created = new Set((plan as DeployPlan).done.flatMap(({ id, did }) => (did === 'CREATE' ? [id] : [])));
-  const getDueMs = ({ since, graceMs }: Finding): number => (since?.getTime() ?? 0) + graceMs;
+  const getDueMs = ({ since, graceMs }: DetectedProblem): number => (since?.getTime() ?? 0) + graceMs;
   const symptoms = others.filter(
     ({ kind, subject, causedBy, unavailableNodeIds }) =>
       (kind === 'TASKS_MISSING' || kind === 'CRASH_LOOP') &&
@@ -76,7 +79,7 @@ const describeFailingSync = (
   { stack }: GitSource,
   attempt: SyncAttempt,
   operation: Operation,
-  others: readonly Finding[],
+  others: readonly DetectedProblem[],
 ): Details | null => {
   const stalledSinceMs = getStalledSinceMs(operation);
   const failure = operation.targets.find(isFailedTarget)?.failure;
@@ -99,7 +102,7 @@ const findDetails = (
   deps: Deps,
   source: GitSource,
   operation: Operation | undefined,
-  others: readonly Finding[],
+  others: readonly DetectedProblem[],
 ): Details | null => {
   const { attempt, inputIssue } = source.status;
   const failing = attempt && operation && describeFailingSync(source, attempt, operation, others);
@@ -123,21 +126,21 @@ export const addSyncFindings = (
   deps: Deps,
   sources: readonly GitSource[],
   operations: readonly Operation[],
-  others: readonly Finding[],
-): Finding[] => {
+  others: readonly DetectedProblem[],
+): DetectedProblem[] => {
   const causes = new Map<string, string>();
-  const findings = sources.flatMap((source): Finding[] => {
+  const findings = sources.flatMap((source): DetectedProblem[] => {
     const { id, clusterId, stack, status } = source;
     const operation = operations.find((open) => open.id === status.attempt?.operationId);
     const details = findDetails(deps, source, operation, others);
     if (!details) return [];
     const subject = { kind: 'STACK', id, name: stack } as const;
-    const finding: Finding = { ...details, kind: 'SYNC_FAILED', clusterId, stack, subject };
+    const finding: DetectedProblem = { ...details, kind: 'SYNC_FAILED', clusterId, stack, subject };
     for (const service of listSuspects(source, operation))
       causes.set(`${clusterId} ${service}`, getProblemId(finding));
     return [finding];
   });
-  const withCause = (finding: Finding): Finding => {
+  const withCause = (finding: DetectedProblem): DetectedProblem => {
     if (finding.subject.kind !== 'SERVICE') return finding;
     // A lost node explains a service better than its last commit does.
     const causedBy =

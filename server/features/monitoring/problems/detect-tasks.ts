@@ -22,7 +22,7 @@ import { awaitRestartText, type Cause } from '../../../swarm/tasks/task-cause.ts
 import { getLifetimeMs, isDelayed, isEnding, type Task } from '../../../swarm/tasks/tasks.ts';
 import { findRestartLoop, getRestartGraceMs, type RestartLoop } from './detect-restart-loops.ts';
 import { findVacatedNodes } from './displaced-tasks.ts';
-import type { Finding, ProblemKind } from './problem.ts';
+import type { DetectedProblem, ProblemKind } from './problem.ts';
 import { type DetectionContext, identifyFinding } from './service-finding.ts';
 import { getFailureGraceMs, getStartupGraceMs, getStateAgeMs, isRunning } from './task-timing.ts';
 
@@ -157,7 +157,7 @@ export const detectUnplaceable = (
   service: Service,
   tasks: readonly Task[],
   context: DetectionContext,
-): Finding | null => {
+): DetectedProblem | null => {
   const { id, name, constraints } = service;
   const { clusterId, explainTask, nodes } = context;
   const needs = { constraints, platforms: [], maxReplicas: 0, nanoCpus: 0, memoryBytes: 0 };
@@ -184,7 +184,7 @@ const detectUnreplacedTasks = (
   slots: readonly Task[][],
   running: number,
   context: DetectionContext,
-): Finding | null => {
+): DetectedProblem | null => {
   const { name, replicas } = service;
   if (service.mode !== 'REPLICATED' || running >= (replicas ?? 0)) return null;
   const cause = 'Docker does not replace the missing tasks, because the service is not to be restarted';
@@ -226,7 +226,7 @@ export const detectTaskProblem = async (
   service: Service,
   tasks: readonly Task[],
   context: DetectionContext,
-): Promise<Finding | null> => {
+): Promise<DetectedProblem | null> => {
   const { name } = service;
   const slots = [...groupTasksBySlot(service, tasks).values()];
   const desiredSlots = slots.filter((slotTasks) => isSlotDesired(service, slotTasks, context));

@@ -11,7 +11,7 @@ import type { DataTracker } from '../../../swarm/services/data/inventory/tracker
 import { toCachedImpactService } from '../../../swarm/services/impact-state.ts';
 import type { CachedService, SwarmState } from '../../../swarm/services/state.ts';
 import { isRunning, type Task } from '../../../swarm/tasks/tasks.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 const isAbandoned = ({ role, isExempt }: DataRecord): boolean => role === 'OTHER' && isExempt;
 
@@ -40,31 +40,37 @@ const listJointVolumes = (
 export const detectTwoWriters = (
   { state, dataTracker }: { state: SwarmState; dataTracker: DataTracker },
   clusterId: string,
-): Finding[] => {
+): DetectedProblem[] => {
   const abandoned = dataTracker.listInCluster(clusterId).filter(isAbandoned);
-  return [...groupBy(abandoned, ({ serviceId }) => serviceId ?? '')].flatMap(([id, records]): Finding[] => {
-    const service = state.service(clusterId, id);
-    if (service?.mode !== 'REPLICATED') return [];
-    const { name } = service;
-    const running = state.tasks(clusterId, id).filter(isRunning);
-    const joint = listJointVolumes(service, dataTracker.listOfService(clusterId, id), running);
-    if (joint.length === 0) return [];
-    const nodeCount = new Set(running.map(({ nodeId }) => nodeId)).size;
-    const formerNodes = formatNames([...new Set(records.map(({ hostname }) => hostname))], 3);
-    return [
-      {
-        kind: 'TWO_WRITERS',
-        severity: 'WARNING',
-        clusterId,
-        subject: { kind: 'SERVICE', id, name },
-        what: `several tasks of ${name} write to one volume`,
-        summary: 'several tasks write to one volume',
-        since: null,
-        graceMs: 0,
-        cause: `each replica had its own volume until the data on ${formerNodes} was left behind. They now share the ${formatNames(joint.map(formatLocalData), 3)}, which can corrupt a database`,
-        next: mutationStep('Run one replica on each node', skep.scaleService(name, nodeCount, id), clusterId),
-        alternative: suggestConcurrentWriters(service),
-      },
-    ];
-  });
+  return [...groupBy(abandoned, ({ serviceId }) => serviceId ?? '')].flatMap(
+    ([id, records]): DetectedProblem[] => {
+      const service = state.service(clusterId, id);
+      if (service?.mode !== 'REPLICATED') return [];
+      const { name } = service;
+      const running = state.tasks(clusterId, id).filter(isRunning);
+      const joint = listJointVolumes(service, dataTracker.listOfService(clusterId, id), running);
+      if (joint.length === 0) return [];
+      const nodeCount = new Set(running.map(({ nodeId }) => nodeId)).size;
+      const formerNodes = formatNames([...new Set(records.map(({ hostname }) => hostname))], 3);
+      return [
+        {
+          kind: 'TWO_WRITERS',
+          severity: 'WARNING',
+          clusterId,
+          subject: { kind: 'SERVICE', id, name },
+          what: `several tasks of ${name} write to one volume`,
+          summary: 'several tasks write to one volume',
+          since: null,
+          graceMs: 0,
+          cause: `each replica had its own volume until the data on ${formerNodes} was left behind. They now share the ${formatNames(joint.map(formatLocalData), 3)}, which can corrupt a database`,
+          next: mutationStep(
+            'Run one replica on each node',
+            skep.scaleService(name, nodeCount, id),
+            clusterId,
+          ),
+          alternative: suggestConcurrentWriters(service),
+        },
+      ];
+    },
+  );
 };

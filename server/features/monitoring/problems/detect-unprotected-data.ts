@@ -3,9 +3,9 @@ import { mutationStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { isInUse, type UsedDataDeps } from '../../../swarm/services/data/protection/used-data.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
-export const detectUnprotectedData = (deps: UsedDataDeps, cluster: Cluster): Finding[] => {
+export const detectUnprotectedData = (deps: UsedDataDeps, cluster: Cluster): DetectedProblem[] => {
   const { id, name, adoptedAt, protectData } = cluster;
   if (protectData || adoptedAt === null) return [];
   if (!deps.dataTracker.listInCluster(id).some((record) => isInUse(deps, cluster, record))) return [];

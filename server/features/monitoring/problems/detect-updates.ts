@@ -7,7 +7,7 @@ import { getUpdateState, hasFailed, isPaused } from '../../../swarm/services/rol
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import { wasRejectedForAddress } from '../../../swarm/tasks/task-cause.ts';
 import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../../swarm/tasks/tasks.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 import { type DetectionContext, identifyFinding } from './service-finding.ts';
 import { getFailureGraceMs, getStartupGraceMs, isRunning } from './task-timing.ts';
 
@@ -26,7 +26,7 @@ const detectPausedUpdate = async (
   service: Service,
   tasks: readonly Task[],
   context: DetectionContext,
-): Promise<Finding | null> => {
+): Promise<DetectedProblem | null> => {
   const { name, updateStatus: status } = service;
   const { kind } = getServiceKind({ service, tasks });
   const isFromThisUpdate = ({ createdAt }: Task): boolean => Date.parse(createdAt) >= getStartedAtMs(service);
@@ -85,7 +85,7 @@ const detectStuckUpdate = async (
   service: Service,
   tasks: readonly Task[],
   context: DetectionContext,
-): Promise<Finding | null> => {
+): Promise<DetectedProblem | null> => {
   const isPeriodic = getServiceKind({ service, tasks }).kind === 'periodic';
   const waiting = tasks.find(
     (task) => hasNotEnded(task) && !isRunning(task) && !(isPeriodic && isDelayed(task)),
@@ -117,7 +117,7 @@ export const detectUpdateProblem = async (
   service: Service,
   tasks: readonly Task[],
   context: DetectionContext,
-): Promise<Finding | null> => {
+): Promise<DetectedProblem | null> => {
   if (isPaused(service)) return detectPausedUpdate(service, tasks, context);
   return getUpdateState(service) === 'updating' ? detectStuckUpdate(service, tasks, context) : null;
 };

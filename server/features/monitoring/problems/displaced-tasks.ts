@@ -1,6 +1,6 @@
 import type { NodeStates } from '../../../swarm/services/kinds/run-status.ts';
 import { hasNotEnded, type Task } from '../../../swarm/tasks/tasks.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /**
  * Returns nothing unless every slot was displaced. A replacement that has failed on a working node is the
@@ -10,7 +10,7 @@ import type { Finding } from './problem.ts';
 export const findVacatedNodes = (
   slots: readonly (readonly Task[])[],
   nodes: NodeStates | undefined,
-): Pick<Finding, 'unavailableNodeIds'> => {
+): Pick<DetectedProblem, 'unavailableNodeIds'> => {
   const isOnUnavailableNode = ({ nodeId }: Task): boolean => {
     const node = nodes?.get(nodeId ?? '');
     return node !== undefined && (node.status.state !== 'READY' || node.availability !== 'ACTIVE');

@@ -12,10 +12,10 @@ import {
   type HostAccessSources,
 } from '../../../swarm/services/host-access-permission.ts';
 import { explainPinnedStop, suggestContinuing, suggestWaiting } from './planned-stops.ts';
-import { type Finding, getProblemId, type ProblemKind } from './problem.ts';
+import { type DetectedProblem, getProblemId, type ProblemKind } from './problem.ts';
 import { toStackExplanation } from './stack-view.ts';
 
-export type LinkedFinding = Omit<Finding, 'unavailableNodeIds'>;
+export type LinkedFinding = Omit<DetectedProblem, 'unavailableNodeIds'>;
 
 type LinkDeps = HostAccessSources & {
   clusters: Pick<Clusters, 'find' | 'list'>;
@@ -40,7 +40,11 @@ const waitingKinds: ReadonlySet<ProblemKind> = new Set(['TASKS_MISSING', 'UPDATE
 const listManagers = ({ nodes }: Cluster) => [...nodes.values()].filter(({ managerStatus }) => managerStatus);
 
 /** Returns the nodes whose absence explains the finding. */
-const listAbsentNodeIds = (finding: Finding, cluster: Cluster, { hosts }: LinkDeps): readonly string[] => {
+const listAbsentNodeIds = (
+  finding: DetectedProblem,
+  cluster: Cluster,
+  { hosts }: LinkDeps,
+): readonly string[] => {
   const { kind, severity, subject } = finding;
   if (absenceKinds.has(kind))
     return subject.kind === 'NODE' ? [subject.id] : [hosts.find(subject.id)?.membership?.nodeId ?? ''];
@@ -56,7 +60,7 @@ const isCutOff = ({ nodes }: Cluster, { hosts }: LinkDeps): boolean =>
   ![...nodes.keys()].some((id) => hosts.findByMember(id)?.status === 'CONNECTED');
 
 const findCause = (
-  { kind, subject }: Finding,
+  { kind, subject }: DetectedProblem,
   cluster: Cluster,
   nodeIds: readonly string[],
   cutOffIds: ReadonlySet<string>,
@@ -80,7 +84,7 @@ const listDownHostnames = ({ nodes }: Cluster, nodeIds: readonly string[]): stri
 
 /** Sets `stack`, `stackExplanation`, `causedBy` and `isPlanned` where they apply. A planned stop is no error. */
 export const linkCauses = (
-  findings: readonly Finding[],
+  findings: readonly DetectedProblem[],
   operations: readonly Operation[],
   deps: LinkDeps,
 ): Promise<LinkedFinding[]> => {

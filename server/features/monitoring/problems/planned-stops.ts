@@ -7,7 +7,7 @@ import { type NextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import { getMaintenancePlan } from '../../machines/maintenance/control.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 /** A node, and the operation that works on it. */
 type AwaitedNode = { id: string; hostname: string; operation: Operation };
@@ -38,12 +38,12 @@ export const suggestContinuing = ({ id, hostname, operation }: AwaitedNode): Nex
 export const explainPinnedStop = (
   service: Service,
   { id, hostname, operation }: AwaitedNode,
-): Required<Pick<Finding, 'what' | 'summary' | 'cause'>> | null => {
+): Required<Pick<DetectedProblem, 'what' | 'summary' | 'cause'>> | null => {
   const plan = getMaintenancePlan(operation);
   if (!plan) return null;
   const { name, labels, replicas } = service;
-  const isHeld = plan.heldServices?.[id]?.includes(service.id);
-  if (isHeld || (followsPin(service) && (replicas ?? 1) > 1))
+  const isConfined = plan.heldServices?.[id]?.includes(service.id);
+  if (isConfined || (followsPin(service) && (replicas ?? 1) > 1))
     return {
       what: `${name} waits for the maintenance of ${hostname}`,
       summary: 'waits for maintenance',
@@ -51,7 +51,7 @@ export const explainPinnedStop = (
     };
   const isPinned =
     followsPin(service) ||
-    listTemporaryChanges(labels).some((change) => change.kind === 'PIN' && change.nodeId === id);
+    listTemporaryChanges(labels).some((change) => change.kind === 'AFFINITY' && change.nodeId === id);
   return isPinned
     ? {
         what: `${name} is stopped for the maintenance of ${hostname}`,

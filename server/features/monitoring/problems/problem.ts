@@ -159,7 +159,10 @@ export type Symptom = Pick<
 >;
 
 /** A condition that is observed now. It becomes a problem if it outlasts its grace period. */
-export type Finding = Omit<Problem, 'id' | 'since' | 'isCovered' | 'symptomCount' | 'silencedUntil'> & {
+export type DetectedProblem = Omit<
+  Problem,
+  'id' | 'since' | 'isCovered' | 'symptomCount' | 'silencedUntil'
+> & {
   /** The nodes whose absence explains it. */
   unavailableNodeIds?: readonly string[];
   /** The nodes to which the next step moves tasks. */
@@ -181,7 +184,11 @@ export type Finding = Omit<Problem, 'id' | 'since' | 'isCovered' | 'symptomCount
 export const getTopicProblemId = (topic: string, subjectId: string): string =>
   `${topic.toLowerCase().replaceAll('_', '-')}:${subjectId}`;
 
-export const getProblemId = ({ topic, kind, subject }: Pick<Finding, 'topic' | 'kind' | 'subject'>): string =>
+export const getProblemId = ({
+  topic,
+  kind,
+  subject,
+}: Pick<DetectedProblem, 'topic' | 'kind' | 'subject'>): string =>
   getTopicProblemId(topic ?? kind, subject.id);
 
 /**

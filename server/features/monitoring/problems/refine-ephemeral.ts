@@ -10,7 +10,7 @@ import { skep } from '../../../platform/steps/skep.ts';
 import { agentDetectionMs } from '../../machines/ephemeral/absence.ts';
 import type { SharedOutage } from '../../machines/ephemeral/shared-outage.ts';
 import type { EphemeralHosts } from '../../machines/ephemeral/watch.ts';
-import type { Finding, ProblemKind } from './problem.ts';
+import type { DetectedProblem, ProblemKind } from './problem.ts';
 
 const absenceKinds: ReadonlySet<ProblemKind> = new Set([
   'NODE_DOWN',
@@ -20,7 +20,7 @@ const absenceKinds: ReadonlySet<ProblemKind> = new Set([
   'HOST_REPLACED',
 ]);
 
-const describeSharedOutage = ({ cluster, node }: SharedOutage, hosts: readonly Host[]): Finding => ({
+const describeSharedOutage = ({ cluster, node }: SharedOutage, hosts: readonly Host[]): DetectedProblem => ({
   kind: 'EPHEMERAL_REMOVAL_PAUSED',
   severity: 'WARNING',
   clusterId: cluster.id,
@@ -48,14 +48,14 @@ const withForget = (host: Host, step: NextStep): NextStep => {
 
 export const refineForEphemeralHosts = (
   { hosts, ephemeralHosts }: { hosts: Hosts; ephemeralHosts: EphemeralHosts },
-  findings: Finding[],
-): Finding[] => {
+  findings: DetectedProblem[],
+): DetectedProblem[] => {
   // A host that merely reports the id of a node must not hide that node's problems.
   const bySubjectId = new Map<string | null, Host>();
   for (const host of hosts.list())
     if (host.isEphemeral) bySubjectId.set(host.id, host).set(getLineNodeId(host), host);
   if (bySubjectId.size === 0) return findings;
-  const refined = findings.flatMap((finding): Finding[] => {
+  const refined = findings.flatMap((finding): DetectedProblem[] => {
     const host = bySubjectId.get(finding.subject.id);
     if (!host) return [finding];
     const isRemovable = ephemeralHosts.isRemovable(host);

@@ -8,12 +8,12 @@ import { skep } from '../../../platform/steps/skep.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
 import { findEngineFault } from '../../../swarm/clusters/health/host-faults.ts';
 import { listManagers } from '../../../swarm/clusters/health/manager-states.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & { keyRotatedAt: Date | null };
 
 /** A host that its cluster still lists may not leave by force, and may have the last copy of the swarm's state. */
-const refineSwarmError = ({ clusters, hosts }: Deps, finding: Finding): Finding => {
+const refineSwarmError = ({ clusters, hosts }: Deps, finding: DetectedProblem): DetectedProblem => {
   const { id, name } = finding.subject;
   const cluster = clusters.find(finding.clusterId ?? '');
   const host = hosts.find(id);
@@ -31,7 +31,7 @@ const refineSwarmError = ({ clusters, hosts }: Deps, finding: Finding): Finding 
 };
 
 /** A host without a node may be gone for good, as after `node rm`, and then nothing else would end its problem. */
-const offerForgetting = ({ clusters, hosts }: Deps, finding: Finding): Finding => {
+const offerForgetting = ({ clusters, hosts }: Deps, finding: DetectedProblem): DetectedProblem => {
   const { id, name } = finding.subject;
   if (clusters.findByNode(hosts.find(id)?.membership?.nodeId ?? '')) return finding;
   return {
@@ -43,13 +43,13 @@ const offerForgetting = ({ clusters, hosts }: Deps, finding: Finding): Finding =
   };
 };
 
-const listAbsentHosts = ({ clusters, hosts }: Deps, { kind, subject }: Finding): Host[] => {
+const listAbsentHosts = ({ clusters, hosts }: Deps, { kind, subject }: DetectedProblem): Host[] => {
   if (kind === 'AGENT_SILENT') return [hosts.find(subject.id) ?? []].flat();
   const cluster = kind === 'CLUSTER_UNREACHABLE' && clusters.find(subject.id);
   return cluster ? listManagers(cluster, hosts).flatMap(({ host }) => host ?? []) : [];
 };
 
-export const refineOutage = (deps: Deps, outage: Finding): Finding => {
+export const refineOutage = (deps: Deps, outage: DetectedProblem): DetectedProblem => {
   if (outage.kind === 'SWARM_ERROR') return refineSwarmError(deps, outage);
   const finding = outage.kind === 'AGENT_SILENT' ? offerForgetting(deps, outage) : outage;
   const { keyRotatedAt } = deps;

@@ -7,7 +7,7 @@ import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.t
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { VersionStore } from '../../../swarm/versions/store.ts';
 import { isGoodVersion, type Version } from '../../../swarm/versions/version.ts';
-import type { Explanation, Finding } from './problem.ts';
+import type { DetectedProblem, Explanation } from './problem.ts';
 
 type Deps = { state: Pick<SwarmState, 'service'>; versions: Pick<VersionStore, 'list'> };
 
@@ -31,7 +31,10 @@ const replaceRollback = <Steps extends Explanation>(steps: Steps, step: NextStep
   ...(isServiceRollback(steps.alternative) && { alternative: step }),
 });
 
-const refineRollback = async ({ state, versions }: Deps, finding: Finding): Promise<Finding> => {
+const refineRollback = async (
+  { state, versions }: Deps,
+  finding: DetectedProblem,
+): Promise<DetectedProblem> => {
   const { subject, stackExplanation } = finding;
   const clusterId = finding.clusterId ?? '';
   const service = state.service(clusterId, subject.id);
@@ -47,7 +50,10 @@ const refineRollback = async ({ state, versions }: Deps, finding: Finding): Prom
   };
 };
 
-export const refineRollbacks = (deps: Deps, findings: readonly Finding[]): Promise<Finding[]> =>
+export const refineRollbacks = (
+  deps: Deps,
+  findings: readonly DetectedProblem[],
+): Promise<DetectedProblem[]> =>
   mapInSlices(findings, (finding) =>
     [finding.next, finding.alternative].some(isServiceRollback) ? refineRollback(deps, finding) : finding,
   );

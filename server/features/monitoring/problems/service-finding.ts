@@ -2,7 +2,7 @@
 import type { NodeStates } from '../../../swarm/services/kinds/run-status.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../../swarm/services/task-explainer.ts';
-import type { Finding } from './problem.ts';
+import type { DetectedProblem } from './problem.ts';
 
 export type DetectionContext = {
   clusterId: string;
@@ -15,7 +15,7 @@ export type DetectionContext = {
 export const identifyFinding = (
   { id, name }: Service,
   { clusterId }: DetectionContext,
-): Pick<Finding, 'topic' | 'clusterId' | 'subject'> => ({
+): Pick<DetectedProblem, 'topic' | 'clusterId' | 'subject'> => ({
   topic: 'service',
   clusterId,
   subject: { kind: 'SERVICE', id, name },

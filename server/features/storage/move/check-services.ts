@@ -46,7 +46,8 @@ export const assertIdle = (deps: MoveDeps, { id, name, read }: Member): void => 
   // A decommission keeps each service on its node until the move takes over.
   const owner = listTemporaryChanges(read.service.labels).find(({ kind, operationId }) =>
     open.some(
-      ({ id, traits }) => id === operationId && !(kind === 'PIN' && traits?.outOfService?.isDecommission),
+      ({ id, traits }) =>
+        id === operationId && !(kind === 'AFFINITY' && traits?.outOfService?.isDecommission),
     ),
   );
   if (owner)

@@ -12,7 +12,7 @@ import { confirmSource, hasRunSinceStop, isReplaced, toStartKey } from './confir
 import type { MoveDeps } from './deps.ts';
 import type { MoveNode } from './plan.ts';
 import { createCopyReporter } from './progress.ts';
-import { assertHeld, findBrokenHold, setPaused, stopServices } from './quiesce.ts';
+import { assertQuiesced, findUndoneStop, setPaused, stopServices } from './quiesce.ts';
 import type { MoveRecord } from './store.ts';
 import { copyVolume } from './transfer/copy-volume.ts';
 import { digestVolume } from './transfer/digest-volume.ts';
@@ -54,10 +54,10 @@ const waitUntilUnused = async (
   move: MoveRecord,
   signal: AbortSignal,
 ): Promise<VolumeContainer[]> => {
-  const timeoutMs = stopTimeoutMs + Math.max(...(await assertHeld(deps, run, move)).map(getGraceMs));
+  const timeoutMs = stopTimeoutMs + Math.max(...(await assertQuiesced(deps, run, move)).map(getGraceMs));
   let user = '';
   const poll = async (): Promise<VolumeContainer[] | null> => {
-    const reads = await assertHeld(deps, run, move);
+    const reads = await assertQuiesced(deps, run, move);
     const containers = await listUsers(deps, move);
     const running = containers.find(({ isRunning }) => isRunning);
     // Another node that is down never reports the end of its tasks, and they cannot write to the source.
@@ -84,17 +84,17 @@ const waitUntilUnused = async (
 };
 
 /** Returns only by throwing. The cache is cheap to poll, and a fresh read decides. */
-const watchHold = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
+const watchQuiescence = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
   const { clusterId } = move;
   for (;;) {
     await run.clock.delay(pollIntervalMs, run.signal);
     run.signal.throwIfAborted();
-    const suspicion = findBrokenHold(
+    const suspicion = findUndoneStop(
       move,
       (id) => deps.state.service(clusterId, id),
       (id) => deps.clusters.find(clusterId)?.nodes.get(id),
     );
-    if (suspicion !== null) await assertHeld(deps, run, move);
+    if (suspicion !== null) await assertQuiesced(deps, run, move);
   }
 };
 
@@ -154,8 +154,8 @@ const copyVolumes = async (
   }
 };
 
-/** Aborts the copy as soon as another client undoes the hold. */
-const copyWhileHeld = async (
+/** Aborts the copy as soon as another client starts a service or activates a node. */
+const copyWhileQuiesced = async (
   deps: MoveDeps,
   run: Run,
   move: MoveRecord,
@@ -163,7 +163,9 @@ const copyWhileHeld = async (
 ): Promise<void> => {
   const ended = new AbortController();
   const combined = AbortSignal.any([signal, ended.signal]);
-  const watching = watchHold(deps, { ...run, signal: combined }, move).catch((error) => ended.abort(error));
+  const watching = watchQuiescence(deps, { ...run, signal: combined }, move).catch((error) =>
+    ended.abort(error),
+  );
   try {
     await copyVolumes(deps, run, move, combined);
   } finally {
@@ -237,10 +239,10 @@ export const copyData = async (deps: MoveDeps, run: Run, signal: AbortSignal): P
     knownStarts: stopped.map(toStartKey),
     verifiedCopies: [],
   });
-  await copyWhileHeld(deps, run, move, signal);
+  await copyWhileQuiesced(deps, run, move, signal);
   await failpoint('move.copied');
   await run.step('confirm', null, async () => {
-    await assertHeld(deps, run, move);
+    await assertQuiesced(deps, run, move);
     await assertUntouched(deps, deps.moves.get(operationId));
   });
   await failpoint('move.confirmed');

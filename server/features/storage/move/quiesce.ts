@@ -25,8 +25,11 @@ import type { MoveDeps } from './deps.ts';
 import { listMountSources, type MovedService, type MoveNode } from './plan.ts';
 import type { MoveRecord } from './store.ts';
 
-export const toSourcePin = ({ source, operationId }: MoveRecord): TemporaryConstraint & { kind: 'PIN' } => ({
-  kind: 'PIN',
+export const toSourceAffinity = ({
+  source,
+  operationId,
+}: MoveRecord): TemporaryConstraint & { kind: 'AFFINITY' } => ({
+  kind: 'AFFINITY',
   nodeId: source.nodeId,
   operationId,
 });
@@ -85,9 +88,10 @@ export const stopServices = async (deps: MoveDeps, run: Run, move: MoveRecord): 
     const read = await readMovedService(deps, run, operationId, service);
     if (!read) continue;
     const { replicas } = service;
-    const pinned = addTemporaryChange(stripTemporaryChanges(read.stored.spec), toSourcePin(move));
-    const held = replicas > 0 ? addTemporaryChange(pinned, { kind: 'STOP', replicas, operationId }) : pinned;
-    await writeMoveParts(deps, run, clusterId, read, held);
+    const withAffinity = addTemporaryChange(stripTemporaryChanges(read.stored.spec), toSourceAffinity(move));
+    const stopped =
+      replicas > 0 ? addTemporaryChange(withAffinity, { kind: 'STOP', replicas, operationId }) : withAffinity;
+    await writeMoveParts(deps, run, clusterId, read, stopped);
   }
 };
 
@@ -108,7 +112,7 @@ export const setPaused = async (
 };
 
 /** Returns what another client has undone, or null if no task can start on the source or the target. */
-export const findBrokenHold = (
+export const findUndoneStop = (
   move: MoveRecord,
   findService: (id: string) => Service | null | undefined,
   findNode: (id: string) => NodeObservation | undefined,
@@ -116,7 +120,7 @@ export const findBrokenHold = (
   for (const { id, name, replicas, mountSources } of move.services) {
     const service = findService(id);
     if (!service) return `${name} was removed`;
-    if (!service.constraints.includes(toConstraint(toSourcePin(move))))
+    if (!service.constraints.includes(toConstraint(toSourceAffinity(move))))
       return `${name} was deployed or updated`;
     if (replicas > 0 && service.replicas !== 0) return `${name} was started`;
     if (!isDeepStrictEqual(listMountSources(service), mountSources)) return `${name} was given other mounts`;
@@ -135,7 +139,7 @@ export const findBrokenHold = (
  * Reads the services and nodes through a manager.
  * @throws Failure CHANGED_BY_OTHERS, or that of a read.
  */
-export const assertHeld = async (
+export const assertQuiesced = async (
   deps: MoveDeps,
   run: Run,
   move: MoveRecord,
@@ -146,7 +150,7 @@ export const assertHeld = async (
     const read = await readMovedService(deps, run, move.operationId, service);
     if (read) reads.push(read);
   }
-  const change = findBrokenHold(
+  const change = findUndoneStop(
     move,
     (id) => reads.find(({ service }) => service.id === id)?.service,
     (id) => nodes.find((node) => node.id === id),

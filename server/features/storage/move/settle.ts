@@ -29,7 +29,7 @@ import type { MoveDeps } from './deps.ts';
 import { removeConstraints } from './host-constraints.ts';
 import { keepStoppedIfLost, recordLostCopies } from './lost-volumes.ts';
 import type { MovedService, MoveNode } from './plan.ts';
-import { readMovedService, setPaused, toSourcePin, writeMoveParts } from './quiesce.ts';
+import { readMovedService, setPaused, toSourceAffinity, writeMoveParts } from './quiesce.ts';
 import { releaseHolders } from './release-holders.ts';
 import { readIdleServices } from './source-writes.ts';
 import { hasPartialCopy, type MovePart, type MoveRecord } from './store.ts';
@@ -150,7 +150,7 @@ const removeCopies = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise
 
 const putBack = async (deps: MoveDeps, run: Run, move: MoveRecord): Promise<void> => {
   const { clusterId, source, target } = move;
-  const pin = toSourcePin(move);
+  const pin = toSourceAffinity(move);
   if (isPending(deps, move, 'SERVICES')) {
     // This comes first, because it ends a task that a deployment with docker has started on a third node.
     await placeServices(deps, run, move, {

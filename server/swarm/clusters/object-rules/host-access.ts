@@ -2,7 +2,7 @@
 import { engineControlGrant, privilegedGrant } from '../../../../protocol/allow.ts';
 import { capabilities, listUnmetNeeds } from '../../../../protocol/capabilities.ts';
 import { summarizeFindings } from '../../../../shared/spec-policy/authorize.ts';
-import type { Finding } from '../../../../shared/spec-policy/finding.ts';
+import type { AccessFinding } from '../../../../shared/spec-policy/finding.ts';
 import { describeUnmetNeeds } from '../../../hosts/agents/allow-hint.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure, type FailureCode, type MissingAccess } from '../../../platform/failure.ts';
@@ -14,7 +14,7 @@ export type AccessRequest = {
   needs: readonly string[];
   /** The permissions that the caller needs, other than those for the findings. */
   permissions?: readonly string[];
-  findings?: readonly Finding[];
+  findings?: readonly AccessFinding[];
   /** The command that approves the findings, if an approval would count for this request. */
   approveCommand?: string | undefined;
   /** The capability of agents that know the exempt findings as such. The default is `hostAccessExemptions`. */
@@ -31,20 +31,20 @@ export type AccessDenial = {
 /** `allowances` is what the agent needs for the findings, in addition to the needs of the request. */
 export type AccessResult = { allowances: string[]; denial: AccessDenial | null };
 
-const controlsEngine = ({ level }: Finding): boolean => level === 'engine';
+const controlsEngine = ({ level }: AccessFinding): boolean => level === 'engine';
 
 /** The entries that an agent must have in its allow list. */
-export const requiredAllowances = (findings: readonly Finding[]): string[] => [
+export const requiredAllowances = (findings: readonly AccessFinding[]): string[] => [
   ...(findings.length > 0 ? [privilegedGrant] : []),
   ...(findings.some(controlsEngine) ? [engineControlGrant] : []),
 ];
 
 /** For a write that changes neither what runs nor where it may run. */
-export const markExempt = (findings: readonly Finding[]): Finding[] =>
+export const markExempt = (findings: readonly AccessFinding[]): AccessFinding[] =>
   findings.map((finding) => ({ ...finding, isExempt: true }));
 
 /** Returns the refusal of settings that no permission allows, or null. */
-export const findInvalidSetting = (findings: readonly Finding[]): Failure | null => {
+export const findInvalidSetting = (findings: readonly AccessFinding[]): Failure | null => {
   const invalid = findings.filter(({ level }) => level === 'invalid');
   return invalid.length === 0
     ? null

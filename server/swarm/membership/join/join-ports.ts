@@ -18,7 +18,7 @@ import {
 } from '../../../hosts/preflight/check-hosts.ts';
 import { buildProbeLinks, defaultDataPathPort } from '../../../hosts/preflight/pairs.ts';
 import type { ProbeEnd, ProbeLink, ProbePorts } from '../../../hosts/preflight/probe-ports.ts';
-import type { Finding } from '../../../hosts/preflight/readiness.ts';
+import type { ReadinessFinding } from '../../../hosts/preflight/readiness.ts';
 import type { Guard, Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { type FindingDetails, hostSubject } from '../../../platform/finding.ts';
@@ -99,17 +99,17 @@ const toJoiningEndpoint = (
   };
 };
 
-const describeFinding = ({ message, remedy }: Finding): FindingDetails & { message: string } =>
+const describeFinding = ({ message, remedy }: ReadinessFinding): FindingDetails & { message: string } =>
   remedy === null
     ? { message }
     : { message: `${message}; ${remedy}`, title: message, nextSteps: [nextStep(capitalize(remedy))] };
 
-const toGuard = (finding: Finding): Guard => ({
+const toGuard = (finding: ReadinessFinding): Guard => ({
   guard:
     finding.code === 'CLOCK_DIFFERENCE' || finding.code === 'ADDRESS_FAMILY' ? finding.code : 'PORT_BLOCKED',
   ...describeFinding(finding),
 });
-export const toWarning = (finding: Finding): Warning => ({
+export const toWarning = (finding: ReadinessFinding): Warning => ({
   code: finding.code,
   target: finding.hostId,
   ...describeFinding(finding),

@@ -23,7 +23,7 @@ export const toTemporaryRequest = (
   kind?: TemporaryChange['kind'],
 ): ReturnType<typeof toAccessRequest> => ({
   ...toAccessRequest(read),
-  ...(kind === 'HOLD' && { exemption: capabilities.servicePins }),
+  ...(kind === 'CONFINEMENT' && { exemption: capabilities.servicePins }),
 });
 
 /**

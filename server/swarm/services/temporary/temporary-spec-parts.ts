@@ -2,12 +2,12 @@
 
 import type { Json } from '../../../../shared/json.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
-import type { TemporaryChange, TemporaryHold } from '../../../../shared/temporary-changes.ts';
+import type { TemporaryChange, TemporaryConfinement } from '../../../../shared/temporary-changes.ts';
 import {
   addTemporaryChange,
   getTemporaryReplicas,
   isReplicaChange,
-  listHoldConstraints,
+  listConfinementConstraints,
   removeTemporaryChange,
   toConstraint,
   toTemporaryLabel,
@@ -16,26 +16,26 @@ import {
 
 type SpecParts = { without: Json; within: Json };
 
-/** @param spec has the hold, or is about to get it. */
-export const toHoldParts = (hold: TemporaryHold, spec: ServiceSpec): SpecParts => {
-  const isHeld = toTemporaryLabel(hold) in (spec.Labels ?? {});
+/** @param spec has the confinement, or is about to get it. */
+export const toConfinementParts = (confinement: TemporaryConfinement, spec: ServiceSpec): SpecParts => {
+  const isConfined = toTemporaryLabel(confinement) in (spec.Labels ?? {});
   const toPart = (of: ServiceSpec, isPresent: boolean): Json => {
     const MaxReplicas = of.TaskTemplate?.Placement?.MaxReplicas;
-    const Constraints = isPresent ? listHoldConstraints(hold) : [];
+    const Constraints = isPresent ? listConfinementConstraints(confinement) : [];
     return {
-      Labels: isPresent ? { [toTemporaryLabel(hold)]: toTemporaryLabelValue(hold) } : {},
+      Labels: isPresent ? { [toTemporaryLabel(confinement)]: toTemporaryLabelValue(confinement) } : {},
       TaskTemplate: { Placement: { Constraints, ...(MaxReplicas ? { MaxReplicas } : {}) } },
     };
   };
   return {
-    without: toPart(isHeld ? removeTemporaryChange(spec, hold) : spec, false),
-    within: toPart(isHeld ? spec : addTemporaryChange(spec, hold), true),
+    without: toPart(isConfined ? removeTemporaryChange(spec, confinement) : spec, false),
+    within: toPart(isConfined ? spec : addTemporaryChange(spec, confinement), true),
   };
 };
 
 /** Returns the parts of a spec that the change affects, with and without it. */
 export const toSpecParts = (change: TemporaryChange, spec: ServiceSpec, hasEffect: boolean): SpecParts => {
-  if (change.kind === 'HOLD') return toHoldParts(change, spec);
+  if (change.kind === 'CONFINEMENT') return toConfinementParts(change, spec);
   const toPart = (isPresent: boolean): Json => ({
     Labels: isPresent ? { [toTemporaryLabel(change)]: change.operationId } : {},
     ...(hasEffect &&

@@ -44,10 +44,10 @@ export const addTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite
     if (isDeepStrictEqual(addTemporaryChange(stored.spec, change), stored.spec)) return 'DONE';
     if (change.kind === 'REPLICA' && service.replicas !== change.replicas)
       throw new Failure('CHANGED_SINCE', `${service.name} was scaled meanwhile`, 'try again');
-    // Two holds would each restore the limit of the other.
+    // Two confinements would each restore the limit of the other.
     if (
-      change.kind === 'HOLD' &&
-      listTemporaryChanges(stored.spec.Labels).some(({ kind }) => kind === 'HOLD')
+      change.kind === 'CONFINEMENT' &&
+      listTemporaryChanges(stored.spec.Labels).some(({ kind }) => kind === 'CONFINEMENT')
     )
       return new Failure(
         'BUSY',
@@ -108,7 +108,7 @@ export const removeTemporary = async (deps: ServicesDeps, run: Run, write: Tempo
     const { without, within } = toSpecParts(change, spec, isInEffect(spec, change));
     // An affinity in place of the exclusion makes Swarm keep the running tasks and drop their replacements.
     if (change.kind === 'EXCLUSION' && hasOnlyUnstartedReplacements(read, change.nodeId))
-      affinity = { ...change, kind: 'PIN' };
+      affinity = { ...change, kind: 'AFFINITY' };
     const after = affinity ? toSpecParts(affinity, spec, true).within : without;
     await writeSpec(deps, run, clusterId, read, within, after, false, toTemporaryRequest(read, change.kind));
     return 'WRITTEN';
@@ -145,9 +145,10 @@ export const canRemoveNow = (read: ServiceRead, change: TemporaryChange): boolea
   const { spec, previous } = read.stored;
   const outdated = listOutdatedTasks(read);
   if (outdated.length === 0 && !isUpdateRunning(read)) return true;
-  // A start-first update needs room for one more task on a node, so it cannot end while the hold lasts.
+  // A start-first update needs room for one more task on a node, so it cannot end while the confinement lasts.
   const isStartFirst = (spec as ServiceSpec).UpdateConfig?.Order === 'start-first';
-  if (change.kind === 'HOLD' && isStartFirst && read.service.updateStatus?.state === 'updating') return true;
+  if (change.kind === 'CONFINEMENT' && isStartFirst && read.service.updateStatus?.state === 'updating')
+    return true;
   const getUserTemplate = (of: Json): unknown => withPlacement(stripTemporaryChanges(of)).TaskTemplate;
   if (previous === null || !isDeepStrictEqual(getUserTemplate(previous), getUserTemplate(spec))) return false;
   // A running update that empties another node is left to finish.
@@ -155,7 +156,7 @@ export const canRemoveNow = (read: ServiceRead, change: TemporaryChange): boolea
   return outdated.every(
     ({ nodeId, state }) =>
       // A replacement that started just before an affinity was written may stay.
-      (change.kind === 'PIN' && nodeId !== change.nodeId && state === 'RUNNING') ||
+      (change.kind === 'AFFINITY' && nodeId !== change.nodeId && state === 'RUNNING') ||
       exclusions.some((other) => other.kind === 'EXCLUSION' && other.nodeId === nodeId),
   );
 };

@@ -128,7 +128,7 @@ describe('a cluster whose services all started on one worker', () => {
     const nodeId = (await api.nodes())[idle].ID;
     await perform('setNodeAvailability', { cluster, nodes: [idle], availability: 'DRAIN' });
     const { ID, Version, Spec } = await api.get('/services/other');
-    const pinned = addTemporaryChange(Spec, { kind: 'PIN', nodeId, operationId: 'ended' });
+    const pinned = addTemporaryChange(Spec, { kind: 'AFFINITY', nodeId, operationId: 'ended' });
     await api.post(`/services/${ID}/update?version=${Version.Index}`, pinned);
     const problem = await awaitProblem('TEMPORARY_CHANGE_LEFT');
     expect(problem).toMatchObject({

@@ -23,7 +23,7 @@ it.each([
   ],
   [
     'a temporary constraint',
-    addTemporaryChange(createSpec(), { kind: 'PIN', nodeId: 'n', operationId: 'o' }),
+    addTemporaryChange(createSpec(), { kind: 'AFFINITY', nodeId: 'n', operationId: 'o' }),
     [],
   ],
   ['another digest', createSpec({ Image: 'app:1@sha256:bb' }), ['Image']],

@@ -4,7 +4,7 @@ import { type ClusterPlace, intersectStackScopes, type StackScope } from '../../
 import type { Json } from '../../../../../shared/json.ts';
 import { classifyWrite } from '../../../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../../../shared/spec-policy/fields.ts';
-import type { Finding } from '../../../../../shared/spec-policy/finding.ts';
+import type { AccessFinding } from '../../../../../shared/spec-policy/finding.ts';
 import { InvalidSpecError, normalizeSpec } from '../../../../../shared/spec-policy/normalize.ts';
 import { withPlacement } from '../../../../../shared/spec-policy/placement.ts';
 import type { DesiredObject, Stack } from '../../../../../stack-file/stack.ts';
@@ -68,7 +68,7 @@ export const normalizeStack = async (stack: Stack): Promise<Stack> => ({
 export const createClassifier = (
   stack: Stack,
   current: StackState,
-): ((service: DesiredObject) => Finding[]) => {
+): ((service: DesiredObject) => AccessFinding[]) => {
   const created = stack.networks.filter(({ spec }) => spec.Driver === 'host').map(({ name }) => name);
   const hostNetworks = new Set([...listHostNetworks(current.networks), ...created]);
   return ({ spec }) => classifyWrite(spec, undefined, { hostNetworks, includeExempt: true });

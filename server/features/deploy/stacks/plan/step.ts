@@ -1,7 +1,7 @@
 // A step of a stack's plan. It holds everything that the executor sends for one object.
 
 import type { Json } from '../../../../../shared/json.ts';
-import type { Finding } from '../../../../../shared/spec-policy/finding.ts';
+import type { AccessFinding } from '../../../../../shared/spec-policy/finding.ts';
 import type { SourceLocation } from '../../../../../stack-file/value.ts';
 import type { Change } from '../../../../platform/events/event.ts';
 import type { ApprovedAccess } from '../../../../swarm/approvals/approved-findings.ts';
@@ -80,7 +80,7 @@ export type StackStep = StepSummary & {
   desired: Json | null;
   write: StepWrite | null;
   /** The host access of a service that is written. */
-  findings?: readonly Finding[];
+  findings?: readonly AccessFinding[];
   /** The command that approves the findings. */
   approveCommand?: string;
   /** One of its problems is that neither the registry nor a node has its image. */

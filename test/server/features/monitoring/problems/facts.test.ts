@@ -8,7 +8,7 @@ import { createDiskDetector } from '../../../../../server/features/monitoring/pr
 import { detectHostProblems } from '../../../../../server/features/monitoring/problems/detect-hosts.ts';
 import { detectNodeProblems } from '../../../../../server/features/monitoring/problems/detect-nodes.ts';
 import { detectServiceProblems } from '../../../../../server/features/monitoring/problems/detect-services.ts';
-import type { Finding } from '../../../../../server/features/monitoring/problems/problem.ts';
+import type { DetectedProblem } from '../../../../../server/features/monitoring/problems/problem.ts';
 import type { Host } from '../../../../../server/hosts/host.ts';
 import type { Hosts } from '../../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../../server/swarm/clusters/cluster.ts';
@@ -20,7 +20,8 @@ import { createClock } from '../../../../../shared/clock.ts';
 
 const now = new Date('2026-12-19T03:12:00Z');
 const ago = (seconds: number): string => new Date(now.getTime() - seconds * 1_000).toISOString();
-const shown = (facts: readonly Finding[]) => facts.map(({ kind, severity, what }) => [kind, severity, what]);
+const shown = (facts: readonly DetectedProblem[]) =>
+  facts.map(({ kind, severity, what }) => [kind, severity, what]);
 
 const service = (more: object = {}) =>
   ({
@@ -65,7 +66,7 @@ const explainTask = {
   }),
   placement: () => ({ nodes: 0, excluded: [], room: 0 }),
 } as unknown as TaskExplainer;
-const ofService = (of: Service, own: readonly Task[]): Promise<Finding[]> =>
+const ofService = (of: Service, own: readonly Task[]): Promise<DetectedProblem[]> =>
   detectServiceProblems([of], () => own, { clusterId: 'c', explainTask, now });
 
 const failed = (slot: number, seconds: number, error = 'task: non-zero exit (1)'): Task =>

@@ -1,7 +1,7 @@
 // Which outages make a node count as flapping, and when its warning ends.
 import { expect, it } from 'vitest';
 import { createFlappingDetector } from '../../../../../server/features/monitoring/problems/detect-flapping.ts';
-import type { Finding, Problem } from '../../../../../server/features/monitoring/problems/problem.ts';
+import type { DetectedProblem, Problem } from '../../../../../server/features/monitoring/problems/problem.ts';
 import type { Operation } from '../../../../../server/operations/operation.ts';
 import type { Cluster } from '../../../../../server/swarm/clusters/cluster.ts';
 
@@ -31,7 +31,12 @@ const play = (
       ]);
       for (const id of managerIds) nodes.set(id, { id, status: { state: 'READY' }, managerStatus: {} });
       const cluster = { id: 'c', name: 'shop', nodes } as unknown as Cluster;
-      return detect(findings as Finding[], [cluster], operations as Operation[], new Date(minute * 60_000));
+      return detect(
+        findings as DetectedProblem[],
+        [cluster],
+        operations as Operation[],
+        new Date(minute * 60_000),
+      );
     })
     .at(-1);
 };
