@@ -41,7 +41,11 @@ beforeAll(async () => {
   perform = createPerform(system.server.url, system.server.adminKey);
   const [first, second, third] = [at(system.members, 0), at(system.members, 1), at(system.members, 2)];
   await succeed('initCluster', { host: first.hostId, name: 'shown', advertiseAddr: first.host.address });
-  await succeed('joinHosts', { cluster: 'shown', hosts: [{ host: second.hostId, advertiseAddr: second.host.address }], role: 'WORKER' });
+  await succeed('joinHosts', {
+    cluster: 'shown',
+    hosts: [{ host: second.hostId, advertiseAddr: second.host.address }],
+    role: 'WORKER',
+  });
   await succeed('initCluster', { host: third.hostId, name: 'hidden', advertiseAddr: third.host.address });
   const findNode = async ({ host }: typeof first): Promise<TestNode> =>
     (

@@ -37,7 +37,7 @@ export const leaveSwarmAction = (deps: LeaveDeps, warnAboutRemoval: WarnAboutRem
           clusterId,
           nodeIds: members.flatMap(({ nodeId, sharesNode }) => (sharesNode ? [] : (nodeId ?? []))),
         }))),
-    // A leave is how a clone is taken out (leave-as-copy.ts).
+    // A leave is how a clone is taken out (leave-as-clone.ts).
     writes: (_, { targets }) => ({ nodes: { targets, allowsClones: true } }),
     validate: (plan, operation) => validateLeave(deps, plan, operation, warnAboutRemoval),
     execute: async (run, plan) => {
