@@ -7,6 +7,7 @@ import type { Permission } from '../access/permissions.ts';
 import { Failure } from '../platform/failure.ts';
 import { maxReferenceLength } from '../platform/reference-schema.ts';
 import type { Context } from './context.ts';
+import { parseDateTime } from './date-time.ts';
 import { projectionFields } from './projection.ts';
 
 const listMissingPermissions = (failure: AuthFailure): string[] => {
@@ -73,8 +74,10 @@ export const builder = new SchemaBuilder<{
   },
 });
 
-builder.addScalarType('DateTime', DateTimeISOResolver, {
+builder.scalarType('DateTime', {
   description: 'ISO 8601 time in UTC, to the millisecond.',
+  serialize: DateTimeISOResolver.serialize,
+  parseValue: parseDateTime,
 });
 builder.addScalarType('JSON', JSONResolver, { description: 'Any JSON value.' });
 builder.scalarType('NodeRef', {

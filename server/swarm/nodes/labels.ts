@@ -41,6 +41,8 @@ export const dedupeLabels = (
 /** Defaults to an empty list. */
 export const labelsInputSchema = z
   .array(labelInputSchema)
+  // Docker accepts this key, but Skep could not read it back.
+  .refine((labels) => labels.every(({ key }) => key !== '__proto__'), 'must have no label named __proto__')
   .max(1_000)
   .nullish()
   .transform((list) => dedupeLabels(list ?? []));

@@ -21,6 +21,7 @@ it.each<[path: string, query: string, variables?: Record<string, unknown>]>([
   ['input set 1 key', label('{ nodes: ["a"], set: [{ key: "a" }, { key: 5 }] }')],
   ['input set 0 key', label('{ nodes: ["a"], set: [{ value: "a" }] }')],
   ['input sett', label('{ nodes: ["a"], sett: [] }')],
+  ['input set', label('{ nodes: ["a"], set: [{ key: "__proto__" }] }')],
   ['input nodes 0', label('{ nodes: [""] }')],
   ['input reason', label('{ nodes: ["a"], set: [{ key: "a" }], override: [LOCAL_DATA] }')],
   ['input set 1 key', byVariable, { all: { nodes, set: [{ key: 'a' }, { key: 5 }] } }],

@@ -93,6 +93,18 @@ it.each(lists)('%s refuses an unknown name, and a second way to name nodes', asy
   ]);
 });
 
+it.each(lists)('%s takes the latest time of any zone, and names the format of a time', async (list) => {
+  const node = worker.id;
+  const all = await listIds(list, { node });
+  expect(all).not.toEqual([]);
+  expect(await listIds(list, { node, until: '9999-12-31T23:59:59-08:00' })).toEqual(
+    expect.arrayContaining(all),
+  );
+  expect((await sendFilter(list, { since: '2027-01-02T05:00' })).errors).toMatchObject([
+    { message: expect.stringContaining('such as 2027-01-31T08:00:00Z') },
+  ]);
+});
+
 it.each(['nodeHistory', 'auditLog'] as const)('%s includes since, and excludes until', async (list) => {
   const { edges } = (
     await system.graphql(`{ ${list}(filter: { node: "${manager.id}" }) { edges { node { at } } } }`)
