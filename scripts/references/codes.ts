@@ -20,7 +20,9 @@ const getErrorNote = (code: string): string => {
 
 export const renderCodes = (): Pages => ({
   'errors.md': formatPage('Error codes', [
-    'You find the code in an operation’s `failure.code` or an error’s `extensions.code`. Codes are stable; expect new ones.',
+    'A change that is refused or fails returns an operation with `failure { code message nextSteps { text } }`. A request that fails returns a GraphQL error, with the code in `extensions`:',
+    '```text\n{ "errors": [{ "message": "…", "extensions": { "code": "RATE_LIMITED", "retryable": true, "retryAfter": 12 } }] }\n```',
+    'Codes are stable; expect new ones. [API basics](../api/basics.md#errors) says how to handle them.',
     'A request with a code that is marked **retry** may succeed later. You can override a **safety check** with `--override` and a reason.',
     formatCodes(failureCodes, getErrorNote),
   ]),
