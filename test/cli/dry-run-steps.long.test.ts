@@ -33,6 +33,19 @@ it('lists a new network and the service that uses it', async () => {
   });
 });
 
+it('says that it could not check a service that needs a new network', async () => {
+  const objects = 'networks: [{name: n}]\nservices: [{name: shop, image: "bb:1", networks: [n, typo]}]';
+  const { err } = await dryRun('fleet apply', toDocument('test', objects));
+  expect(err).toMatch(/can check shop only after the earlier steps .*\(PREVIEW_INCOMPLETE\)/);
+});
+
+it('checks a service that needs none of the new networks', async () => {
+  const objects = 'networks: [{name: n}]\nservices: [{name: shop, image: "bb:1", networks: [typo]}]';
+  const { code, err } = await dryRun('fleet apply', toDocument('test', objects));
+  expect(code).not.toBe(0);
+  expect(err).toContain('no network typo');
+});
+
 it('suggests the similar name for a mistyped cluster', async () => {
   const { code, err } = await dryRun('fleet apply', toDocument('tests'));
   expect(code).not.toBe(0);

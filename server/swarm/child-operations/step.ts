@@ -17,6 +17,8 @@ export type PlannedStep = MutationRequest & {
   ready: boolean;
   /** The step writes a spec, so its access is checked at the start even if it depends on earlier steps. */
   mayNeedHostAccess?: boolean;
+  /** The networks that the step refers to. Without this list, it may depend on any new network. */
+  networks?: readonly string[];
   /** A stack that is deployed before this one creates one of its external objects. */
   needsEarlierStack?: boolean;
 };

@@ -12,6 +12,7 @@ import type { Operations } from '../../operations/operations.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { pickFindingDetails } from '../../platform/finding.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import { type RefusalDeps, toAccessRefusal } from '../clusters/object-rules/access-refusal.ts';
 import { checkAccess } from '../clusters/object-rules/host-access.ts';
 import type { PlannedStep, StepPlan } from './step.ts';
@@ -28,14 +29,17 @@ const membershipPermissions: readonly Permission[] = [
 const changesMembership = ({ mutation }: PlannedStep): boolean =>
   membershipPermissions.includes(mutations[mutation].permission);
 
+const mayUseNetwork = ({ kind, networks }: PlannedStep, earlier: PlannedStep): boolean =>
+  kind !== 'NODE' &&
+  earlier.kind === 'NETWORK' &&
+  (networks?.some((name) => name.toLowerCase() === earlier.name.toLowerCase()) ?? true);
+
 /** Whether no earlier step changes the state that this step is validated against. */
 const canValidateNow = (step: PlannedStep, steps: readonly PlannedStep[]): boolean =>
   step.ready &&
   !step.needsEarlierStack &&
   !steps.some(
-    (earlier) =>
-      earlier.stage < step.stage &&
-      (changesMembership(earlier) || (step.kind !== 'NODE' && earlier.kind === 'NETWORK')),
+    (earlier) => earlier.stage < step.stage && (changesMembership(earlier) || mayUseNetwork(step, earlier)),
   );
 
 /**
@@ -44,6 +48,16 @@ const canValidateNow = (step: PlannedStep, steps: readonly PlannedStep[]): boole
  */
 const isPermanentDenial = (code: string, steps: readonly PlannedStep[]): boolean =>
   code === 'FORBIDDEN' || (code === 'NOT_ALLOWED' && !steps.some(changesMembership));
+
+/** Without this warning, a dry run that succeeds would suggest that these steps have passed their checks. */
+const warnAboutUncheckedSteps = (steps: readonly PlannedStep[]): Warning[] => {
+  const names = steps
+    .filter((step) => ['SERVICE', 'STACK'].includes(step.kind) && !canValidateNow(step, steps))
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const message = `Skep can check ${formatNames(names, 3)} only after the earlier steps have run, so the change may still be refused then`;
+  return [{ code: 'PREVIEW_INCOMPLETE', message, target: null }];
+};
 
 export type StepValidationDeps = RefusalDeps &
   StepsEffectDeps & {
@@ -74,7 +88,7 @@ export const validateSteps = async (
   } = {},
 ): Promise<Required<Omit<ValidationWithEffect, 'impact'>>> => {
   const guards: Guard[] = [];
-  const warnings: Warning[] = [];
+  const warnings = operation.dryRun ? warnAboutUncheckedSteps(steps) : [];
   let refusal: Failure | null = null;
   const hasPermission = (permission: string): boolean =>
     !findForbiddenPlace(deps.principals, operation.actor, permission, {

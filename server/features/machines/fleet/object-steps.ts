@@ -87,6 +87,7 @@ export const buildServiceSteps = (
         stage: stepStages.services,
         ...request,
         mayNeedHostAccess: request.mutation !== 'scaleService',
+        networks: comparison.entry.input.networks ?? [],
         kind: 'SERVICE' as const,
         id: comparison.service?.id ?? null,
         name: comparison.entry.name,
