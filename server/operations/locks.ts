@@ -9,7 +9,7 @@ import { nextStep } from '../platform/next-step.ts';
 import { describeBlocker } from '../platform/remedies.ts';
 import type { Operation } from './operation.ts';
 
-type LockOwner = Pick<Operation, 'action' | 'targets'>;
+type LockOwner = Pick<Operation, 'action' | 'targets' | 'traits'>;
 type Waiter = { owner: string; grant: () => void };
 type Lock = { owner: string; waiting: Waiter[] };
 
@@ -41,6 +41,7 @@ const createBusyFailure = (id: string, owner: LockOwner | null): Failure =>
       ? describeBlocker(
           id,
           `another operation is still ${describeAction(owner.action, owner.targets, 'doing')}`,
+          owner.traits?.outOfService?.isSequential,
         )
       : { title: 'another change is still running', nextSteps: [nextStep('Try again when it has ended')] },
   );

@@ -32,9 +32,13 @@ const listBlockerSteps = (id: string): NextStep[] => [
   mutationStep('Or cancel it', skep.cancelOperation(id)),
 ];
 
+/** Waiting for a maintenance may never end, because it can itself wait for a go-ahead. */
+export const suggestContinuingMaintenance = (): NextStep =>
+  viewStep('See what the maintenance waits for, and let it continue', skep.showMaintenance());
+
 /** The details of a BUSY failure that another operation causes. */
-export const describeBlocker = (id: string, title: string): FindingDetails => ({
+export const describeBlocker = (id: string, title: string, isMaintenance = false): FindingDetails => ({
   title,
   subjects: [{ kind: 'OPERATION', id, name: id }],
-  nextSteps: listBlockerSteps(id),
+  nextSteps: [...(isMaintenance ? [suggestContinuingMaintenance()] : []), ...listBlockerSteps(id)],
 });

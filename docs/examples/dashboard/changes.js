@@ -46,7 +46,7 @@ const renderOperation = (skep, { summary, failure, warnings }) => [
 ];
 
 async function applyChange(skep, title, { name, input }) {
-  const entry = element('div', {}, `${title}: running. Skep’s console shows its progress.`);
+  const entry = element('div', {}, `${title}: running. Skep’s console shows whether it waits for you.`);
   byId('operations').prepend(entry);
   try {
     // `perform` waits until the operation has ended, and throws unless it succeeded.

@@ -5,6 +5,7 @@ import type { Hosts } from '../../hosts/registry.ts';
 import type { Guard, Operation } from '../../operations/operation.ts';
 import { nodeSubject } from '../../platform/finding.ts';
 import { viewStep } from '../../platform/next-step.ts';
+import { suggestContinuingMaintenance } from '../../platform/remedies.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
@@ -121,7 +122,10 @@ export const createDrainGuards = ({
                     detail: 'may move tasks to these nodes',
                   },
                 ],
-                nextSteps: [viewStep('Wait until it ends', skep.waitForOperation(concurrent.id))],
+                nextSteps: [
+                  ...(concurrent.traits?.outOfService?.isSequential ? [suggestContinuingMaintenance()] : []),
+                  viewStep('Wait until it ends', skep.waitForOperation(concurrent.id)),
+                ],
               },
             ]
           : []),

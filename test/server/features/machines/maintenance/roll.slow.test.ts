@@ -248,7 +248,12 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const { id } = await roll({ nodes: [at(ids, 1)], ...meant });
     await waits(id, [at(ids, 1)]);
     const node = { cluster, nodes: [at(ids, 1)], availability: 'ACTIVE' };
-    expect(await impatient('setNodeAvailability', node)).toMatchObject({ failure: { code: 'BUSY' } });
+    const refused = await impatient('setNodeAvailability', node);
+    expect(refused).toMatchObject({ failure: { code: 'BUSY' } });
+    const { operation } = await system.graphql(
+      `{ operation(id: "${refused.id}") { failure { nextSteps { command } } } }`,
+    );
+    expect(operation.failure.nextSteps[0].command).toBe('skep maintenance show');
     expect(await perform('drainNodes', { cluster, nodes: [at(ids, 3)] })).toMatchObject({
       failure: { code: 'CONCURRENT_DRAIN' },
     });
