@@ -62,11 +62,12 @@ export const openFeatures = async ({ swarm, ...base }: Deps) => {
     /** Starts the background work. */
     watch: async (operations: Operations): Promise<Stop> => {
       swarm.dataTracker.start();
+      // Monitoring starts last, because it reads the state of the other groups.
       const stops = [
         startCleanUp({ ...deps, operations: () => operations }),
         storage.start(operations),
-        deploy.start(operations),
         await machines.start(operations),
+        deploy.start(operations),
         inspect.start(),
         admin.start(),
         await monitoring.start(operations),

@@ -1,3 +1,5 @@
+// Sorts the safety checks and warnings of an operation by service, so that each risk is stated once.
+
 import { maxSubjects } from '../../../shared/max-subjects.ts';
 import {
   canRunStep,

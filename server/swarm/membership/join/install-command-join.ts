@@ -1,3 +1,6 @@
+// What joinHosts does differently for an install command. Its host is not trusted, so the command changes only a node
+// that appeared in its own join. That node joins drained, and a later attempt finishes what an earlier one began.
+
 import { findHost } from '../../../hosts/actions.ts';
 import { maxQuietFailures, updateAutoJoin } from '../../../hosts/auto-join.ts';
 import { type AutoJoin, type Host, hostOffline } from '../../../hosts/host.ts';
@@ -48,7 +51,7 @@ export const findAttemptedNodeId = ({ autoJoin, report }: Host): string | null =
   autoJoin?.nodeId ??
   (autoJoin?.operationId && report?.swarm?.localState === 'ACTIVE' ? report.swarm.nodeId : null);
 
-/** An attempt that starts before the host has reported the node of an earlier one first takes itself for the join. */
+/** Whether the node existed before this attempt, which may have started before the host reported that node. */
 const isFromEarlierAttempt = ({ knownNodeIds }: JoinPlan, nodeId: string): boolean =>
   knownNodeIds?.includes(nodeId) === true;
 

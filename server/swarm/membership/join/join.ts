@@ -97,7 +97,7 @@ const joinNewNode = async (
     const allLabels = [...labels, ...deps.listPinLabels(clusterId, hostId)];
     if (allLabels.length > 0)
       await updateLabels(deps, run, clusterId, nodeId, { set: allLabels, remove: [] });
-    // A node with labels has joined drained, so that no task starts on it before they are set.
+    // A node with requested labels has joined drained, so that no task starts on it before they are set.
     if (labels.length > 0) await setAvailability(deps, run, clusterId, nodeId, availability);
     recordJoinSettings(run, nodeId, { labels: toLabelMap(allLabels), role, availability });
   } catch (error) {

@@ -10,7 +10,7 @@ import { isUnfinishedJoin } from '../../clusters/cluster.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import type { MembershipDeps } from '../deps.ts';
 
-/** Longer than a node without a hostname is hidden (clusters/changes/publish.ts). */
+/** Longer than a node without a hostname is hidden (clusters/changes/unnamed-nodes.ts). */
 const publishTimeoutMs = 10_000;
 
 export const listUnfinishedJoins = (nodes: Iterable<NodeObservation>): string[] =>

@@ -205,7 +205,7 @@ export const validateJoin = async (
   const newNodes = await validateNewNodes(deps, plan, operation, state, joining);
   guards.push(...newNodes.guards);
   warnings.push(...newNodes.warnings);
-  // A line leaves such a node drained instead.
+  // An install command leaves such a node drained instead.
   if (!isByLine) warnings.push(...(await deps.warnAboutJoinData(plan, joining)));
   predictUnchanged(
     operation,

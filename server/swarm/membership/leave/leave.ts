@@ -1,3 +1,6 @@
+// The leaveSwarm action runs `docker swarm leave` on each host, demoting managers first. For forced leaves,
+// see leave-by-force.ts. https://docs.docker.com/engine/swarm/manage-nodes/#leave-the-swarm
+
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
 import type { Target } from '../../../operations/operation.ts';

@@ -1,4 +1,4 @@
-// The two steps of every leave: the engine leaves, and the managers notice.
+// Makes an engine leave its swarm, and waits until the managers have noticed.
 
 import { changeHost } from '../../../hosts/agents/commands.ts';
 import type { Run } from '../../../operations/action.ts';

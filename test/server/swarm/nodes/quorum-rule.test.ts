@@ -90,7 +90,7 @@ const isAllowed = (validate: () => ValidationResult, overrides: readonly GuardNa
   }
 };
 
-/** As roles.ts acts: judged as a whole, then each target again on what is so by then. */
+/** As demote.ts acts: judged as a whole, then each target again on what is so by then. */
 const applyEvent = (model: Model, event: Extract<Event, { which: number[] }>, allowed: () => void): void => {
   const overrides = event.overridden ? guardNames : [];
   const validate = event.kind === 'demote' ? checkDemotionRules : checkPromotionRules;
