@@ -4,10 +4,11 @@ import type { AgentConnections } from '../agents/agent-connections.ts';
 import type { HostDeps } from '../deps.ts';
 import { getUnreachableFailure, type Host, isClusterMember } from '../host.ts';
 import { type DataPathDeps, findDataPathAddress } from './check-data-paths.ts';
-import { type HostAddresses, type RequestedAddresses, resolveHostAddresses } from './check-hosts.ts';
+import type { HostAddresses, RequestedAddresses } from './check-hosts.ts';
 import type { LinkEnd } from './member-links.ts';
 import { managerPort } from './pairs.ts';
 import { aboutHost, type ReadinessFinding, warningFinding } from './readiness.ts';
+import { resolveHostAddresses } from './resolve-addresses.ts';
 
 type HostSelection = {
   cluster: string | null;

@@ -9,17 +9,14 @@ import {
   createCheckDataPaths,
   type DataPathDeps,
 } from '../../../../server/hosts/preflight/check-data-paths.ts';
-import {
-  checkHostnames,
-  checkHosts,
-  resolveHostAddresses,
-} from '../../../../server/hosts/preflight/check-hosts.ts';
+import { checkHostnames, checkHosts } from '../../../../server/hosts/preflight/check-hosts.ts';
 import type { DataPathFault } from '../../../../server/hosts/preflight/data-path-faults.ts';
 import { hasEngineFault, isEngineTooOld } from '../../../../server/hosts/preflight/engine-faults.ts';
 import { selectMemberLinks } from '../../../../server/hosts/preflight/member-links.ts';
 import { planProbeLinks } from '../../../../server/hosts/preflight/pairs.ts';
 import type { ProbedLink, ProbeEnd } from '../../../../server/hosts/preflight/probe-ports.ts';
 import type { ReadyHost } from '../../../../server/hosts/preflight/readiness.ts';
+import { resolveHostAddresses } from '../../../../server/hosts/preflight/resolve-addresses.ts';
 
 const hostOf = (name: string, addresses: Record<string, string>, hostname = name): Host => ({
   id: `host_${name}`,
