@@ -28,7 +28,7 @@ import { runJoinStep } from './send-join.ts';
 /** Why a node that has joined must stay drained. */
 export type JoinHold = Required<Pick<AutoJoin, 'cause' | 'heldFor'>>;
 
-export type LineJoinDeps = MembershipDeps & {
+export type InstallCommandJoinDeps = MembershipDeps & {
   joinLines: JoinLines;
   dataTracker: { scanNewNode(clusterId: string, node: NodeObservation): Promise<void> };
   operations: () => Pick<Operations, 'find'>;
@@ -56,25 +56,37 @@ const isFromEarlierAttempt = ({ knownNodeIds }: JoinPlan, nodeId: string): boole
   knownNodeIds?.includes(nodeId) === true;
 
 /** @throws Failure FORBIDDEN, HOST_REVOKED */
-const assertMayJoin = ({ joinLines, hosts }: LineJoinDeps, { operation }: Run, hostId: string): void => {
+const assertMayJoin = (
+  { joinLines, hosts }: InstallCommandJoinDeps,
+  { operation }: Run,
+  hostId: string,
+): void => {
   const host = findHost(hosts, hostId, null);
   if (host.revokedAt) throw new Failure('HOST_REVOKED', `host ${host.name} was revoked`);
   if (joinLines.findByActor(operation.actor)?.revokedAt !== null)
     throw new Failure('FORBIDDEN', 'the install command was revoked');
 };
 
-const requireNode = ({ clusters }: LineJoinDeps, clusterId: string, nodeId: string): ObservedNode => {
+const requireNode = (
+  { clusters }: InstallCommandJoinDeps,
+  clusterId: string,
+  nodeId: string,
+): ObservedNode => {
   const node = requireCluster(clusters, clusterId).nodes.get(nodeId);
   if (!node) throw new Failure('NODE_NOT_FOUND', `the node ${nodeId} was removed`);
   return node;
 };
 
 /** A node stays with the host that reported it first. */
-const isFirstReporter = ({ hosts }: LineJoinDeps, hostId: string, node: ObservedNode): boolean =>
+const isFirstReporter = ({ hosts }: InstallCommandJoinDeps, hostId: string, node: ObservedNode): boolean =>
   (node.hostId ?? hosts.findByMember(node.id)?.id ?? hostId) === hostId;
 
 /** Ends the join for good. @throws Failure FORBIDDEN */
-const rejectNode = async ({ hosts }: LineJoinDeps, hostId: string, nodeId: string): Promise<never> => {
+const rejectNode = async (
+  { hosts }: InstallCommandJoinDeps,
+  hostId: string,
+  nodeId: string,
+): Promise<never> => {
   const message = `the host reports the node ${nodeId}, which did not come from its install command, so Skep leaves that node as it is`;
   await updateAutoJoin(hosts, hostId, { state: 'FAILED', cause: { code: 'FORBIDDEN', message } });
   throw new Failure('FORBIDDEN', message);
@@ -82,7 +94,7 @@ const rejectNode = async ({ hosts }: LineJoinDeps, hostId: string, nodeId: strin
 
 /** Joins the host unless an earlier attempt has, and checks that the node is its own. @returns the node's id. */
 const claimNode = async (
-  deps: LineJoinDeps,
+  deps: InstallCommandJoinDeps,
   run: Run,
   plan: JoinPlan,
   host: Host,
@@ -124,7 +136,7 @@ const claimNode = async (
  * node of a machine that dies first stays drained. An engine that keeps failing to list them still joins.
  */
 const scanEphemeralHost = async (
-  deps: LineJoinDeps,
+  deps: InstallCommandJoinDeps,
   clusterId: string,
   hostId: string,
   nodeId: string,
@@ -140,7 +152,7 @@ const scanEphemeralHost = async (
 
 /** One write sets the labels and the availability, so no task can start in between. */
 const configureNode = async (
-  deps: LineJoinDeps,
+  deps: InstallCommandJoinDeps,
   run: Run,
   plan: JoinPlan,
   { host: hostId, labels }: PlannedHost,
@@ -186,7 +198,7 @@ const configureNode = async (
 
 /** @returns the id of the host's node. */
 const joinAndConfigure = async (
-  deps: LineJoinDeps,
+  deps: InstallCommandJoinDeps,
   run: Run,
   plan: JoinPlan,
   requested: PlannedHost,
@@ -210,7 +222,7 @@ const joinAndConfigure = async (
 
 /** @param wasSent whether this operation sent the join before the server was restarted. */
 export const joinByInstallCommand = async (
-  deps: LineJoinDeps,
+  deps: InstallCommandJoinDeps,
   { run, plan, sendJoin }: JoinContext,
   requested: PlannedHost,
   wasSent: boolean,
@@ -269,7 +281,7 @@ export const joinByInstallCommand = async (
 
 /** An ephemeral host that a user joins to the cluster of its install command stays ephemeral, with its new node. */
 export const passNodeToInstallCommand = async (
-  deps: LineJoinDeps,
+  deps: InstallCommandJoinDeps,
   { cluster, knownNodeIds }: JoinPlan,
   hostId: string,
   nodeId: string,

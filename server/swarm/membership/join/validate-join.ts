@@ -35,7 +35,7 @@ import { validatePromotion } from '../../nodes/validate-roles.ts';
 import { authorizeJoinRole } from '../../tokens/join-permissions.ts';
 import type { MembershipDeps } from '../deps.ts';
 import { predictNode } from './future-node.ts';
-import type { LineJoinDeps } from './install-command-join.ts';
+import type { InstallCommandJoinDeps } from './install-command-join.ts';
 import { findAttemptedNodeId } from './install-command-join.ts';
 import { findMemberNode, isInstallLine, type JoinPlan } from './join-plan.ts';
 import { type JoiningHost, type JoinPortsResult, toWarning, validateJoinPorts } from './join-ports.ts';
@@ -50,7 +50,7 @@ import {
   warnAboutMember,
 } from './repeated-join.ts';
 
-export type JoinDeps = LineJoinDeps &
+export type JoinDeps = InstallCommandJoinDeps &
   NodeEffectDeps & {
     /** Returns the labels of the pins that name the host. */
     listPinLabels(clusterId: string, hostId: string): { key: string; value: string }[];
@@ -166,12 +166,12 @@ export const validateJoin = async (
   const warnings: Warning[] = [];
   const joining: JoiningHost[] = [];
   const members: RepeatedJoin[] = [];
-  const isByLine = isInstallLine(actor);
-  if (isByLine || plan.hosts.some(({ host }) => deps.hosts.find(host)?.isEphemeral))
+  const isByInstallCommand = isInstallLine(actor);
+  if (isByInstallCommand || plan.hosts.some(({ host }) => deps.hosts.find(host)?.isEphemeral))
     plan.knownNodeIds = nodes.map((node) => node.id);
   for (const requested of plan.hosts) {
     const host = findHost(deps.hosts, requested.host, null);
-    if (isByLine) {
+    if (isByInstallCommand) {
       if (findAttemptedNodeId(host) !== null) continue;
       checkCanJoin(deps, host);
       joining.push({ ...requested, host });
@@ -206,7 +206,7 @@ export const validateJoin = async (
   guards.push(...newNodes.guards);
   warnings.push(...newNodes.warnings);
   // An install command leaves such a node drained instead.
-  if (!isByLine) warnings.push(...(await deps.warnAboutJoinData(plan, joining)));
+  if (!isByInstallCommand) warnings.push(...(await deps.warnAboutJoinData(plan, joining)));
   predictUnchanged(
     operation,
     members.filter((member) => !needsChange(member)).map(({ host }) => host),

@@ -22,7 +22,7 @@ import { leaveHost } from './send-leave.ts';
 /** `nodeId` is the host's node at the time of the request. Plans of 0.3.0 and earlier lack `sharesNode`. */
 export type LeavingMember = { hostId: string; nodeId: string | null; sharesNode?: boolean };
 
-export type LeaveAsCopyDeps = MembershipDeps & {
+export type LeaveAsCloneDeps = MembershipDeps & {
   /** Names the volumes and folders with data on a node. */
   describeStoredData(nodeId: string): string[];
 };
@@ -37,7 +37,7 @@ const isManagerElsewhere = (node: ObservedNode, host: Host, others: readonly Hos
   others.some((other) => hasRaftAddress(node, other));
 
 const warnAboutCopy = (
-  { describeStoredData }: LeaveAsCopyDeps,
+  { describeStoredData }: LeaveAsCloneDeps,
   node: ObservedNode,
   host: Host,
   remaining: readonly Host[],
@@ -63,8 +63,8 @@ const warnAboutCopy = (
  * Sets `sharesNode` of each member, and warns about those that do.
  * @throws Failure NODE_COPIED if no host would keep the node, or if the managers need the one that leaves.
  */
-export const validateCopies = async (
-  deps: LeaveAsCopyDeps,
+export const validateClones = async (
+  deps: LeaveAsCloneDeps,
   clusterId: string | null,
   members: readonly LeavingMember[],
 ): Promise<Warning[]> => {
@@ -130,7 +130,7 @@ const awaitOriginal = async (
 
 /** Takes a clone out of the swarm. Its node stays, with the original. */
 export const leaveAsClone = async (
-  deps: LeaveAsCopyDeps,
+  deps: LeaveAsCloneDeps,
   run: Run,
   clusterId: string,
   { hostId, nodeId }: { hostId: string; nodeId: string },

@@ -21,8 +21,8 @@ import { checkLastActiveNode } from '../../nodes/drain-guards.ts';
 import type { NodeEffectDeps, WarnAboutRemoval } from '../../nodes/node-effect.ts';
 import { asRemoved, predictNodeEffect } from '../../nodes/node-effect.ts';
 import { validateDemotion } from '../../nodes/validate-roles.ts';
-import type { LeaveAsCopyDeps, LeavingMember } from './leave-as-clone.ts';
-import { validateCopies } from './leave-as-clone.ts';
+import type { LeaveAsCloneDeps, LeavingMember } from './leave-as-clone.ts';
+import { validateClones } from './leave-as-clone.ts';
 import type { ForcedLeaveDeps } from './leave-by-force.ts';
 import { checkForcedLeave } from './leave-by-force.ts';
 
@@ -37,7 +37,7 @@ export type LeavePlan = {
   force: boolean;
 };
 
-export type LeaveDeps = LeaveAsCopyDeps & NodeEffectDeps & ForcedLeaveDeps;
+export type LeaveDeps = LeaveAsCloneDeps & NodeEffectDeps & ForcedLeaveDeps;
 
 /** Returns the host's node id: '' while its join is pending, null if it is in no swarm. */
 const getCurrentNodeId = (host: Host): string | null =>
@@ -112,7 +112,7 @@ export const validateLeave = async (
     outsiderIds.map((id) => ({ id })),
   );
   const hostWarnings = [
-    ...(await validateCopies(deps, clusterId, allMembers)),
+    ...(await validateClones(deps, clusterId, allMembers)),
     ...outsiderIds.map((target) => ({
       code: 'NOT_IN_SWARM' as const,
       message: 'the host is not in a swarm',
