@@ -88,7 +88,7 @@ export const validateSteps = async (
   } = {},
 ): Promise<Required<Omit<ValidationWithEffect, 'impact'>>> => {
   const guards: Guard[] = [];
-  const warnings = operation.dryRun ? warnAboutUncheckedSteps(steps) : [];
+  const warnings: Warning[] = [];
   let refusal: Failure | null = null;
   const hasPermission = (permission: string): boolean =>
     !findForbiddenPlace(deps.principals, operation.actor, permission, {
@@ -141,7 +141,10 @@ export const validateSteps = async (
   if (refusal === null)
     return {
       guards: result.guards,
-      warnings: warnings.filter((warning) => !isEffectWarning(warning)),
+      warnings: [
+        ...warnings.filter((warning) => !isEffectWarning(warning)),
+        ...(operation.dryRun ? warnAboutUncheckedSteps(steps) : []),
+      ],
       effect: await predictStepsEffect(deps, { clusterId, steps }, dryRuns),
     };
   // A refused operation still reports all guards and warnings.
