@@ -1,6 +1,8 @@
 // A simulated swarm whose machines can be swapped for blank ones.
+
 import { expect } from 'vitest';
 import { at } from '../../../../support/at.ts';
+import { queryDatabase } from '../../../../support/database.ts';
 import { createEngineApi } from '../../../../support/engine-api.ts';
 import { createPerform } from '../../../../support/perform.ts';
 import { createProblemLog } from '../../../../support/problem-log.ts';
@@ -79,6 +81,12 @@ export const startReplacementFixture = async (
         const { tasks, data } = (await system.graphql(query)).service;
         return tasks.some(({ state }: any) => state === 'RUNNING') && (mode !== undefined || data.length > 0);
       }, `Skep knows the data of ${name}`);
+      // The API shows a place a moment before the inventory has stored it, and a test may destroy its machine at once.
+      const isStored = async (): Promise<boolean> =>
+        (
+          await queryDatabase(system.dir, 'SELECT "detailsJson" FROM "DataRecord" WHERE "serviceId" = ?', id)
+        ).some(({ detailsJson }) => JSON.parse(detailsJson).role === 'HOME');
+      if (mode === undefined) await until(isStored, `the home of ${name} is stored`);
       return id;
     },
     /** Swaps the machine for a blank one, enrols that, and waits until the old node is Down. */
