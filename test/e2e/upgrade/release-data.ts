@@ -58,12 +58,22 @@ const unstableFields = new Set([
   'remedy',
   'trouble',
 ]);
+/** Three sentences of 0.4.0 have gained details, which the tests of summaries check. This removes the difference. */
+const toStableSummary = (summary: string): string =>
+  summary
+    .replace(/(?:an install line|the install command \w+).*$/, 'an install command')
+    .replace(/^added the label skep\.pin\.(\S+)=true to /, 'pinned $1 to ')
+    .replace(/(?<=during the move of ).+$/, 'a service');
+
 /** @param releasePermissions the permissions that the release had, because later versions may add more. */
 const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>): unknown =>
   JSON.parse(
     JSON.stringify(value, (name, inner) => {
       if (['permissions', 'effectivePermissions'].includes(name) && Array.isArray(inner))
         return inner.filter((permission) => releasePermissions.has(permission.name ?? permission));
+      if (name === 'summary' && typeof inner === 'string') return toStableSummary(inner);
+      if (name === 'summaryParts' && /install (?:line|command)/.test(inner?.text))
+        return toStableSummary(inner.text);
       // The server's port is not stored data.
       if (name === 'webhookUrl') return new URL(inner).pathname;
       // Values of driver options are masked now; masking.slow.test.ts checks that.

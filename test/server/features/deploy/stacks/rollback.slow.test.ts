@@ -248,7 +248,7 @@ describe.concurrent(`the rollback of a stack, on ${enginesLabel}`, () => {
     ]);
     await lab.changeWithDocker('outside_web', (spec) => Object.assign(spec.Labels, { later: 'docker' }));
     expect(await lab.rollBack('outside')).toMatchObject(
-      refused('CHANGED_SINCE', /outside_web .*Labels.later/),
+      refused('CHANGED_SINCE', /outside_web .*deploy\.labels\.later/),
     );
     expect(await lab.rollBack('outside', { override: ['CHANGED_SINCE'], reason: 'test' })).toMatchObject(
       succeeded,

@@ -500,8 +500,10 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       await until(async () => (await waiting(id)).length === 1, `manager ${next} waits`);
       await again();
       await until(async () => (await waiting(id)).length === 1, `manager ${next} waits still`);
+      const released = at(await waiting(id), 0);
       await steer('proceedMaintenance', id);
-      await until(async () => (await waiting(id)).length === 0, 'it goes on');
+      // The next manager may already wait by the first poll.
+      await until(async () => !(await waiting(id)).includes(released), 'it goes on');
     }
     const end = await waitForOperation(system.graphql, id);
     expect(end).toMatchObject({ state: 'SUCCEEDED', progress: { done: 4, total: 4 } });
