@@ -116,6 +116,7 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
     it('plans a maintenance with the managers first and a settle time', async () => {
       await page.goto(`${url}nodes`);
       const dialog = await chooseAction(page, 'Maintenance and checks', 'Start maintenance');
+      await dialog.getByText('All', { exact: true }).click();
       await dialog.getByRole('checkbox', { name: /^Managers first/ }).check();
       await dialog.getByText('Load balancer', { exact: true }).click();
       const response = page.waitForResponse((item) =>
@@ -153,7 +154,7 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason !== null)(
       const dialog = page.getByRole('dialog');
       await dialog.getByRole('spinbutton').fill('1');
       await confirmAction(dialog, 'Scale', 'start it again');
-      await dialog.getByText('Confirm that the data stays behind.').waitFor();
+      await dialog.getByText('Confirm that you give up the data.').waitFor();
     });
   },
 );

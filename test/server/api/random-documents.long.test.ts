@@ -41,7 +41,10 @@ const check = (query: string, errors: readonly any[], text: string): void => {
     });
     expect({ query, message, code: extensions.code }).not.toMatchObject({ code: 'INTERNAL' });
     expect({ query, found: inside.exec(message)?.[0] }).toEqual({ query, found: undefined });
-    expect(JSON.stringify(extensions)).not.toMatch(/stack|exception|originalError/);
+    // The path of an input can have a field such as `stacks`.
+    expect(JSON.stringify({ ...extensions, inputPath: undefined })).not.toMatch(
+      /stack|exception|originalError/,
+    );
   }
 };
 
