@@ -7,6 +7,7 @@ import { keyedColumns } from '../../../../../server/features/admin/key-rotation/
 import { at } from '../../../../support/at.ts';
 import { readAudit, readExternalChanges } from '../../../../support/audit-log.ts';
 import { requestSession } from '../../../../support/console-session.ts';
+import { addSecondFactor, createSignedInAccount } from '../../../../support/credentials.ts';
 import { queryDatabase } from '../../../../support/database.ts';
 import {
   type FollowedRepository,
@@ -105,6 +106,7 @@ beforeAll(async () => {
   const channelInput = { name: 'ops', type: 'JSON', url: receiver.url, token: 'secret-token' };
   channel = (await perform('createNotificationChannel', channelInput)).payload;
   webhook = await perform('createWebhook', { ...idempotentInput, url: receiver.url });
+  await addSecondFactor(system.server, await createSignedInAccount(system.server, 'tina'), system.now());
   cookie = (await requestSession(system.server, { body: { key: system.server.adminKey } })).cookie ?? '';
   expect(await readSessionStatus()).toBe(200);
   await until(
@@ -129,7 +131,7 @@ it('leaves no value that the old key encrypted or hashed', async () => {
   await system.server.stop();
   const before = await readKeyedValues();
   const { text, publicKey } = await rotateKey(system.dir);
-  expect(text).toMatch(/sessions +1 ended/);
+  expect(text).toMatch(/sessions +2 ended/);
   expect(text).not.toContain('unreadable');
   newPublicKey = publicKey;
   for (const [column, values] of await readKeyedValues()) {
