@@ -90,6 +90,6 @@ describe('the build', () => {
 
   it('declares its minimum Node version in package.json', () => {
     const { engines } = JSON.parse(readFileSync(join(dist, '../package.json'), 'utf8'));
-    expect(`>=${oldest}`.startsWith(engines.node)).toBe(true);
+    expect(engines.node).toBe(`^${oldest.replace(/\.0$/, '')} || >=22.3`);
   });
 });
