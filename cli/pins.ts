@@ -50,6 +50,6 @@ export const requireTlsForPins = (urls: string, pins: readonly string[]): void =
   if (httpUrl !== undefined && pins.length > 0)
     throw usageError(
       `A fingerprint cannot be checked for ${httpUrl}, which has no TLS.`,
-      'Use https://, or no pin',
+      'Use https://, or remove the fingerprint',
     );
 };

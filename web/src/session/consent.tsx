@@ -40,7 +40,7 @@ const Warning = ({ title, children }: { title: string; children: ReactNode }) =>
 const PastedCode = ({ code }: { code: string }) => (
   <AuthPage title="Paste this code into your terminal">
     <Warning title="Never pass this code on">
-      Whoever gets it can act as you. Paste it only into a skep login that you started yourself.
+      Anyone with this code can act as you. Paste it only into a skep login that you started yourself.
     </Warning>
     <CopyField text={code} label="Code" />
     <p className="note">The code works once, for 5 minutes.</p>

@@ -34,7 +34,7 @@ export const InviteDialog = ({ account, onClose }: { account: string | null; onC
       }}
       renderResult={({ link, expiresAt }) => (
         <>
-          <p>Send this link only to {name}. Whoever opens it chooses the password.</p>
+          <p>Send this link only to {name}. Anyone with the link can choose the password.</p>
           <CopyField text={link} label="invitation link" />
           <p className="small quiet">
             It works once, and expires <Timestamp at={expiresAt} />. You cannot see it again.
