@@ -1,0 +1,49 @@
+// No test runs the `skep` commands in the sentences and tables of the manual, so this one checks that they exist.
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { createProgram } from '../../../cli/program.ts';
+import { findSubcommand } from '../../../cli/suggest-command.ts';
+
+const root = new URL('../../../', import.meta.url);
+const program = createProgram({
+  exit: { status: 'succeeded' },
+  signal: new AbortController().signal,
+  env: {},
+});
+
+/** Returns the subcommands and flags of a command line that `skep` does not have. */
+const findUnknownWords = (line: string): string[] => {
+  const words = line.split(' ').slice(1);
+  let command = program;
+  for (const word of words) {
+    if (command.commands.length === 0 || !/^[a-z]/.test(word)) break;
+    const subcommand = findSubcommand(command, word);
+    if (!subcommand) return [word];
+    command = subcommand;
+  }
+  const flags = ['--help', ...command.options.flatMap(({ long, short }) => [long, short])];
+  return words
+    .filter((word) => word.startsWith('-'))
+    .flatMap((word) => (word.startsWith('--') ? word : [...word.slice(1)].map((letter) => `-${letter}`)))
+    .filter((flag) => !flags.includes(flag));
+};
+
+it('finds a command or flag that does not exist', () => {
+  expect(findUnknownWords('skep node drain web-1')).toEqual(['drain']);
+  expect(findUnknownWords('skep exec -itz --no-such-flag web.2 sh')).toEqual(['-z', '--no-such-flag']);
+});
+
+it('the manual names only commands and flags that exist', () => {
+  const pages = readdirSync(new URL('docs', root), { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.md'))
+    .map((path) => `docs/${path}`);
+  const commands = ['README.md', 'SECURITY.md', ...pages].flatMap((page) =>
+    [...readFileSync(new URL(page, root), 'utf8').matchAll(/`(skep [^`\n]+)`/g)].map(([, line = '']) => ({
+      page,
+      line,
+      unknownWords: findUnknownWords(line),
+    })),
+  );
+  expect(commands.length).toBeGreaterThan(100);
+  expect(commands.filter(({ unknownWords }) => unknownWords.length > 0)).toEqual([]);
+});
