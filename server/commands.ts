@@ -1,6 +1,6 @@
 // The subcommands of `skep-server`: their options, help, output and exit codes.
 import { randomBytes } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
@@ -168,8 +168,21 @@ const move = async (
   );
 };
 
-const printSignInLink = async ({ data }: { data: string }): Promise<void> =>
-  print(linkResponseSchema.parse(await sendLocalRequest(resolve(data), 'sign-in-link', {})).link);
+const systemdDataFolder = '/var/lib/skep';
+
+/** Hints print these commands without `--data`, and a shell lacks the SKEP_DATA_DIR that the systemd unit sets. */
+const findServerFolder = (data: string, command: Command): string =>
+  command.getOptionValueSource('data') === 'default' &&
+  !existsSync(data) &&
+  // The folder is a link that only root can follow.
+  lstatSync(systemdDataFolder, { throwIfNoEntry: false })
+    ? systemdDataFolder
+    : resolve(data);
+
+const printSignInLink = async ({ data }: { data: string }, command: Command): Promise<void> => {
+  const response = await sendLocalRequest(findServerFolder(data, command), 'sign-in-link', {});
+  print(linkResponseSchema.parse(response).link);
+};
 
 /** Reads the password from a file or standard input. Without either, it generates one and prints it. */
 const resetPassword = async (
@@ -187,11 +200,15 @@ const resetPassword = async (
     file === undefined
       ? randomBytes(15).toString('base64url')
       : readFileSync(file === '-' ? 0 : file, 'utf8').replace(/\r?\n$/, '');
-  await sendLocalRequest(resolve(data), 'set-password', { account, password });
+  const folder = findServerFolder(data, command);
+  await sendLocalRequest(folder, 'set-password', { account, password });
   printToStderr(`The password of ${account} is set, and its sessions have ended.`);
-  if (file === undefined) print(password);
+  if (file === undefined) {
+    printToStderr('The new password is:');
+    print(password);
+  }
   if (!removeSecondFactor) return;
-  await sendLocalRequest(resolve(data), 'remove-second-factor', { account });
+  await sendLocalRequest(folder, 'remove-second-factor', { account });
   printToStderr(`${account} now signs in without a second factor.`);
 };
 
@@ -240,6 +257,8 @@ export const createProgram = (migrations: string): Command => {
   const identityOption = ['--identity <file>', 'the age private key of an encrypted backup'] as const;
   const dataFolderOption = (flags = '--data <folder>', text = 'the server’s data folder'): Option =>
     new Option(flags, text).env('SKEP_DATA_DIR').default('data');
+  const serverFolderOption = (): Option =>
+    dataFolderOption().default('data', `./data if it exists, otherwise ${systemdDataFolder}`);
 
   addCommand(
     'start',
@@ -325,7 +344,7 @@ export const createProgram = (migrations: string): Command => {
     'Prints a link that signs you in to the console as an owner. It works once, within five minutes. Run this on the server’s machine while the server runs, as root or as the server’s user.',
     ['skep-server sign-in-link --data /var/lib/skep', 'docker exec skep skep-server sign-in-link'],
   )
-    .addOption(dataFolderOption())
+    .addOption(serverFolderOption())
     .action(printSignInLink);
   addCommand(
     'reset-password <account>',
@@ -342,7 +361,7 @@ export const createProgram = (migrations: string): Command => {
       'read the password from a file, or with - from standard input, and print nothing',
     )
     .option('--remove-second-factor', 'also remove the second factor, for example after a lost phone')
-    .addOption(dataFolderOption())
+    .addOption(serverFolderOption())
     .action(resetPassword);
   const verifyAuditCommand = program
     .command('verify-audit [words...]')

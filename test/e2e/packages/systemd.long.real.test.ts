@@ -93,6 +93,13 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       expect(await type('stat --format %a /var/lib/private/skep/skep.db')).toBe('600\n');
     });
 
+    it('the commands that hints print without --data find the server', async () => {
+      expect(await type('skep-server sign-in-link')).toContain('https://skep.example.org:4000/#ticket=');
+      await type('skep account invite alice --grant operator');
+      expect(await type('skep-server reset-password alice')).toMatch(/The new password is:\n\S{20}\n/);
+      await expect(type('skep-server sign-in-link --data data')).rejects.toThrow('/data does not answer');
+    });
+
     it('the server also runs under the stricter unit of earlier versions', async () => {
       await type(`
         mkdir -p /run/systemd/system/skep-server.service.d
