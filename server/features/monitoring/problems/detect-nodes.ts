@@ -94,12 +94,14 @@ export const detectNodeProblems = (
       },
     ];
   const host = hosts.findByMember(id);
+  // A drained worker had no tasks and no vote, so only its entry in the list is left to remove.
+  const isOrderlyLeave = cause === 'LEFT_SWARM' && node.availability === 'DRAIN' && !node.managerStatus;
   return [
     {
       ...base,
       kind: 'NODE_DOWN',
-      severity: 'ERROR',
-      what: `${hostname} is down`,
+      severity: isOrderlyLeave ? 'WARNING' : 'ERROR',
+      what: isOrderlyLeave ? `${hostname} has left, but its node is still listed` : `${hostname} is down`,
       ...(cutOffCauses.has(cause) && !findAddressChange({ node, host })
         ? extendCutOff({ ...steps, cause: `${reason}. Its tasks may run there and on other nodes, too` })
         : { ...steps, cause: reason }),

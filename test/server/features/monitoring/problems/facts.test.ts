@@ -218,6 +218,24 @@ it('containers: one that docker restart started again next to its successor', ()
   expect(left(null)).toEqual([]);
 });
 
+it.each([
+  ['a drained worker', { availability: 'DRAIN' }, 'WARNING', 'a has left, but its node is still listed'],
+  ['an active worker', { availability: 'ACTIVE' }, 'ERROR', 'a is down'],
+  [
+    'a drained manager',
+    { availability: 'DRAIN', managerStatus: { reachability: 'UNREACHABLE' } },
+    'ERROR',
+    'a is down',
+  ],
+])('the severity for %s whose engine left the swarm', (_, settings, severity, what) => {
+  const report = { swarm: { localState: 'INACTIVE', nodeId: null }, addresses: [] };
+  const host = { name: 'a', status: 'CONNECTED', report } as unknown as Host;
+  const left = Object.assign(node('a', 'DOWN'), settings);
+  expect(detectNodeProblems(cluster(), left, onlyHost(host), 30_000)).toMatchObject([
+    { kind: 'NODE_DOWN', severity, what },
+  ]);
+});
+
 it('nodes that are down though their engine runs: the network, or the engine left the swarm', () => {
   const next = (localState: string) => {
     const host = {
