@@ -36,6 +36,10 @@ const [installPackages = ''] = findCommands(readme, 'npm install');
 const [startServer = ''] = findCommands(readme, 'SKEP_HOST=');
 const [installFromGit = ''] =
   /npm install [^`]* git\+https:\/\/…/.exec(readFileSync(join(root, 'docs/start/install.md'), 'utf8')) ?? [];
+const [copyPackagedUnit = '', copyGitUnit = ''] = [
+  '## Server with systemd',
+  '## Install from the git URL',
+].flatMap((heading) => findCommands(readShellBlocks('docs/start/install.md', heading).join(''), 'cp '));
 
 /** Commits the working tree to a new repository, so that uncommitted changes are tested too. @returns its URL */
 const publishRepository = async (folder: string): Promise<string> => {
@@ -55,11 +59,12 @@ const publishRepository = async (folder: string): Promise<string> => {
   return pathToFileURL(repository).href;
 };
 
-/** Each prepares its source in a folder, and returns the command to type there. */
+/** Each prepares its source in a folder, and returns the commands that install the programs and the unit. */
 const sources = {
-  'a git URL': async (folder: string) => installFromGit.replace('https://…', await publishRepository(folder)),
+  'a git URL': async (folder: string) =>
+    `${installFromGit.replace('https://…', await publishRepository(folder))}\n${copyGitUnit}`,
   'the packed packages': async (folder: string) =>
-    `(cd '${root}' && npm run pack -- --to '${folder}/dist/npm')\n${installPackages}`,
+    `(cd '${root}' && npm run pack -- --to '${folder}/dist/npm')\n${installPackages}\n${copyPackagedUnit}`,
 };
 const installations = repetitions(
   [{ npm: '12', node: '24' }],
@@ -101,11 +106,13 @@ describe.skipIf(findRealEngineBlocker() !== null)('installed programs, on real e
       symlinkSync(installNode(node), join(prefix, 'bin/node'));
       symlinkSync(installNpm(npm), join(prefix, 'bin/npm'));
       const PATH = `${prefix}/bin:${process.env.PATH}`;
-      const { stdout } = await run('bash', ['-e', '-c', `npm --version\n${await prepare(folder)}`], {
+      const install = (await prepare(folder)).replace('/etc/systemd/system/', '.');
+      const { stdout } = await run('bash', ['-e', '-c', `npm --version\n${install}`], {
         cwd: folder,
         env: { ...process.env, PATH, npm_config_prefix: prefix },
       });
       expect(stdout.split('.')[0]).toBe(npm);
+      expect(readFileSync(join(folder, 'skep-server.service'), 'utf8')).toContain('Description=Skep server');
       // npm reports success also when it has left only a link to its temporary clone.
       expect(lstatSync(join(prefix, 'lib/node_modules/skep')).isDirectory()).toBe(true);
 
