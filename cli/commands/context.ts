@@ -136,7 +136,10 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
       const stored = readContexts(env);
       const replaced = Object.hasOwn(stored.contexts, name) ? stored.contexts[name] : undefined;
       if (replaced && !options.replace)
-        throw usageError(`Context ${name} already exists.`, 'Add --replace, or remove it: skep context rm');
+        throw usageError(
+          `Context ${name} already exists.`,
+          sh`Add --replace, or remove it: skep context rm ${name}`,
+        );
       const created = {
         ...parseTarget(options.server ?? '', parsePins(options.pin ?? [])),
         key: await readOrPromptKey(options.keyFile ?? '-', 'API key: '),

@@ -25,6 +25,12 @@ export const getKernelFeatureState = (host: Host | null, feature: KernelFeature)
   return isAvailable === null ? 'UNKNOWN' : isAvailable ? 'AVAILABLE' : 'MISSING';
 };
 
+export const kernelModules: Record<KernelFeature, string> = {
+  virtualIps: 'ip_vs',
+  encryption: 'esp4',
+  overlay: 'vxlan',
+};
+
 /** Describes what does not work on a host that lacks the feature. */
 export const missingFeatureMessages: Record<KernelFeature, string> = {
   virtualIps:

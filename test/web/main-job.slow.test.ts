@@ -117,7 +117,7 @@ describe.skipIf(browserSkipReason)(
       await dialog.locator('[data-code=NO_FAULT_TOLERANCE]').waitFor();
       await dialog.getByText(`Better: promote ${names[3]} first`).waitFor();
       expect(
-        (await dialog.innerText()).match(/no manager may fail|failures tolerated|cannot lose any/g),
+        (await dialog.innerText()).match(/no manager may fail|failures tolerated|either manager fails/g),
       ).toEqual(['no manager may fail']);
       await confirmAction(dialog, 'Demote', 'do we need three?');
       await dialog.getByText('Confirm the warnings first.').waitFor();

@@ -1,6 +1,6 @@
 // The preflight checks of individual hosts: engine, clock, MTU and name.
 import type { Host } from '../host.ts';
-import { getKernelFeatureState, kernelFeatures, missingFeatureMessages } from '../kernel.ts';
+import { getKernelFeatureState, kernelFeatures, kernelModules, missingFeatureMessages } from '../kernel.ts';
 import {
   engineFaults,
   formatSettingRemedy,
@@ -272,7 +272,7 @@ export const checkKernels = (hosts: readonly Host[]): ReadinessFinding[] =>
             host.name,
             (subject) => `the kernel of ${subject} has ${missingFeatureMessages[feature]}`,
           ),
-          'load the module, or use a kernel that has it',
+          `install and load the module ${kernelModules[feature]}, or use a kernel that has it`,
         ),
       ),
   );

@@ -65,7 +65,7 @@ const diagnoseLabels = ({ hosts }: Sources, pin: PinState): Diagnosis | null => 
   const record =
     recorded.length > 0
       ? `Skep has it pinned to ${listNames(getHostNames(recorded))}`
-      : 'Skep has no pin for it';
+      : 'Skep has no record of this pin';
   const swarm =
     labelled.length > 0
       ? `the label of its pin is on ${listNames(labelled.map(({ hostname }) => hostname))}`
@@ -74,7 +74,7 @@ const diagnoseLabels = ({ hosts }: Sources, pin: PinState): Diagnosis | null => 
     kind: 'PIN_MISMATCH',
     severity: 'WARNING',
     summary: 'has a pin that differs from the node labels',
-    cause: `${record}, but ${swarm}. A label was changed with docker, a host joined without Skep, or the server was restored from a backup`,
+    cause: `${record}, but ${swarm}. A label was changed with docker, a host joined without Skep, or the server was reinstalled or restored from a backup`,
     next,
     ...(alternative && { alternative }),
   };

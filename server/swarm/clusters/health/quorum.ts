@@ -66,8 +66,9 @@ export const getQuorumAfterPromotion = (nodes: readonly QuorumMember[], ids: Rea
 
 export const describeEvenManagers = (managers: number): string => {
   const { tolerates } = computeQuorum(managers, managers);
-  const loss = tolerates === 0 ? 'cannot lose any' : `can lose only ${tolerates}`;
-  return `a cluster with ${managers} managers ${loss}, just like one with ${managers - 1}`;
+  return tolerates === 0
+    ? `a cluster with ${managers} managers loses its quorum if either manager fails`
+    : `a cluster with ${managers} managers can lose only ${tolerates}, like a cluster with ${managers - 1}`;
 };
 
 /** Returns a warning for the operator, or null if the quorum is healthy. */
