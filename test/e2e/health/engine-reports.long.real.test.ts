@@ -4,10 +4,10 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { stableVersion } from '../../../lab/engines/packages.ts';
 import { at } from '../../support/at.ts';
 import { queryDatabase } from '../../support/database.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
-import { engines } from '../../support/engines.ts';
 import { createAdminCli } from '../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -76,6 +76,8 @@ const installCertificate = (fromMs: number, toMs: number): void => {
 const restartEngine = (): Promise<void> => worker.host.stop().then(() => worker.host.start());
 
 beforeAll(async () => {
+  // On 20.10, the last promotion cannot succeed (test/server/swarm/nodes/promotion-stuck.long.real.test.ts).
+  const engines = { kind: 'real', version: stableVersion } as const;
   system = await startSystem({ engines, hosts: 4, agentEnv: ({ index }) => (index === 4 ? agentEnv : {}) });
   worker = at(system.members, 3);
   await system.formSwarm({ managers: 3 });
