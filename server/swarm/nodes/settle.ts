@@ -131,7 +131,7 @@ export const createRoleSettler = ({
         return new Failure(
           'PROMOTION_STUCK',
           `the engine of ${host.name} joined the swarm through ${joinAddress ?? 'a manager'}, which is no longer a manager, and cannot reach the raft group any other way`,
-          `promote the node at ${joinAddress ?? 'that address'}; this one then follows within 30 seconds. Restarting its engine does not help now`,
+          `promote the node at ${joinAddress ?? 'that address'}; ${host.name} then follows within 30 seconds. Restarting its engine does not help now. If the former manager is gone, ${host.name} must join again. To see how, run: skep problems`,
         );
       };
     },
