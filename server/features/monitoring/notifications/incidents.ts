@@ -22,7 +22,22 @@ export type Incident = {
 };
 
 /** How long a problem has needed attention. Short interruptions do not reset it, so that flapping is reported. */
-export type Exposure = { totalMs: number; lastSeenMs: number; isCounting: boolean };
+export type Exposure = {
+  totalMs: number;
+  /** The time during which the problem was an error. */
+  errorMs: number;
+  lastSeenMs: number;
+  isCounting: boolean;
+  isError: boolean;
+};
+
+export const startExposure = (totalMs: number, nowMs: number): Exposure => ({
+  totalMs,
+  errorMs: 0,
+  lastSeenMs: nowMs,
+  isCounting: false,
+  isError: false,
+});
 
 export type DueMessage = Pick<ProblemNotification, 'type' | 'problem' | 'symptoms'> & { channel: Channel };
 
@@ -38,14 +53,28 @@ export const updateExposure = (
 ): Exposure => {
   const isExplained =
     problem.causedBy !== undefined || problem.isPlanned === true || problem.isCovered === true;
-  if (isExplained)
-    return {
-      totalMs: problem.subject.kind === 'SERVICE' ? -recoveryMs : 0,
-      lastSeenMs: nowMs,
-      isCounting: false,
-    };
-  const totalMs = before.totalMs + (before.isCounting ? nowMs - before.lastSeenMs : 0);
-  return { totalMs, lastSeenMs: nowMs, isCounting: !isTransient };
+  if (isExplained) return startExposure(problem.subject.kind === 'SERVICE' ? -recoveryMs : 0, nowMs);
+  const elapsedMs = before.isCounting ? nowMs - before.lastSeenMs : 0;
+  return {
+    totalMs: before.totalMs + elapsedMs,
+    errorMs: before.errorMs + (before.isError ? elapsedMs : 0),
+    lastSeenMs: nowMs,
+    isCounting: !isTransient,
+    isError: problem.severity === 'ERROR',
+  };
+};
+
+/**
+ * Whether a problem has lasted long enough to be sent. If a service's warning becomes an error, the error must last
+ * that long too, because the update that repairs the service can stop its last task for some seconds.
+ */
+export const hasLasted = (
+  { totalMs, errorMs, isCounting, isError }: Exposure,
+  { subject }: Problem,
+  delayMs: number,
+): boolean => {
+  const isEscalation = subject.kind === 'SERVICE' && isError && totalMs - errorMs >= delayMs;
+  return isCounting && (isEscalation ? errorMs : totalMs) >= delayMs;
 };
 
 const coversCluster = ({ clusters }: Channel, { clusterId }: Problem): boolean =>

@@ -25,9 +25,11 @@ import { formatNotification } from './formats.ts';
 import {
   type DueMessage,
   type Exposure,
+  hasLasted,
   type Incident,
   listEndMessages,
   listStartMessages,
+  startExposure,
   updateExposure,
 } from './incidents.ts';
 
@@ -127,7 +129,7 @@ export const startNotifier = async ({
   const createExposure = ({ kind, subject }: Problem, nowMs: number): Exposure => {
     const outage = kind === 'NODE_DOWN' ? outages.findOngoing(subject.id) : null;
     const totalMs = outage ? getElapsedMs(getLatest(outage.startedAt, startedAt), clock.now()) : 0;
-    return { totalMs: Math.max(0, totalMs), lastSeenMs: nowMs, isCounting: false };
+    return startExposure(Math.max(0, totalMs), nowMs);
   };
 
   const format = ({ id, clearedAt }: Incident, due: readonly DueMessage[]): Change['messages'] =>
@@ -158,7 +160,7 @@ export const startNotifier = async ({
     // A disabled channel has lost its pending messages, so it starts anew when it is enabled.
     const previous = Object.entries(before?.sent ?? {});
     const sent = Object.fromEntries(previous.filter(([id]) => webhooks.find(id)?.disabled === null));
-    const isDue = exposure?.isCounting && exposure.totalMs >= delayMs && problem.silencedUntil === undefined;
+    const isDue = exposure && hasLasted(exposure, problem, delayMs) && problem.silencedUntil === undefined;
     const due = isDue ? listStartMessages(problem, problems.listSymptoms(problem.id), sent, channels) : [];
     if (due.length === 0 && !before?.clearedAt && Object.keys(sent).length === previous.length) return null;
     for (const { channel } of due) sent[channel.id] = { severity: problem.severity, what: problem.what };

@@ -1,6 +1,11 @@
-// Which problems are listed under another, and which channels get them.
+// Which problems are listed under another, which channels get them, and when.
 import { expect, it } from 'vitest';
-import { listStartMessages } from '../../../../../server/features/monitoring/notifications/incidents.ts';
+import {
+  hasLasted,
+  listStartMessages,
+  startExposure,
+  updateExposure,
+} from '../../../../../server/features/monitoring/notifications/incidents.ts';
 import { groupSymptoms } from '../../../../../server/features/monitoring/problems/group-symptoms.ts';
 import type { Problem, ProblemKind } from '../../../../../server/features/monitoring/problems/problem.ts';
 import type { Channel } from '../../../../../server/features/monitoring/webhooks/webhook.ts';
@@ -54,3 +59,21 @@ it.each([
     );
   },
 );
+
+// Each letter is the severity during ten seconds.
+it.each([
+  ['a short error of a service with a warning', 'SERVICE', 'WWWWEEWW', null],
+  ['a lasting error of a service with a warning', 'SERVICE', 'WWWWEEEE', 70],
+  ['repeated short errors of a service', 'SERVICE', 'WWWWEEWEE', 80],
+  ['an error of a service whose warning was not sent yet', 'SERVICE', 'WWEE', 30],
+  ['an error of a cluster with a warning', 'CLUSTER', 'WWWWE', 40],
+] as const)('decides when to send %s', (_, kind, severities, expectedSeconds) => {
+  let exposure = startExposure(0, 0);
+  const dueIndex = [...severities].findIndex((letter, index) => {
+    const severity = letter === 'E' ? 'ERROR' : 'WARNING';
+    const problem = createProblem('a', 'TASKS_MISSING', { severity, subject: { kind, id: 'a', name: 'a' } });
+    exposure = updateExposure(exposure, problem, false, index * 10_000);
+    return severity === 'ERROR' && hasLasted(exposure, problem, 30_000);
+  });
+  expect(dueIndex === -1 ? null : dueIndex * 10).toBe(expectedSeconds);
+});
