@@ -39,7 +39,7 @@ const describeWrite = (body: CommandBody): Write | null => {
 
 /** @throws Error if the action has not declared the command's node, service or permission. */
 export const assertWriteIsDeclared = (
-  hosts: Pick<Hosts, 'listByNode'>,
+  hosts: Pick<Hosts, 'find' | 'listByNode'>,
   { action, operation }: Run,
   hostId: string,
   body: CommandBody,
@@ -49,7 +49,8 @@ export const assertWriteIsDeclared = (
   const { node, service } = write;
   const { nodes, services } = action.writes?.(operation.plan, operation) ?? {};
   const isNode = ({ kind, id }: Pick<Target, 'kind' | 'id'>): boolean => {
-    if (kind !== 'HOST') return id === node;
+    // An engine that cannot start its node reports no node id, so its leave names none.
+    if (kind !== 'HOST') return id === (node === '' ? hosts.find(hostId)?.memberships[0]?.nodeId : node);
     const reporters = node ? hosts.listByNode(node) : [];
     // A host reports its node only some time after it has joined, or never if it dies.
     return node ? reporters.length === 0 || reporters.some((host) => host.id === id) : id === hostId;
