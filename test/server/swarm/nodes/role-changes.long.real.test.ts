@@ -26,7 +26,7 @@ describe.skipIf(engines.kind !== 'real')(`role changes (${enginesLabel})`, () =>
   const perform = async (mutation: string, input: Record<string, unknown>): Promise<Record<string, any>> => {
     const { id } = await startOperation(system.graphql, mutation, input);
     const done = await waitForOperation(system.graphql, id, 240_000);
-    expect(done).toMatchObject({ state: 'SUCCEEDED' });
+    expect(done).toMatchObject({ failure: null, state: 'SUCCEEDED' });
     return done;
   };
 
