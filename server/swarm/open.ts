@@ -51,7 +51,7 @@ import { getCachedImpactState } from './services/impact-state.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices, type OnServiceRead } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
-import { createReadJobTasks } from './services/read-job-tasks.ts';
+import { createReadJobTasks, createReadReplicaTasks } from './services/read-unlisted-tasks.ts';
 import { createSwarmState, type SwarmState } from './services/state.ts';
 import { createTaskExplainer } from './services/task-explainer.ts';
 import { createExplainKills, createKillCache } from './tasks/out-of-memory.ts';
@@ -163,6 +163,7 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
     ...deps,
     getLastObserved: (cluster) => getCachedImpactState(state, cluster),
     readJobTasks: createReadJobTasks({ state, changes: readChanges }),
+    readReplicaTasks: createReadReplicaTasks({ state, changes: readChanges }),
     readAnonymousData: dataTracker.readAnonymousData,
     findPinHosts: (clusterId, serviceId) => {
       const cluster = clusters.find(clusterId);

@@ -3,6 +3,7 @@
 
 import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
+import { groupBy } from '../../../shared/group-by.ts';
 import type { Json } from '../../../shared/json.ts';
 import type { HostDeps } from '../../hosts/deps.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -13,10 +14,11 @@ import type { Cluster } from '../clusters/cluster.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { ExplainKills } from '../tasks/out-of-memory.ts';
-import { parseTasks, type Task } from '../tasks/tasks.ts';
+import { hasNotEnded, parseTasks, type Task } from '../tasks/tasks.ts';
 import type { ClusterModel } from './impact/cluster-model.ts';
 import { readHostResources } from './impact/read-resources.ts';
 import {
+  type ImpactService,
   type ImpactState,
   type ImpactTask,
   toImpactService,
@@ -30,9 +32,9 @@ export type Workload = ResultOf<'ReadWorkload'>;
 export type StandaloneContainers = Pick<ResultOf<'ReadContainers'>, 'running' | 'standalone' | 'names'>;
 
 /** @throws Failure from `queryManager`; also NOT_ALLOWED for agents that may not read services. */
-export type ReadJobTasks = (
+export type ReadServiceTasks = (
   clusterId: string,
-  jobIds: readonly string[],
+  serviceIds: readonly string[],
   timeoutMs: number,
 ) => Promise<ImpactTask[]>;
 
@@ -57,6 +59,7 @@ export const createWorkloadReader = ({
   explainKills,
   getLastObserved,
   readJobTasks,
+  readReplicaTasks,
   readAnonymousData,
   checkWaitingTasks,
   checkHold,
@@ -66,7 +69,8 @@ export const createWorkloadReader = ({
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
     explainKills: ExplainKills;
     getLastObserved: (cluster: Cluster) => Promise<ImpactState>;
-    readJobTasks: ReadJobTasks;
+    readJobTasks: ReadServiceTasks;
+    readReplicaTasks: ReadServiceTasks;
     readAnonymousData(
       clusterId: string,
       nodes: readonly NodeObservation[],
@@ -102,6 +106,24 @@ export const createWorkloadReader = ({
       services.filter(({ modes }) => modes.some((mode) => mode.endsWith('Job'))).map(({ id }) => id),
       previewTimeoutMs,
     );
+  /** A replica between two tasks is not in the workload, but a change of nodes can still take it from its data. */
+  const addDelayedTasks = async (
+    clusterId: string,
+    services: readonly ImpactService[],
+    tasks: readonly ImpactTask[],
+  ): Promise<readonly ImpactTask[]> => {
+    const tasksByService = groupBy(tasks.filter(hasNotEnded), ({ serviceId }) => serviceId);
+    const lacksReplica = ({ id, slotCount = 0 }: ImpactService): boolean =>
+      new Set(tasksByService.get(id)?.map(({ slot }) => slot)).size < slotCount;
+    const ids = new Set(
+      services
+        .filter((service) => service.mounts.some(({ holdsData }) => holdsData) && lacksReplica(service))
+        .map(({ id }) => id),
+    );
+    if (ids.size === 0) return tasks;
+    const replicaTasks = await readReplicaTasks(clusterId, [...ids], previewTimeoutMs);
+    return [...tasks.filter(({ serviceId }) => !ids.has(serviceId ?? '')), ...replicaTasks];
+  };
   const readResources = readHostResources.bind(null, { hosts, agentConnections, commands: deps.commands });
 
   return {
@@ -144,11 +166,14 @@ export const createWorkloadReader = ({
         ),
       ]);
       const jobTasks = await ofJobs(clusterId, listed).catch(catchFailure);
-      const tasks = jobTasks instanceof Failure ? serviceTasks : [...serviceTasks, ...jobTasks];
       const services = listed.map(
         (service) =>
           (specs instanceof Failure ? null : specs.get(service.id)) ?? toPartialImpactService(service),
       );
+      const tasks = [
+        ...(await addDelayedTasks(clusterId, services, serviceTasks)),
+        ...(jobTasks instanceof Failure ? [] : jobTasks),
+      ];
       const affectedIds = new Set(
         tasks.filter(({ nodeId }) => targets.has(nodeId ?? '')).map(({ serviceId }) => serviceId),
       );

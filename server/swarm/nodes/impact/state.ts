@@ -12,6 +12,8 @@ export type ImpactService = TaskRequirements & {
   id: string;
   name: string;
   mode: ServiceImpact['mode'];
+  /** The number of replicas in the spec of a replicated service. */
+  slotCount?: number | undefined;
   /** Null if the spec could not be read. */
   image: string | null;
   mounts: readonly StorageMount[];
@@ -27,7 +29,7 @@ export type ImpactService = TaskRequirements & {
   parallelism: number;
 };
 
-/** A task whose desired state is running. */
+/** A task that runs, or that Swarm is going to start. */
 export type ImpactTask = PlacedTask & { slot: number | null };
 
 /** Returns the hosts of a pin that would keep the service with its data, or null if it cannot have one. */
@@ -72,6 +74,7 @@ export const toImpactService = (id: string, spec: ServiceSpec): ImpactService =>
     id,
     name: String(spec.Name),
     mode: toMode(Object.entries(spec.Mode ?? {}).flatMap(([key, value]) => (value == null ? [] : [key]))),
+    slotCount: spec.Mode?.Replicated ? Number(spec.Mode.Replicated.Replicas ?? 1) : undefined,
     image: template.ContainerSpec?.Image ?? null,
     mounts: classifyMounts(mounts, spec.Labels),
     clusterVolumes: mounts.flatMap(({ Type, Source }) =>

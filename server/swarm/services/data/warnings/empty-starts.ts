@@ -8,7 +8,7 @@ import type { StorageMount } from '../../../nodes/impact/local-data.ts';
 import type { FindPinHosts, ImpactService } from '../../../nodes/impact/state.ts';
 import type { DataAdvice } from '../../../nodes/impact/warnings.ts';
 import { matchesAllConstraints } from '../../../tasks/constraints.ts';
-import { hasNotEnded, isEnding, type Task } from '../../../tasks/tasks.ts';
+import { hasNotEnded, isActiveJobTask, isEnding, type Task } from '../../../tasks/tasks.ts';
 import { toCachedImpactService } from '../../impact-state.ts';
 import type { CachedService, SwarmState } from '../../state.ts';
 import { type DataRecord, holdsLocalData, isOfMount } from '../inventory/record.ts';
@@ -57,8 +57,10 @@ const findEmptyStart = (
   findHosts: FindPinHosts,
 ): EmptyStart | null => {
   const isPredecessor = (hostId: string | null): boolean => predecessors.some(({ id }) => id === hostId);
-  const isPlaced = ({ nodeId }: Task): boolean => {
-    const other = nodes.get(nodeId ?? '');
+  const isPlaced = (task: Task): boolean => {
+    const other = nodes.get(task.nodeId ?? '');
+    // Just after a drain, the cache may lack the task's replacement.
+    if (other?.availability === 'DRAIN' && !isActiveJobTask(task)) return false;
     return other !== undefined && other.status.state !== 'DOWN' && !isPredecessor(other.hostId);
   };
   const desired = tasks.filter((task) => hasNotEnded(task) && !isEnding(task));
