@@ -96,7 +96,8 @@ describe.skipIf(findRealEngineBlocker() !== null)('ephemeral hosts on real engin
       expect(running.map(({ NodeID }) => NodeID === machine.nodeId)).toEqual([false, false, false]);
       expect((await listNodes(manager)).map(({ ID }) => ID)).not.toContain(machine.nodeId);
       expect(await fixture.readHost(machine.hostId)).toBeNull();
-      await machine.host.stop();
+      // The cleanup runs a command on the machine, which can hang during a shutdown.
+      await machine.host.powerOff();
     },
     400_000,
   );
