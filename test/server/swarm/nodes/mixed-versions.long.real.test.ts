@@ -93,6 +93,11 @@ describe.skipIf(engines.kind !== 'real')(
       managers = [...managers, ...members];
       workers = workers.filter((worker) => !members.includes(worker));
       await expectRoles();
+      // Until its restart, a promoted 20.10 gives the newest engine no certificate (promotion-stuck.long.real.test.ts).
+      for (const member of members.filter((promoted) => getVersion(promoted) === '20.10')) {
+        await restartEngine(member);
+        await until(() => expectRoles().then(() => true), 'the manager is back', 90_000);
+      }
     };
     const demote = async (member: Member): Promise<void> => {
       const override = managers.length === 3 ? '--override NO_FAULT_TOLERANCE --reason test' : '';
