@@ -120,12 +120,12 @@ it('a probe from an address that is not the host’s fails with the system error
 });
 
 it('a probe to an unroutable address fails without an uncaught exception', async () => {
-  // Link-local without an interface: the kernel knows no way there, and nothing leaves this machine.
-  const points = bothAt(await reservePort()).map((point) => ({ ...point, address: 'fe80::1' }));
+  // The kernel refuses to connect to the broadcast address of the loopback network, and nothing leaves this machine.
+  const points = bothAt(await reservePort()).map((point) => ({ ...point, address: '127.255.255.255' }));
   const probes = points.map((point) => ({ ...point, source: null, greet: true }));
   expect(await sendProbes({ nonce, probes, timeoutMs })).toEqual([
-    { outcome: 'FAILED', detail: 'EINVAL' },
-    { outcome: 'FAILED', detail: 'EINVAL' },
+    { outcome: 'FAILED', detail: 'ENETUNREACH' },
+    { outcome: 'FAILED', detail: 'EACCES' },
   ]);
 });
 
