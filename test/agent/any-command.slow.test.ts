@@ -60,13 +60,13 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** Nothing leaves this machine: loopback, link-local without an interface, and what the system reads as loopback. */
+/** Nothing leaves this machine: loopback, its broadcast address, and what the system reads as loopback. */
 const probed = fc.constantFrom(
   '127.88.0.1',
   '127.88.0.2',
   '::1',
   '0.0.0.0',
-  'fe80::1',
+  '127.255.255.255',
   '127.1',
   '',
   '::1%none',
