@@ -13,7 +13,7 @@ import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import type { ObserveHooks } from './change.ts';
 import { confirmWrites } from './confirm-writes.ts';
 import { warnAboutEphemeralManagers } from './ephemeral-managers.ts';
-import { explainPromotionError } from './explain-promotion.ts';
+import { explainPromotionTimeout } from './explain-promotion.ts';
 import { planPromotionOrder } from './join-addresses.ts';
 import type { NodeEffectDeps } from './node-effect.ts';
 import { predictNodeEffect, withRole } from './node-effect.ts';
@@ -109,13 +109,18 @@ const promoteNode = async (
   const hooks: ObserveHooks = {
     findFailure: settle.watchForStuckPromotion(nodeId),
     explainDelay: explainPromotionDelay,
+    explainTimeout: (node) => explainPromotionTimeout(deps.clusters.find(clusterId), node),
     describeResult: describeQuorum,
   };
-  await change
-    .apply(run, clusterId, nodeId, { role: 'manager' }, isWorkingManager, promotionTimeoutMs, hooks)
-    .catch((error: unknown) => {
-      throw explainPromotionError(error, deps.clusters.find(clusterId), nodeId);
-    });
+  await change.apply(
+    run,
+    clusterId,
+    nodeId,
+    { role: 'manager' },
+    isWorkingManager,
+    promotionTimeoutMs,
+    hooks,
+  );
   if (!(await settle.waitForControl(run, nodeId, true)))
     run.warn({
       code: 'CONTROL_PENDING',
