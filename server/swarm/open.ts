@@ -188,7 +188,7 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
     nodeChanges: createNodeChangeHistory({ db, backfill }),
     nodeHistory: createNodeHistory({ db, hosts, clusters, backfills: [backfill, membershipBackfill] }),
     change: createNodeUpdater({ clusters, managers, commands, read, readConfirmed, unlessLeaderless, clock }),
-    settle: createRoleSettler({ db, clock, hosts, agentConnections }),
+    settle: createRoleSettler({ db, clock, hosts, agentConnections, commands }),
     joinAddresses: createReadJoinAddresses({ db }),
     guards: createDrainGuards({
       open: deps.openOperations,

@@ -6,12 +6,16 @@ import type { HostDeps } from '../../hosts/deps.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import type { Change } from '../../platform/events/event.ts';
-import { Failure } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 
 export type RoleSettler = ReturnType<typeof createRoleSettler>;
 
 /** A demoted engine gives up control within 8 seconds (measured). */
 const controlTimeoutMs = 30_000;
+/** An engine without control refuses a read at once. */
+const readTimeoutMs = 2_000;
+/** Agents report a manager that is still starting as NO_LEADER. */
+const noControlCodes: ReadonlySet<string> = new Set(['NOT_MANAGER', 'NO_LEADER']);
 /** Three times swarmkit's interval for reconciling roles (manager/role_manager.go). */
 const demotionSettleMs = 15_000;
 /** A demotion waits two minutes for stalled writes, and they can stall for longer. */
@@ -29,7 +33,8 @@ export const createRoleSettler = ({
   clock,
   hosts,
   agentConnections,
-}: Pick<HostDeps, 'db' | 'clock' | 'hosts' | 'agentConnections'>) => {
+  commands,
+}: Pick<HostDeps, 'commands' | 'db' | 'clock' | 'hosts' | 'agentConnections'>) => {
   /** When each recently demoted node was known to have a worker's certificate. */
   const confirmationTimes = new Map<string, number>();
 
@@ -68,13 +73,19 @@ export const createRoleSettler = ({
       hasControl: boolean,
       target: string = nodeId,
     ): Promise<boolean> => {
-      const agrees = (): boolean => {
+      const agrees = async (): Promise<boolean> => {
         const host = hosts.findByNode(nodeId);
         const swarm = host && agentConnections.get(host.id) ? host.report?.swarm : null;
-        return !swarm || swarm.controlAvailable === hasControl;
+        if (!host || !swarm) return true;
+        if (!swarm.controlAvailable || !hasControl) return swarm.controlAvailable === hasControl;
+        // The report can be from a first start of the manager, which fails if it dials a lost manager.
+        const result = await commands
+          .read(host.id, { kind: 'ReadCluster' }, readTimeoutMs)
+          .catch(catchFailure);
+        return !(result instanceof Failure && noControlCodes.has(result.code));
       };
       return run.step(hasControl ? 'await control' : 'await control given up', target, async () => {
-        const settled = await waitFor(run, async () => (agrees() ? true : null), {
+        const settled = await waitFor(run, async () => ((await agrees()) ? true : null), {
           timeoutMs: controlTimeoutMs,
           intervalMs: 50,
         });
