@@ -71,9 +71,10 @@ describe.skipIf(engines.kind !== 'real')(`a protected replica between two tasks 
   });
 
   it('keeps its node while it waits for a restart', async () => {
-    await run(`node update --label-add tier=db ${other}`);
     await killTask();
     await waitForTask('ready', 'ready');
+    // With this label any earlier, Swarm could have assigned the next task to the other node.
+    await run(`node update --label-add tier=db ${other}`);
     await expectRefusal(`drain ${home}`);
     await expectRefusal(`drain --graceful ${home}`);
     await expectRefusal(`node update --label-rm tier ${home}`);
