@@ -47,7 +47,8 @@ describe.skipIf(engines.kind !== 'real')(`a protected replica between two tasks 
           StopGracePeriod: 600e9,
         },
         Placement: { Constraints: ['node.labels.tier==db'] },
-        RestartPolicy: { Condition: 'on-failure', Delay: 600e9 },
+        // With this policy, Skep cannot tell a server from a periodic service.
+        RestartPolicy: { Condition: 'any', Delay: 600e9 },
       },
     });
     await waitForTask('running', 'running');

@@ -39,7 +39,9 @@ export const createReadReplicaTasks =
     await refreshTasks(deps, clusterId, serviceIds, timeoutMs);
     return serviceIds.flatMap((id) => {
       const [service, tasks] = [deps.state.service(clusterId, id), deps.state.tasks(clusterId, id)];
-      const isPeriodic = service !== null && getServiceKind({ service, tasks }).kind === 'periodic';
+      const classification = service && getServiceKind({ service, tasks });
+      // A long restart delay alone may also belong to a database that has crashed.
+      const isPeriodic = classification?.kind === 'periodic' && classification.isCertain;
       return tasks
         .filter((task) => hasNotEnded(task) && !isEnding(task))
         .filter((task) => !(isPeriodic && isDelayed(task) && task.nodeId !== null))
