@@ -72,6 +72,8 @@ it('makes a manager of the newest engine under a promoted manager of 20.10', {
 
   const { err } = await skep(`${promote} --yes`);
   expect(err).toContain(`upgrade Docker on ${second.hostname} and then on ${newest.hostname}`);
+  expect(err).toContain('no quorum while a manager restarts');
+  expect(err).not.toContain('unlock key');
   for (const host of [second, newest]) {
     await host.stop();
     await host.start();
