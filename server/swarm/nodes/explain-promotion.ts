@@ -3,6 +3,7 @@ import { alwaysOffersAlpn } from '../../hosts/preflight/engine-faults.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { Cluster } from '../clusters/cluster.ts';
+import { getCurrentQuorum } from '../clusters/health/quorum.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { isAutolocked } from '../clusters/settings.ts';
 
@@ -16,7 +17,8 @@ export const explainPromotionTimeout = (cluster: Cluster | null, node: NodeObser
   if (managers.some(({ engineVersion }) => alwaysOffersAlpn(engineVersion))) return null;
   const names = formatNames(managers.map(({ hostname }) => hostname));
   const risks = ['A restart of Docker restarts its tasks'];
-  if (managers.length < 3) risks.push('The swarm has no quorum while a manager restarts');
+  if (getCurrentQuorum(managers).tolerates < 1)
+    risks.push('The swarm has no quorum while a manager restarts');
   if (isAutolocked(cluster.swarm?.spec)) risks.push('A restarted manager needs the unlock key');
   return new Failure(
     'NOT_OBSERVED',
