@@ -26,9 +26,9 @@ export type SecureManual = {
 const manualAddress = 'skep.example.org:4000';
 
 /** Starts the simulated hosts `web-1`, `web-2` …, without a swarm. The caller stops the system. */
-export const startSecureManual = async (hosts: number): Promise<SecureManual> => {
+export const startSecureManual = async (hosts: number, { speed = 10 } = {}): Promise<SecureManual> => {
   const env: NodeJS.ProcessEnv = {};
-  const engines = { kind: 'simulated', version: '28.5', speed: 10 } as const;
+  const engines = { kind: 'simulated', version: '28.5', speed } as const;
   const plain = await startSystem({ engines, prefix: 'web-', hosts, env });
   // startSystem enrols its hosts over plain HTTP, so TLS begins with a restart.
   await plain.server.stop();

@@ -32,7 +32,8 @@ let manual: SecureManual;
 let folder: string;
 
 beforeAll(async () => {
-  manual = await startSecureManual(2);
+  // The webhook receiver rejects a timestamp that is five minutes from the real time, so the clock must not run fast.
+  manual = await startSecureManual(2, { speed: 1 });
   // The examples preview a drain of web-2, which has the data of a database.
   await prepare(
     manual.shell,
