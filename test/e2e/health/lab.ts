@@ -78,6 +78,8 @@ export const startHealthLab = async ({ managers, hasAutolock = false }: SwarmOpt
   );
 
   const faults = new Map<LabHost, Fault>();
+  /** How many outages the test has caused, by node id. */
+  const outageCounts = new Map<string, number>();
   const findMember = (host: LabHost): Member | undefined =>
     system.members.find((other) => other.host === host);
 
@@ -157,6 +159,7 @@ export const startHealthLab = async ({ managers, hasAutolock = false }: SwarmOpt
     keyFile,
     subscriber,
     faults,
+    outageCounts,
     turnAutolockOn,
     enrol,
     addReplacement,

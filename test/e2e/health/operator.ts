@@ -8,7 +8,7 @@ type Step = { text: string; command: string | null };
 export type Problem = {
   kind: string;
   severity: string;
-  subject: { name: string };
+  subject: { id: string; name: string };
   what: string;
   cause: string;
   causedById: string | null;
@@ -18,6 +18,7 @@ export type Problem = {
 
 /** These describe the machine on which the test runs. */
 const environmentKinds = ['DISK_FULL', 'MEMORY_FULL'];
+const minFlappingOutages = 3;
 /** A person needs this long to read a step, during which the last one takes effect. */
 const readingMs = 15_000;
 const stepFields = '{ text command }';
@@ -31,13 +32,21 @@ const shellCommands: [RegExp, Fault[]][] = [
 
 export const listProblems = async ({ system }: HealthLab): Promise<Problem[]> => {
   const { problems } = await system.graphql(
-    `{ problems { kind severity subject { name } what cause causedById nextStep ${stepFields} alternativeStep ${stepFields} } }`,
+    `{ problems { kind severity subject { id name } what cause causedById nextStep ${stepFields} alternativeStep ${stepFields} } }`,
   );
   return problems.filter(({ severity }: Problem) => severity !== 'NOTE');
 };
 
+/** Whether this is the warning about a repaired node that the test broke repeatedly. No step ends it, only time. */
+const isExpectedFlapping = ({ outageCounts }: HealthLab, { kind, subject, what }: Problem): boolean =>
+  kind === 'NODE_FLAPPING' &&
+  what === `${subject.name} keeps dropping out` &&
+  (outageCounts.get(subject.id) ?? 0) >= minFlappingOutages;
+
 export const listOwnProblems = async (lab: HealthLab): Promise<Problem[]> =>
-  (await listProblems(lab)).filter(({ kind }) => !environmentKinds.includes(kind));
+  (await listProblems(lab)).filter(
+    (problem) => !environmentKinds.includes(problem.kind) && !isExpectedFlapping(lab, problem),
+  );
 
 /** Returns the steps that `skep cluster advice` prints. A rebuild is one step with several commands. */
 const readAdvice = async ({ system }: HealthLab, name: string): Promise<Step[][]> => {
@@ -54,10 +63,14 @@ const readAdvice = async ({ system }: HealthLab, name: string): Promise<Step[][]
   );
 };
 
-const listOptions = async (lab: HealthLab, { nextStep, alternativeStep }: Problem): Promise<Step[][]> => {
+const listOptions = async (
+  lab: HealthLab,
+  { kind, nextStep, alternativeStep }: Problem,
+): Promise<Step[][]> => {
   const [, cluster] = /^skep cluster advice (\S+)$/.exec(nextStep.command ?? '') ?? [];
   if (cluster) return readAdvice(lab, cluster);
-  return alternativeStep ? [[nextStep], [alternativeStep]] : [[nextStep]];
+  // The alternative for a flapping node prevents later outages, but does not end this one.
+  return alternativeStep && kind !== 'NODE_FLAPPING' ? [[nextStep], [alternativeStep]] : [[nextStep]];
 };
 
 const findNamedHosts = ({ system }: HealthLab, text: string): LabHost[] =>

@@ -96,6 +96,8 @@ const runCase = async (lab: HealthLab, row: Case): Promise<void> => {
   const members = (engines.kind === 'simulated' ? affected : broken).map(
     ({ hostname }) => system.members.find(({ host }) => host.hostname === hostname) as Member,
   );
+  if (fault !== 'without agent')
+    for (const { id } of affected) lab.outageCounts.set(id, (lab.outageCounts.get(id) ?? 0) + 1);
   const startedAt = system.now();
   const listEvents = () => subscriber.received.filter(({ at }) => new Date(at) >= startedAt);
   await Promise.all(members.map((member) => lab.inject(member, fault)));
@@ -158,7 +160,7 @@ const runCase = async (lab: HealthLab, row: Case): Promise<void> => {
   await lab.waitForService();
   const after = await waitUntilHealthy(lab);
   const { code, out } = await lab.skep('problems');
-  // The disk or the memory of this machine may be nearly full.
+  // A node may be flapping, and the disk or the memory of this machine may be nearly full.
   expect(code, out).toBe((await listProblems(lab)).length === 0 ? 0 : code);
   // The removal of a replaced node is an event of MEMBERSHIP.
   for (const { id } of after.filter(isAffected))
@@ -193,12 +195,13 @@ const describeCases = (title: string, options: SwarmOptions, cases: Case[]): voi
   });
 };
 
+/** A worker has three outages before it is replaced, so these cases also cover a flapping node. */
 const listNodeCases = (victim: Victim): Case[] => [
   [victim, 'powered off', 'DOWN HOST_UNREACHABLE', 'NODE_DOWN'],
   [victim, 'without agent', 'IMPAIRED AGENT_SILENT', 'AGENT_SILENT'],
   [victim, 'cut off', 'DOWN NO_HEARTBEAT', 'NODE_DOWN'],
-  [victim, 'replaced', 'DOWN HOST_UNREACHABLE', 'NODE_DOWN'],
   [victim, 'without engine', 'DOWN ENGINE_DOWN', 'NODE_DOWN'],
+  [victim, 'replaced', 'DOWN HOST_UNREACHABLE', 'NODE_DOWN'],
   [victim, 'replaced and brought back', 'DOWN HOST_UNREACHABLE', 'NODE_DOWN'],
 ];
 
