@@ -70,7 +70,10 @@ export const getReleaseClockEnv = (name: string): NodeJS.ProcessEnv => ({
   TEST_CLOCK_AHEAD_MS: String(Date.parse(readReleaseInfo(name).endedAt) + 1_000 - now),
 });
 
-/** @returns the path of the extracted program inside `dir`. */
+/**
+ * Overwrites the same program of another release, so releases that run at once each need their own `dir`.
+ * @returns the path of the extracted program inside `dir`.
+ */
 export const extractReleaseProgram = (
   name: string,
   program: 'agent.cjs' | 'skep.cjs' | 'client.js' | 'documents.js',

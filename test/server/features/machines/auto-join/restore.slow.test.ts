@@ -184,12 +184,16 @@ it('keeps the agents of releases trying until the confirmation', async () => {
         server: system.server.agentUrl,
         enrolment: line.secret,
         env: system.machines.clockEnv,
-        entry: extractReleaseProgram(release, 'agent.cjs', system.dir),
+        entry: extractReleaseProgram(release, 'agent.cjs', mkdtempSync(join(system.dir, 'release-'))),
       }),
     );
   const waitForLogs = (text: string) =>
     until(
-      () => agents.every(({ logPath }) => readLog(logPath).includes(text)),
+      () => {
+        for (const [index, { logPath }] of agents.entries())
+          expect(readLog(logPath), releases[index]).toContain(text);
+        return true;
+      },
       `each agent logs ${text}`,
       60_000,
     );
