@@ -198,10 +198,8 @@ export const listNetworks = async (
   const filters = parseFilters(engine.profile, query, validFilters);
   if (filters.get('type')?.includes('builtin'))
     return [{ Name: 'bridge', Id: engine.bridgeId, Scope: 'local', Driver: 'bridge' }];
-  const networks = engine.membership?.controlAvailable
-    ? await listVisibleNetworks(world, engine)
-    : engine.leakedNetworks;
-  return networks
+  const networks = engine.membership?.controlAvailable ? await listVisibleNetworks(world, engine) : [];
+  return [...networks, ...engine.leakedNetworks]
     .filter(({ name }) => (filters.get('name') ?? ['']).some((part) => name.includes(part)))
     .map((network) => toNetworkJson(engine, network));
 };

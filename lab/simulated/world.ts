@@ -51,6 +51,8 @@ export type SimulatedEngine = LabHost & {
   emitEventStorm(count: number): void;
   /** Makes a worker keep this network of its swarm after it leaves, as real engines sometimes do. */
   leakNetwork(name: string): void;
+  /** Removes those networks, as a real engine usually does some seconds after it has left. */
+  removeLeakedNetworks(): void;
   /** Runs a container that belongs to no task, as `docker run` does. */
   runContainer(name: string, mount?: { volume: string; target: string }): void;
   /** Lists the running containers like GET /containers/json, but at once. */
@@ -275,6 +277,9 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
     leakNetwork: (name) => {
       const networks = [...(engine.membership?.cluster.networks.values() ?? [])];
       engine.leakedNetworks.push(...networks.filter((network) => network.name === name));
+    },
+    removeLeakedNetworks: () => {
+      engine.leakedNetworks = [];
     },
     listContainers: () => listContainers(engine, new URLSearchParams()),
     runContainer: (name, mount) =>

@@ -1,10 +1,14 @@
 // Checks that the hosts keep nothing of the old swarm that would conflict with the new services.
+import type { Network } from '../../../../protocol/results/networks.ts';
 import type { Run } from '../../../operations/action.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { formatNames } from '../../../platform/format-names.ts';
+import { getWritableCluster } from '../../../swarm/clusters/find.ts';
+import { queryWithFailover } from '../../../swarm/clusters/managers/query-manager.ts';
 import type { RebuildContext } from './context.ts';
 import type { RebuildDeps } from './deps.ts';
+import type { RebuildOptions } from './input.ts';
 
 /** An engine removes the networks of its tasks a few seconds after it has left. */
 const networkRemovalTimeoutMs = 20_000;
@@ -59,21 +63,49 @@ const listStaleNetworks = async (
  * daemon/cluster/executor/container/adapter.go, removeNetworks). Such a network keeps its name and VXLAN id, which
  * the new swarm assigns again. The Engine API cannot remove it, but a restart of the engine does.
  */
-export const waitForOldNetworksRemoved = async (
-  deps: RebuildDeps,
-  run: Run,
-  context: RebuildContext,
+const waitUntilRemoved = async (
+  waiter: Parameters<typeof waitFor>[0],
+  listStale: () => Promise<StaleNetworks[]>,
 ): Promise<void> => {
   let stale: StaleNetworks[] = [];
   const poll = async (): Promise<true | null> => {
-    stale = await listStaleNetworks(deps, context);
+    stale = await listStale();
     return stale.length === 0 || null;
   };
-  if (await waitFor(run, poll, { timeoutMs: networkRemovalTimeoutMs, intervalMs: 1_000 })) return;
+  if (await waitFor(waiter, poll, { timeoutMs: networkRemovalTimeoutMs, intervalMs: 1_000 })) return;
   const places = stale.flatMap(({ hostname, names }) => names.map((name) => `${name} on ${hostname}`));
   throw new Failure(
     'STALE_NETWORK',
     `Docker has kept networks of the old swarm, which would block new tasks: ${formatNames(places)}`,
     `restart Docker on ${stale.map(({ hostname }) => hostname).join(', ')} (systemctl restart docker), then run the command again`,
+  );
+};
+
+/** @throws Failure STALE_NETWORK */
+export const waitForOldNetworksRemoved = (
+  deps: RebuildDeps,
+  run: Run,
+  context: RebuildContext,
+): Promise<void> => waitUntilRemoved(run, () => listStaleNetworks(deps, context));
+
+/**
+ * A manager that was in the old swarm lists its leftover networks among those of the new one, so a plan would take them
+ * for restored (moby daemon/server/router/network/network_routes.go).
+ * @throws Failure STALE_NETWORK, or if the new cluster cannot be read or changed.
+ */
+export const waitForOldNetworksUnlisted = async (
+  deps: RebuildDeps,
+  options: RebuildOptions,
+): Promise<void> => {
+  const into = getWritableCluster(deps, options.into);
+  const old = await deps.lastKnown.listObjects<Network>(options.cluster, 'NETWORK');
+  // A rebuild never creates the ingress network.
+  const oldIds = new Set(old.filter(({ ingress }) => !ingress).map(({ id }) => id));
+  await waitUntilRemoved(deps, () =>
+    queryWithFailover(deps, into.id, 'ReadNetworks', async (host) => {
+      const { networks } = await deps.commands.read(host.id, { kind: 'ReadNetworks', withoutServices: true });
+      const names = networks.filter(({ id }) => oldIds.has(id)).map(({ name }) => name);
+      return names.length > 0 ? [{ hostname: host.report?.hostname ?? host.name, names }] : [];
+    }),
   );
 };

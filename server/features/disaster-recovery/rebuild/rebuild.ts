@@ -11,6 +11,7 @@ import { checkConfirmed, findCluster, requireCluster } from '../../../swarm/clus
 import type { RebuildDeps } from './deps.ts';
 import { executeRebuild, type StoredPlan } from './execute.ts';
 import { parseFileValues, rebuildInputSchema } from './input.ts';
+import { waitForOldNetworksUnlisted } from './leftovers.ts';
 import { planRebuild } from './plan.ts';
 import { checkLost, validateRebuild } from './validate.ts';
 
@@ -89,6 +90,7 @@ export const rebuildClusterAction = (deps: RebuildDeps) => {
       const from = requireCluster(clusters, plan.options.cluster);
       checkConfirmed(from, plan.options.confirm);
       checkLost(deps, from);
+      await waitForOldNetworksUnlisted(deps, plan.options);
       const planned = await planRebuild(deps, plan.options, values ?? parseFileValues({}));
       const result = await validateRebuild(deps, planned, operation);
       plan.steps = planned.steps.map(({ stage, key }) => ({ stage, key }));
