@@ -2,7 +2,7 @@
 // enforces constraints.
 
 import { isDisplaced, meetsConstraints } from './constraints.ts';
-import { emitContainerEvent, parseVolumeMounts, requireRunningTask } from './containers.ts';
+import { emitContainerEvent, getContainerId, parseVolumeMounts, requireRunningTask } from './containers.ts';
 import { createVolume } from './create-routes.ts';
 import { exitsOnSigterm, predictExit, predictUnhealthyMs } from './exit-code.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
@@ -167,9 +167,10 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
       });
       return;
     }
-    const engine = world.createsTaskVolumes && findNodeEngine(world, cluster, node.id);
+    const engine = findNodeEngine(world, cluster, node.id);
     for (const { volume } of parseVolumeMounts(getObject(task.spec, 'ContainerSpec')))
-      if (engine && volume) createVolume(world, engine, { Name: volume });
+      if (engine && (volume === '' || world.createsTaskVolumes))
+        createVolume(world, engine, { Name: volume || getContainerId(task) });
     setTaskState(world, cluster, task, 'running', 'started');
     const exit = predictExit(cluster, task.spec);
     if (exit === null) return;

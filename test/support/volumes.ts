@@ -1,5 +1,5 @@
-// Writes and reads the volumes of simulated engines. Tasks do not create volumes there, but their containers mount
-// those that `writeVolume` or a copy has created.
+// Writes and reads the volumes of simulated engines. Tasks create only their anonymous volumes there, and
+// mount the named ones that `writeVolume` or a copy has created.
 //
 // To break a copy, use the engine that `getSimulatedEngine` returns:
 //   engine.fault({ match: archiveCalls.export, kind: 'cut' })            also 'flip-bit', and on archiveCalls.import
@@ -36,6 +36,14 @@ export const writeVolume = (
   for (const [path, content] of Object.entries(files))
     contents.set(path, typeof content === 'string' ? Buffer.from(content) : content);
   volumes.set(name, Object.assign(volume, settings, { files: contents }));
+};
+
+/** Returns the name of the anonymous volume of the service's running task, which is the id of its container. */
+export const getAnonymousVolume = (host: LabHost, service: string): string => {
+  const containers = getSimulatedEngine(host).listContainers();
+  const container = containers.find(({ Names }) => String(Names).startsWith(`/${service}.`));
+  if (!container) throw new Error(`${service} does not run on ${host.hostname}`);
+  return String(container.Id);
 };
 
 /** Returns the text of each file by path, or null if the host has no such volume. */

@@ -332,6 +332,19 @@ describeContract('services', (lab) => {
     expect((await inspect()).UpdateStatus.State).toBe('rollback_started');
   });
 
+  test('creates the anonymous volume of a task before anything writes to it', async () => {
+    const Mounts = [{ Type: 'volume', Target: '/data' }];
+    const spec = service('anonymous', gracefulCommand, {
+      ContainerSpec: { Image: 'bb:1', Command: gracefulCommand, Mounts },
+      Placement: { Constraints: [`node.id==${await getNodeId(lab.member(2))}`] },
+    });
+    expect((await lab.member(1).api.call('POST', '/services/create', spec)).status).toBe(201);
+    await until(async () => expect(await running({ service: ['anonymous'] })).toHaveLength(2));
+    const { Volumes } = JSON.parse((await lab.member(2).api.call('GET', '/system/df')).text);
+    const empty = { Name: expect.stringMatching(/^[0-9a-f]{64}$/), UsageData: { Size: 0, RefCount: 1 } };
+    expect(Volumes).toMatchObject([empty, empty]);
+  });
+
   test('reports no error for an unhealthy task that exits with 0 when it is stopped', async () => {
     const Healthcheck = { Test: ['CMD-SHELL', 'exit 1'], Interval: 1e9, Retries: 1 };
     const sick = service('sick', gracefulCommand, {

@@ -10,7 +10,13 @@ import {
 } from '../../../../support/operations.ts';
 import { createPerform } from '../../../../support/perform.ts';
 import { until } from '../../../../support/until.ts';
-import { archiveCalls, getSimulatedEngine, readVolume, writeVolume } from '../../../../support/volumes.ts';
+import {
+  archiveCalls,
+  getAnonymousVolume,
+  getSimulatedEngine,
+  readVolume,
+  writeVolume,
+} from '../../../../support/volumes.ts';
 import { waitForProblem, waitForProblemToEnd } from '../../../../support/wait-for-problem.ts';
 import { allActive, type MoveSwarm, mountVolume, startMoveSwarm } from './fixture.ts';
 
@@ -29,12 +35,6 @@ describe('moves that do not happen, on SIMULATED engines', () => {
     writeVolume(swarm.source.host, name, { rows: '1' });
     return swarm.startService(name, { container: { Mounts: [mountVolume(name)] }, ...fields });
   };
-  const findAnonymousVolume = (service: string): string =>
-    String(
-      getSimulatedEngine(swarm.source.host)
-        .listContainers()
-        .find(({ Names }) => String(Names).startsWith(`/${service}.`))?.Id,
-    );
   const expectRefusal = async (name: string, code: string, text: string | RegExp, input = {}) => {
     const { Version } = await swarm.readService(name);
     const { state, failure } = await swarm.move(name, input);
@@ -171,7 +171,7 @@ describe('moves that do not happen, on SIMULATED engines', () => {
 
   it('offers no pin to a service whose only data is in an anonymous volume', async () => {
     await swarm.startService('anon', { container: { Mounts: [mountVolume('', { Target: '/data' })] } });
-    writeVolume(swarm.source.host, findAnonymousVolume('anon'), { rows: '1' });
+    writeVolume(swarm.source.host, getAnonymousVolume(swarm.source.host, 'anon'), { rows: '1' });
     const { hint } = await expectRefusal('anon', 'NOT_MOVABLE', 'has data in an anonymous volume at /data');
     expect(hint).not.toContain('skep service pin');
   });
@@ -180,8 +180,7 @@ describe('moves that do not happen, on SIMULATED engines', () => {
     const Mounts = [mountVolume('cache'), mountVolume('', { Target: '/dump' })];
     await startWithVolume('cache', { container: { Mounts } });
     const engine = getSimulatedEngine(swarm.source.host);
-    const volume = findAnonymousVolume('cache');
-    writeVolume(swarm.source.host, volume, {});
+    const volume = getAnonymousVolume(swarm.source.host, 'cache');
     expect((await swarm.move('cache', { dryRun: true })).failure).toBeNull();
 
     writeVolume(swarm.source.host, volume, { rows: '1' });

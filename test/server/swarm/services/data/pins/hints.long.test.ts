@@ -12,7 +12,7 @@ import { callDocker } from '../../../../../support/docker.ts';
 import { createService } from '../../../../../support/services.ts';
 import type { Member } from '../../../../../support/system.ts';
 import { until } from '../../../../../support/until.ts';
-import { getSimulatedEngine, writeVolume } from '../../../../../support/volumes.ts';
+import { getAnonymousVolume, writeVolume } from '../../../../../support/volumes.ts';
 import { waitForProblem } from '../../../../../support/wait-for-problem.ts';
 
 let swarm: DataSwarm;
@@ -77,15 +77,9 @@ it('refuses a pin that would replace a task with data in an anonymous volume', a
   });
   await swarm.waitForTasks('anon', home);
   await swarm.setConstraints('anon');
-  const containers = getSimulatedEngine(home.host).listContainers();
-  const container = containers.find(({ Names }) => String(Names).startsWith('/anon.'));
-  writeVolume(home.host, String(container?.Id), { rows: 'rows' });
-  await until(async () => {
-    await swarm.dryRun('setNodeAvailability', toDrain(home));
-    return (await swarm.perform('pinService', { service: 'anon', dryRun: true })).failure.message.includes(
-      'anonymous volume',
-    );
-  }, 'the refusal names the volume');
+  writeVolume(home.host, getAnonymousVolume(home.host, 'anon'), { rows: 'rows' });
+  const { failure } = await swarm.perform('pinService', { service: 'anon', dryRun: true });
+  expect(failure.message).toContain('anonymous volume');
   const pinTo = ({ host }: Member) => swarm.dryRun('pinService', { service: 'anon', hosts: [host.hostname] });
   expect((await pinTo(other)).failure).toMatchObject({
     code: 'LOCAL_DATA',

@@ -121,7 +121,7 @@ describe(`pinning all services (${enginesLabel})`, () => {
       const mounting = (...volumes: string[]) => service('1', { entrypoint: writingCommand, volumes });
       const services = { db: mounting('/data', 'logs:/logs'), index: mounting('/data') };
       await swarm.deploy('wiki', services, { top: { volumes: { logs: {} } } });
-      // A simulated engine has an anonymous volume only once a test has filled it.
+      // Simulated tasks do not run their command.
       for (const { host } of swarm.system.members)
         for (const { Id, Names } of getSimulatedEngine(host).listContainers())
           if (String(Names).startsWith('/wiki_')) writeVolume(host, String(Id), { rows: '1' });

@@ -15,7 +15,12 @@ import { createAdminCli } from '../../../../../support/skep.ts';
 import { crashingService, listWarningCodes, service, toFiles } from '../../../../../support/stack-system.ts';
 import type { Member } from '../../../../../support/system.ts';
 import { until } from '../../../../../support/until.ts';
-import { getSimulatedEngine, readVolume, writeVolume } from '../../../../../support/volumes.ts';
+import {
+  getAnonymousVolume,
+  getSimulatedEngine,
+  readVolume,
+  writeVolume,
+} from '../../../../../support/volumes.ts';
 import { waitForProblem } from '../../../../../support/wait-for-problem.ts';
 
 let swarm: DataSwarm;
@@ -267,14 +272,7 @@ describe('a protected cluster', () => {
       template: { Placement: { Constraints: overlap.constraints } },
     });
     await swarm.waitForTasks('anon', home);
-    const containers = getSimulatedEngine(home.host).listContainers();
-    writeVolume(home.host, String(containers.find(({ Names }) => String(Names).startsWith('/anon.'))?.Id), {
-      rows: '1',
-    });
-    await until(
-      async () => (await swarm.dryRun('removeService', { service: 'anon' })).guards[0],
-      'Skep knows the volume',
-    );
+    writeVolume(home.host, getAnonymousVolume(home.host, 'anon'), { rows: '1' });
     expect(await swarm.perform('removeService', { service: 'anon' })).toMatchObject(refused);
   });
 
@@ -314,15 +312,10 @@ describe('a protected cluster', () => {
 
   it('gives no hint that trades a named volume for a leftover anonymous one', async () => {
     await swarm.succeed('deployStack', toStack('fixed', 'db', '/data'));
-    const containers = getSimulatedEngine(home.host).listContainers();
-    const anonymous = String(containers.find(({ Names }) => String(Names).startsWith('/fixed_db.'))?.Id);
-    writeVolume(home.host, anonymous, { rows: 'old' });
+    writeVolume(home.host, getAnonymousVolume(home.host, 'fixed_db'), { rows: 'old' });
     writeVolume(home.host, 'fixed_data', { rows: 'current' });
     const named = toStack('fixed', 'db', 'data:/data');
-    const { nextSteps } = await until(
-      async () => findWarning(await swarm.dryRun('deployStack', named), 'ANONYMOUS_DATA'),
-      'Skep knows the volume',
-    );
+    const { nextSteps } = findWarning(await swarm.dryRun('deployStack', named), 'ANONYMOUS_DATA');
     expect(nextSteps).toMatchObject([
       { text: 'Continue only if the data that fixed_db needs is in fixed_data' },
     ]);
