@@ -44,6 +44,8 @@ export const createHostScanner = (deps: Deps) => {
   const lastScans = new Map<string, { taskIds: ReadonlySet<string>; atMs: number }>();
   /** The earliest time of the next background measurement, by node id. */
   const measureAfterMs = new Map<string, number>();
+  /** The last measurement that each node was asked for. These promises never reject. */
+  const lastMeasurements = new Map<string, Promise<unknown>>();
   /**
    * The ephemeral hosts whose last scan has failed although they were there, by node id. `connection` is that of the
    * agent since `sinceMs`, and null if the host has been away since.
@@ -116,20 +118,32 @@ export const createHostScanner = (deps: Deps) => {
   };
 
   const measure = async (nodeId: string, records: readonly DataRecord[]): Promise<void> => {
+    // An agent shares a running measurement with later requests, although it lacks what was written since its start.
+    await lastMeasurements.get(nodeId);
     const host = findHost(nodeId, 'ReadDisk');
     if (!host) return;
     const startMs = clock.monotonicMs();
     measureAfterMs.set(nodeId, Number.POSITIVE_INFINITY);
-    const { volumes } = await commands
+    const measurement = commands
       .read(host.id, { kind: 'ReadDisk' }, measureTimeoutMs)
       .finally(() => measureAfterMs.set(nodeId, startMs + pauseFactor * (clock.monotonicMs() - startMs)));
+    lastMeasurements.set(
+      nodeId,
+      measurement.then(
+        () => null,
+        () => null,
+      ),
+    );
+    const { volumes } = await measurement;
     const empty = new Set(volumes.filter(({ bytes }) => bytes === 0).map(({ name }) => name));
-    // A record that has changed since the listing may be in use again.
-    const measured = new Set(records);
+    const listed = new Map(records.map((record) => [record.id, record]));
+    // A record that has changed since the listing may be in use again, so only a result with data still applies.
+    const isApplicable = (record: DataRecord): boolean =>
+      empty.has(record.source) ? listed.get(record.id) === record : listed.has(record.id);
     await update(() => ({
       saved: inventory
         .listOnNode(nodeId)
-        .filter((record) => measured.has(record))
+        .filter(isApplicable)
         .map((record) => ({
           ...record,
           isEmpty: empty.has(record.source),
@@ -184,7 +198,7 @@ export const createHostScanner = (deps: Deps) => {
     },
     /** Scans the nodes whose tasks have changed, or whose last scan is old. */
     scanDueNodes: async (clusters: readonly Cluster[]): Promise<void> => {
-      for (const byNode of [lastScans, measureAfterMs, failures])
+      for (const byNode of [lastScans, measureAfterMs, lastMeasurements, failures])
         for (const id of byNode.keys()) if (!hosts.findByNode(id)) byNode.delete(id);
       for (const { id, nodes } of clusters) {
         const running = new Map([...nodes.keys()].map((nodeId): [string, Task[]] => [nodeId, []]));
