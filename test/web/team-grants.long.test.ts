@@ -73,15 +73,15 @@ describe.skipIf(browserSkipReason)(`grants for stacks in the console${browserSki
       expect(await session.search('page ', 'Stacks')).not.toMatch(/Nodes|Fleet|Maintenance/);
     });
 
-    it('reads a config and opens a shell', async () => {
+    it('reads a config, and requests a shell that only the host refuses', async () => {
       await session.goto('/secrets');
       await chooseAction(page, 'Actions for shop_site', 'Show the content');
       expect(await dialog.getByLabel('Content').inputValue()).toBe('site.conf of shop');
       await session.goto('/services/production/shop_web');
       await page.getByRole('link', { name: 'Open a shell in shop_web.1' }).click();
       await page.locator('form.ask button[type=submit]').click();
-      await page.locator('.xterm').waitFor();
-      await page.keyboard.type('echo $((6 * 7))\n');
+      // Simulated hosts run no programs. A missing permission would be named in this message too.
+      await session.expectPage(/running a program in shop_web: the agent of \S+ does not allow exec\.$/);
       await session.expectPage('shop_web.1, on');
     });
 
