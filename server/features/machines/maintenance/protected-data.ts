@@ -4,6 +4,7 @@ import { overridesProtection } from '../../../operations/validation.ts';
 import { formatNextStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { previewDrain } from '../../../swarm/nodes/preview.ts';
+import { checkInventory } from '../../../swarm/services/data/protection/check-inventory.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain } from './outage.ts';
 import type { MaintenancePlan } from './plan.ts';
@@ -20,13 +21,19 @@ export const explainDataRisk = async (
   nodes: readonly NodeObservation[],
   next: NodeObservation,
 ): Promise<string | null> => {
-  if (graceful || !deps.clusters.find(clusterId)?.protectData || overridesProtection(run.operation))
-    return null;
+  const cluster = deps.clusters.find(clusterId);
+  if (graceful || !cluster?.protectData || overridesProtection(run.operation)) return null;
   if (skipsDrain(deps, clusterId, nodes, next)) return null;
   const [last, atMs] = [lastRisks.get(run), run.clock.monotonicMs()];
   if (last && atMs - last.atMs < recheckMs) return last.reason;
-  const { warnings } = await previewDrain(deps.workload, clusterId, nodes, [next], { isTemporary: true });
-  const risk = warnings.find(({ dataRisk }) => dataRisk && dataRisk !== 'UNKNOWN');
+  const { warnings, hasUnknownMounts } = await previewDrain(deps.workload, clusterId, nodes, [next], {
+    isTemporary: true,
+  });
+  const isUnread = hasUnknownMounts || warnings.some(({ dataRisk }) => dataRisk === 'UNKNOWN');
+  const [risk] = [
+    ...warnings.filter(({ dataRisk }) => dataRisk && dataRisk !== 'UNKNOWN'),
+    ...(isUnread ? checkInventory(deps, cluster, ({ nodeId }) => nodeId === next.id) : []),
+  ];
   if (!risk) return null;
   const remedy = risk.nextSteps?.find(({ command }) => command);
   const reason = `${next.hostname} waits, because ${risk.title}${remedy ? `. ${formatNextStep(remedy)}` : ''}`;

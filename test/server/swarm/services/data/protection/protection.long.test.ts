@@ -187,7 +187,7 @@ describe('a protected cluster', () => {
     },
   );
 
-  it('holds a maintenance back at a node whose data has become a risk', async () => {
+  it('holds a maintenance back at a node whose data has become a risk, or cannot be checked', async () => {
     const { graphql } = swarm.system;
     await swarm.createDatabase('late', home);
     await swarm.succeed('pinService', { service: 'late' });
@@ -203,13 +203,22 @@ describe('a protected cluster', () => {
       );
     await until(async () => (await swarm.readAvailability(other)) === 'drain', 'the first node is drained');
     await swarm.succeed('unpinService', { service: 'late' });
+    const expectToWait = async (reason: string): Promise<void> => {
+      await until(
+        async () =>
+          JSON.stringify((await readOperation(graphql, id)).steps).includes(`waits, because ${reason}`),
+        'the second node waits',
+      );
+      expect(await swarm.readAvailability(home)).toBe('active');
+    };
+    const engine = getSimulatedEngine(manager.host);
+    engine.fault({ match: 'GET /services', kind: 'status' });
     await proceed(other);
-    await until(
-      async () =>
-        JSON.stringify((await readOperation(graphql, id)).steps).includes('waits, because late would start'),
-      'the second node waits',
+    await expectToWait(
+      'Skep cannot read the services, so it cannot tell whether the data of late is at risk',
     );
-    expect(await swarm.readAvailability(home)).toBe('active');
+    engine.clearFaults();
+    await expectToWait('late would start');
     await swarm.succeed('pinService', { service: 'late' });
     await proceed(home);
     expect((await waitForOperation(graphql, id)).state).toBe('SUCCEEDED');

@@ -1,0 +1,41 @@
+// The safety check of a cluster that protects its data, for a change whose effect on the services is unknown.
+
+import { followsPin } from '../../../../../shared/service-pins.ts';
+import type { Guard } from '../../../../operations/operation.ts';
+import { listSubjects } from '../../../../operations/task-effect.ts';
+import { serviceSubject, withMessage } from '../../../../platform/finding.ts';
+import { formatNames } from '../../../../platform/format-names.ts';
+import { nextStep } from '../../../../platform/next-step.ts';
+import type { Cluster } from '../../../clusters/cluster.ts';
+import { type DataRecord, formatRecord } from '../inventory/record.ts';
+import { isInUse, type UsedDataDeps } from './used-data.ts';
+
+/** Without the workload, only the inventory tells whether there is data to lose. */
+export const checkInventory = (
+  deps: UsedDataDeps,
+  cluster: Cluster,
+  mayBeAffected: (record: DataRecord) => boolean,
+): Guard[] => {
+  const isPinned = ({ role, serviceId }: DataRecord): boolean => {
+    const service = deps.state.service(cluster.id, serviceId ?? '');
+    // No pin keeps an anonymous volume.
+    return role === 'HOME' && service !== null && followsPin(service);
+  };
+  const data = deps.dataTracker
+    .listInCluster(cluster.id)
+    .filter((record) => record.role !== 'OTHER' && isInUse(deps, cluster, record) && !isPinned(record))
+    .filter(mayBeAffected)
+    .map((record) => ({ ...record, name: record.serviceName ?? record.source }));
+  if (data.length === 0) return [];
+  const names = formatNames([...new Set(data.map(({ name }) => name))].sort(), 3);
+  return [
+    withMessage({
+      guard: 'PROTECTED_DATA',
+      title: `Skep cannot read the services, so it cannot tell whether the data of ${names} is at risk`,
+      subjects: listSubjects(data, (record) =>
+        serviceSubject(record, `may lose the ${formatRecord({ ...record, serviceName: null })}`),
+      ),
+      nextSteps: [nextStep('Try again in a moment')],
+    }),
+  ];
+};
