@@ -44,7 +44,7 @@ export const createHostScanner = (deps: Deps) => {
   const lastScans = new Map<string, { taskIds: ReadonlySet<string>; atMs: number }>();
   /** The earliest time of the next background measurement, by node id. */
   const measureAfterMs = new Map<string, number>();
-  /** The last measurement that each node was asked for. These promises never reject. */
+  /** The end of the latest measurement, by node id. These promises never reject, and retain no result. */
   const lastMeasurements = new Map<string, Promise<unknown>>();
   /**
    * The ephemeral hosts whose last scan has failed although they were there, by node id. `connection` is that of the
@@ -118,7 +118,7 @@ export const createHostScanner = (deps: Deps) => {
   };
 
   const measure = async (nodeId: string, records: readonly DataRecord[]): Promise<void> => {
-    // An agent shares a running measurement with later requests, although it lacks what was written since its start.
+    // An agent shares a running measurement with later requests, which would miss what was written since its start.
     await lastMeasurements.get(nodeId);
     const host = findHost(nodeId, 'ReadDisk');
     if (!host) return;
