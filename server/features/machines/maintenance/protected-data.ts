@@ -4,7 +4,7 @@ import { overridesProtection } from '../../../operations/validation.ts';
 import { formatNextStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { previewDrain } from '../../../swarm/nodes/preview.ts';
-import { checkInventory } from '../../../swarm/services/data/protection/check-inventory.ts';
+import { findDataRisks } from '../../../swarm/services/data/protection/find-data-risks.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain } from './outage.ts';
 import type { MaintenancePlan } from './plan.ts';
@@ -26,14 +26,9 @@ export const explainDataRisk = async (
   if (skipsDrain(deps, clusterId, nodes, next)) return null;
   const [last, atMs] = [lastRisks.get(run), run.clock.monotonicMs()];
   if (last && atMs - last.atMs < recheckMs) return last.reason;
-  const { warnings, hasUnknownMounts } = await previewDrain(deps.workload, clusterId, nodes, [next], {
-    isTemporary: true,
-  });
-  const isUnread = hasUnknownMounts || warnings.some(({ dataRisk }) => dataRisk === 'UNKNOWN');
-  const [risk] = [
-    ...warnings.filter(({ dataRisk }) => dataRisk && dataRisk !== 'UNKNOWN'),
-    ...(isUnread ? checkInventory(deps, cluster, ({ nodeId }) => nodeId === next.id) : []),
-  ];
+  const effect = await previewDrain(deps.workload, clusterId, nodes, [next], { isTemporary: true });
+  const { known, unchecked } = findDataRisks(deps, cluster, effect, ({ nodeId }) => nodeId === next.id);
+  const risk = known[0] ?? unchecked[0];
   if (!risk) return null;
   const remedy = risk.nextSteps?.find(({ command }) => command);
   const reason = `${next.hostname} waits, because ${risk.title}${remedy ? `. ${formatNextStep(remedy)}` : ''}`;

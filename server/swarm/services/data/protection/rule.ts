@@ -9,7 +9,7 @@ import { formatSubject, pickFindingDetails } from '../../../../platform/finding.
 import { formatNextStep } from '../../../../platform/next-step.ts';
 import type { Clusters } from '../../../clusters/registry.ts';
 import type { DataRecord } from '../inventory/record.ts';
-import { checkInventory } from './check-inventory.ts';
+import { findDataRisks } from './find-data-risks.ts';
 import type { UsedDataDeps } from './used-data.ts';
 
 type Deps = UsedDataDeps & { clusters: Clusters; operations: () => Pick<Operations, 'listOpen'> };
@@ -49,15 +49,13 @@ export const createProtectedDataRule = (deps: Deps): Rule => ({
     const lineage = [operation, ...parents];
     if (lineage.some(({ traits }) => traits?.checksDataItself)) return {};
 
-    const risks = [...warnings, ...(effect?.warnings ?? [])].filter(({ dataRisk }) => dataRisk);
-    const known = risks.filter(({ dataRisk }) => dataRisk !== 'UNKNOWN');
-    const isUnread = effect?.hasUnknownMounts || known.length < risks.length;
-    const added = [
-      ...known.map(toGuard),
-      ...(isUnread
-        ? checkInventory(deps, cluster, (record) => mayBeAffected(operation, writes, record))
-        : []),
-    ].filter((guard) => !isCovered(guard, guards));
+    const { known, unchecked } = findDataRisks(
+      deps,
+      cluster,
+      { warnings: [...warnings, ...(effect?.warnings ?? [])], hasUnknownMounts: effect?.hasUnknownMounts },
+      (record) => mayBeAffected(operation, writes, record),
+    );
+    const added = [...known.map(toGuard), ...unchecked].filter((guard) => !isCovered(guard, guards));
     // An implied override is recorded like an explicit one, so that no client has to know what implies it.
     const hasFailed = [...guards, ...added].some(({ guard }) => guard === 'PROTECTED_DATA');
     if (hasFailed && lineage.some(overridesProtection))

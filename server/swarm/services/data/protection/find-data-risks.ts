@@ -1,7 +1,7 @@
-// The safety check of a cluster that protects its data, for a change whose effect on the services is unknown.
+// Finds the risks for which a cluster that protects its data holds a change back.
 
 import { followsPin } from '../../../../../shared/service-pins.ts';
-import type { Guard } from '../../../../operations/operation.ts';
+import type { Guard, Warning } from '../../../../operations/operation.ts';
 import { listSubjects } from '../../../../operations/task-effect.ts';
 import { serviceSubject, withMessage } from '../../../../platform/finding.ts';
 import { formatNames } from '../../../../platform/format-names.ts';
@@ -11,7 +11,7 @@ import { type DataRecord, formatRecord } from '../inventory/record.ts';
 import { isInUse, type UsedDataDeps } from './used-data.ts';
 
 /** Without the workload, only the inventory tells whether there is data to lose. */
-export const checkInventory = (
+const checkInventory = (
   deps: UsedDataDeps,
   cluster: Cluster,
   mayBeAffected: (record: DataRecord) => boolean,
@@ -38,4 +38,20 @@ export const checkInventory = (
       nextSteps: [nextStep('Try again in a moment')],
     }),
   ];
+};
+
+/**
+ * @returns the warnings that declare a known risk, and the failed check of the inventory if the workload was not read.
+ * @param mayBeAffected selects the records for that check.
+ */
+export const findDataRisks = (
+  deps: UsedDataDeps,
+  cluster: Cluster,
+  { warnings, hasUnknownMounts }: { warnings: readonly Warning[]; hasUnknownMounts?: boolean | undefined },
+  mayBeAffected: (record: DataRecord) => boolean,
+): { known: Warning[]; unchecked: Guard[] } => {
+  const risks = warnings.filter(({ dataRisk }) => dataRisk);
+  const known = risks.filter(({ dataRisk }) => dataRisk !== 'UNKNOWN');
+  const isUnread = hasUnknownMounts || known.length < risks.length;
+  return { known, unchecked: isUnread ? checkInventory(deps, cluster, mayBeAffected) : [] };
 };
