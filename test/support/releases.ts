@@ -61,13 +61,18 @@ export const unpackRelease = (name: string, dataDir: string): void => {
 };
 
 const now = Date.now();
+const getClockAheadMs = (name: string): number => Date.parse(readReleaseInfo(name).endedAt) + 1_000 - now;
+
+/** Returns the time in a process that has {@link getReleaseClockEnv}. */
+export const getReleaseNow = (name: string): Date => new Date(Date.now() + getClockAheadMs(name));
+
 /**
  * Returns the environment for a process whose clock starts a second after the release's server stopped, so
- * that no key or session has expired.
+ * that no key, session or invitation has expired.
  */
 export const getReleaseClockEnv = (name: string): NodeJS.ProcessEnv => ({
   NODE_OPTIONS: `--require ${fileURLToPath(new URL('moved-clock.cjs', import.meta.url))}`,
-  TEST_CLOCK_AHEAD_MS: String(Date.parse(readReleaseInfo(name).endedAt) + 1_000 - now),
+  TEST_CLOCK_AHEAD_MS: String(getClockAheadMs(name)),
 });
 
 /**

@@ -27,7 +27,9 @@ import { subscribeSse } from '../../support/sse.ts';
 import { findUnreadableSummaries, readSummaries } from '../../support/summaries.ts';
 import { until } from '../../support/until.ts';
 import { testReleaseAccess } from './release-access.ts';
+import { testReleaseAccounts } from './release-accounts.ts';
 import { expectMoveToFail, testReleaseMachines } from './release-machines.ts';
+import { expectDataProtected } from './release-protection.ts';
 import { testReleaseTeam } from './release-team.ts';
 
 /** Checks that the audit log verifies and still contains the last signed record of the release. */
@@ -74,6 +76,11 @@ const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>):
       if (name === 'summary' && typeof inner === 'string') return toStableSummary(inner);
       if (name === 'summaryParts' && /install (?:line|command)/.test(inner?.text))
         return toStableSummary(inner.text);
+      // Without agents, every node that is not down soon becomes unknown.
+      if (name === 'health' && ['HEALTHY', 'UNKNOWN'].includes(inner?.state)) return '…';
+      // The duration of an ongoing outage grows.
+      if (inner?.isEndExact !== undefined && inner.endedAt === null)
+        return { ...inner, durationSeconds: '…', summary: '…' };
       // The server's port is not stored data.
       if (name === 'webhookUrl') return new URL(inner).pathname;
       // Values of driver options are masked now; masking.slow.test.ts checks that.
@@ -289,6 +296,7 @@ export const testReleaseData = (
 
   testReleaseTeam(name, () => server);
   testReleaseAccess(name, () => server);
+  testReleaseAccounts(name, () => server);
   testReleaseMachines(name, () => server);
 
   const { enrolment } = release;
@@ -372,6 +380,17 @@ export const testReleaseData = (
 
   const { data } = release;
   if (data) it('resumes the open move, and says where the data is', () => expectMoveToFail(graphql, data));
+
+  if (data?.unpinnedService)
+    it('still refuses a drain that would start a service without its data', async () => {
+      await server.stop();
+      // The agent needs real time. The date must not fall behind the one that the fast clock has reached.
+      delete env.SKEP_CLOCK_SPEED;
+      env.TEST_CLOCK_AHEAD_MS = String(Number(env.TEST_CLOCK_AHEAD_MS) + 24 * 3_600_000);
+      await server.start();
+      const clockEnv = { ...getReleaseClockEnv(name), TEST_CLOCK_AHEAD_MS: env.TEST_CLOCK_AHEAD_MS };
+      await expectDataProtected({ name, server, dir, clockEnv });
+    });
 
   return () => ({ data: join(dir, 'data'), server });
 };

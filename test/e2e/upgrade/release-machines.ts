@@ -1,4 +1,5 @@
-// The tests that pins, moves, outages, install commands that join and removed hosts are complete after an upgrade.
+// The tests that pins, moves, outages, health, install commands that join and removed hosts are complete after an
+// upgrade.
 import { createPrivateKey } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
@@ -24,7 +25,7 @@ const readService = async (graphql: GraphQLRequester, name: string): Promise<Rec
 
 /** Declares the tests in the current suite, if the release had these features. They add hosts. */
 export const testReleaseMachines = (name: string, getServer: () => ServerProcess): void => {
-  const { adminKey, cluster, data, endedAt, machines } = readReleaseInfo(name);
+  const { adminKey, cluster, data, downNode, endedAt, machines } = readReleaseInfo(name);
   if (!data || !machines) return;
   const graphql = createRequester(() => getServer().url, adminKey);
   const { source, target, pinnedService, finishedMove, openMove } = data;
@@ -88,6 +89,12 @@ export const testReleaseMachines = (name: string, getServer: () => ServerProcess
       { node: { id: outage.id, machineName: outage.hostname, cause: 'ENGINE_DOWN', endReason: 'RECOVERED' } },
     ]);
   });
+
+  if (downNode)
+    it('keeps the health of a node that is down, and its start', async () => {
+      const { nodes } = await graphql('{ nodes { edges { node { id health { state cause since } } } } }');
+      expect(nodes.edges).toContainEqual({ node: downNode });
+    });
 
   it('has the gaps that had ended', async () => {
     const listEnded = ({ edges }: any): unknown[] =>
