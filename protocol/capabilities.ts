@@ -23,6 +23,8 @@ export const capabilities = {
   checkedLeaves: 'checked-leaves',
   /** The group `volumes` exists. Older agents report the same as one that does not allow it. */
   volumeTransfer: 'volume-transfer',
+  /** LeaveSwarm takes `stopTasks`, and ReadContainers lists the tasks. Older agents would stop nothing. */
+  stopTasks: 'stop-tasks',
 } as const;
 
 export const capabilityNames: readonly string[] = Object.values(capabilities);

@@ -179,8 +179,17 @@ export const commands = {
     },
     ['token'],
   ),
-  /** A host with another node id refuses with NOT_IN_SWARM. */
-  LeaveSwarm: defineCommand('effect', 'membership', { nodeId: stringSchema, force: booleanSchema }),
+  /**
+   * A host with another node id refuses with NOT_IN_SWARM. With `stopTasks`, a host that has already left stops the
+   * containers of these tasks, and a member refuses with ALREADY_IN_SWARM.
+   */
+  LeaveSwarm: defineCommand('effect', 'membership', {
+    nodeId: stringSchema,
+    force: booleanSchema,
+    stopTasks: z.nullish(
+      z.array(z.object({ taskId: stringSchema, graceSeconds: intSchema.check(z.gte(0)) })),
+    ),
+  }),
   /**
    * `known` is the `state` of an earlier result. If the agent still has that list, it sends only the changed nodes.
    * `withNodeEvents` is no command of its own, which the allow lists of existing hosts would lack.

@@ -6,6 +6,7 @@ import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-schemas.ts';
 import { afterWrite, CommandFailure, hasCode } from './failure.ts';
+import { stopTaskContainers } from './task-containers.ts';
 
 const settleIntervalMs = 100;
 const settleAttempts = 100;
@@ -54,6 +55,11 @@ export async function leaveSwarm(
   engine: Engine,
   body: CommandBodyOf<'LeaveSwarm'>,
 ): Promise<ResultOf<'LeaveSwarm'>> {
+  if (body.stopTasks) {
+    await requireNoSwarm(engine);
+    await stopTaskContainers(engine, body.stopTasks);
+    return { left: true };
+  }
   const { Swarm: swarm } = await engine.info();
   if (swarm.LocalNodeState === 'inactive') return { left: true };
   if ((swarm.NodeID ?? '') !== body.nodeId) {

@@ -5,15 +5,13 @@ import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import { findQuotedValues, redactText } from '../../shared/redact.ts';
 import type { Engine } from '../engine/engine.ts';
+import { toTaskContainer } from './task-containers.ts';
 
 /** A result names at most this many containers, but counts all of them. */
 const maxNamedContainers = 20;
 /** Each ended task costs two engine calls. */
 const maxEndedTasks = 20;
 const maxHealthCharacters = 300;
-
-/** The label that the engine gives to each container of a task. */
-const taskLabel = 'com.docker.swarm.task.id';
 
 /** GET /services and GET /tasks, without any container configuration. */
 export async function readWorkload(engine: Engine): Promise<ResultOf<'ReadWorkload'>> {
@@ -67,7 +65,7 @@ async function readTaskExit(
 }
 
 /**
- * GET /containers/json. Reports the running containers that belong to no task, which a drain does not move,
+ * GET /containers/json. Reports the running tasks, the containers that belong to no task, which a drain does not move,
  * and which of the ended tasks ran out of memory or failed their health check.
  */
 export async function readContainers(
@@ -84,13 +82,14 @@ export async function readContainers(
     if (exit.isUnhealthy) unhealthy.push(task);
     if (exit.health !== null) health.push({ task, output: exit.health });
   }
-  const standalone = running.filter(({ Labels }) => !Object.hasOwn(Labels, taskLabel));
+  const standalone = running.filter((container) => toTaskContainer(container) === null);
   return {
     running: running.length,
     standalone: standalone.length,
     names: standalone
       .slice(0, maxNamedContainers)
       .map(({ Id, Names }) => (Names?.[0] ?? Id.slice(0, 12)).replace(/^\//, '')),
+    tasks: running.flatMap((container) => toTaskContainer(container) ?? []),
     outOfMemory,
     unhealthy,
     health,

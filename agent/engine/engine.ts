@@ -318,6 +318,12 @@ export function createEngine({
         localRead,
       );
     },
+    /** Sends the container's stop signal, and kills it after the grace period. Fails if it is not running. */
+    stopContainer: (id: string, graceSeconds: number) =>
+      run((docker) => docker.getContainer(encode(id)).stop(withoutBody({ t: graceSeconds })), {
+        kind: 'write',
+        timeoutMs: writeMs + graceSeconds * 1_000,
+      }),
     container: (id: string) => inspectContainer(id, schemas.containerSchema),
     containerDetails: (id: string) => inspectContainer(id, schemas.containerDetailsSchema),
     containerLogConfig: (id: string) => inspectContainer(id, schemas.containerLogConfigSchema),

@@ -97,6 +97,29 @@ const toContainerJson = (
 const listEngineTasks = ({ membership }: Engine): Task[] =>
   [...(membership?.cluster?.tasks.values() ?? [])].filter((task) => task.nodeId === membership?.nodeId);
 
+/**
+ * An engine whose node is not running leaves its swarm without removing the containers of its tasks (moby
+ * daemon/cluster/swarm.go, Leave). They keep their names and labels.
+ */
+export const keepTaskContainers = (engine: Engine): void => {
+  for (const task of listEngineTasks(engine).filter(({ state }) => state === 'running')) {
+    const labels = getContainerLabels(engine.membership?.cluster, task);
+    const mounts = parseVolumeMounts(getObject(task.spec, 'ContainerSpec'));
+    const container = { id: getContainerId(task), image: 'bb:1', labels, mounts, startedAt: task.startedAt };
+    engine.containers.set(String(labels['com.docker.swarm.task.name']), container);
+  }
+};
+
+/**
+ * POST /containers/{id}/stop, for a container that Swarm does not manage.
+ * @throws ApiError 404 if there is no such container.
+ */
+export const stopContainer = (engine: Engine, ref: string): undefined => {
+  const found = findPlainContainer(engine, ref);
+  if (!found) throw new ApiError(404, `No such container: ${ref}`);
+  engine.containers.set(found[0], { ...found[1], startedAt: undefined });
+};
+
 /** Lists the running containers, and with `all` also the exited ones. Only the label filter is supported. */
 export const listContainers = (engine: Engine, query: URLSearchParams): JsonObject[] => {
   const { cluster } = engine.membership ?? {};

@@ -1,6 +1,7 @@
 // Implements POST /swarm/leave and the unlocking of a manager.
 import { ApiError, ERROR_MESSAGES } from './api-error.ts';
 import { accessCluster } from './cluster-access.ts';
+import { keepTaskContainers } from './containers.ts';
 import { recordEffect, trackQuorum } from './effects.ts';
 import { getString, type JsonObject } from './json-fields.ts';
 import { handleMembershipEnd, handleNodeOnline } from './machine.ts';
@@ -63,6 +64,7 @@ export const leaveSwarm = async (world: World, engine: Engine, force: boolean): 
   }
   await world.clock.wait(membership.role === 'manager' ? MANAGER_LEAVE_MS : WORKER_LEAVE_MS);
   if (engine.membership !== membership) return;
+  if (engine.startError !== '') keepTaskContainers(engine);
   const quorum = trackQuorum(world, membership.cluster, () => {
     engine.membership = undefined;
   });

@@ -223,7 +223,7 @@ export type PlainContainer = {
   readonly image: string;
   readonly labels: Record<string, string>;
   readonly mounts: readonly VolumeMount[];
-  /** Undefined if it was only created. */
+  /** Undefined unless it runs. */
   readonly startedAt: string | undefined;
 };
 

@@ -2,7 +2,7 @@
 
 import { ApiError } from './api-error.ts';
 import { accessCluster } from './cluster-access.ts';
-import { inspectContainer } from './containers.ts';
+import { inspectContainer, stopContainer } from './containers.ts';
 import { createContainer, createVolume, importImage } from './create-routes.ts';
 import {
   deleteContainer,
@@ -242,6 +242,11 @@ const ROUTES: readonly Route[] = [
   },
   { pattern: 'GET /system/df', handle: ({ engine }) => getDiskUsage(engine) },
   { pattern: 'POST /build/prune', handle: ({ engine }) => pruneBuildCache(engine) },
+  {
+    pattern: 'POST /containers/*/stop',
+    status: 204,
+    handle: ({ engine, ref }) => stopContainer(engine, ref),
+  },
   {
     pattern: 'POST /containers/*/kill',
     handle: ({ world, engine, ref, query }) => killContainer(world, engine, ref, query.get('signal')),

@@ -7,7 +7,7 @@ import { createFastClock } from '../../shared/fast-clock.ts';
 import type { LabHost } from '../host.ts';
 import { ERROR_MESSAGES } from './api-error.ts';
 import { createWorldClock } from './clock.ts';
-import { generateContainerId, listContainers } from './containers.ts';
+import { generateContainerId, listContainers, stopContainer } from './containers.ts';
 import { createDisk } from './disk-routes.ts';
 import type { Effect } from './effect.ts';
 import { type EngineVersion, getEngineProfile } from './engine-versions.ts';
@@ -171,6 +171,9 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
       engine.process = 'stopped';
       engine.epoch += 1;
       engine.feed.clear();
+      // The containers of tasks have no restart policy.
+      for (const [name, { labels }] of engine.containers)
+        if (Object.hasOwn(labels, 'com.docker.swarm.task.id')) stopContainer(engine, name);
       if (engine.membership && isLockedAfterRestart(engine.membership)) lockMembership(engine.membership);
       engine.membership ??= engine.droppedMembership;
       engine.droppedMembership = undefined;

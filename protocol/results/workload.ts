@@ -35,12 +35,23 @@ export const readWorkloadResult = z.object({
 
 export const readTasksResult = z.object({ tasks: z.array(dockerObject) });
 
+/** A running container of a task. `nodeId` is the node that started it, which the host may no longer be. */
+const taskContainer = z.object({
+  taskId: z.string(),
+  nodeId: z.string(),
+  serviceId: z.string(),
+  serviceName: z.string(),
+});
+export type TaskContainer = z.infer<typeof taskContainer>;
+
 export const readContainersResult = z.object({
   running: z.number(),
   /** How many of the running containers belong to no task. */
   standalone: z.number(),
   /** The names of the first standalone containers. */
   names: strings,
+  /** Agents up to 0.5.0 omit it. */
+  tasks: z.optional(z.array(taskContainer)),
   /** Those of `endedTasks` that were killed for lack of memory. Older agents omit it. */
   outOfMemory: z.optional(strings),
   /** The ended tasks that failed their health check. Older agents omit it. */

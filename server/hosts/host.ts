@@ -171,6 +171,12 @@ export const getHostClusterId = ({ membership, report }: Host): string | null =>
     ? null
     : (membership?.clusterId ?? report?.swarm?.clusterId ?? null);
 
+/** Returns the host's cluster, or the one that it has left. */
+export const getLastClusterId = (host: Host): string | null =>
+  host.report?.swarm?.localState === 'INACTIVE'
+    ? (host.memberships[0]?.clusterId ?? null)
+    : getHostClusterId(host);
+
 /** A retired host that never learned of its removal still counts as in the cluster for permissions, but not here. */
 export const isClusterMember = (host: Host, clusterId: string | null): boolean =>
   getHostClusterId(host) === clusterId && !host.retiredAt;

@@ -26,7 +26,8 @@ export const warningCodes = {
   CLUSTER_NOT_ASKED: 'Skep could not read from the cluster what its services still need on the host.',
   CONSTRAINTS_REPLACED: 'A pin replaces constraints of the service.',
   CONTAINERS_STAY: 'Containers without a service stay on the node.',
-  CONTAINERS_UNKNOWN: 'Skep cannot tell whether the node has containers without a service.',
+  CONTAINERS_UNKNOWN:
+    'Skep cannot tell whether the host has containers without a service, or tasks of a former node.',
   CONTROL_PENDING: 'The managers list the new role, but the node’s own engine does not have it yet.',
   COPY_LOSES_METADATA: 'A copied volume does not keep some metadata, such as ACLs.',
   COPY_NOT_COMPARED: 'Skep cannot compare your copy with its source.',

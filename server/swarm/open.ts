@@ -43,6 +43,7 @@ import { openOutages } from './outages/open.ts';
 import { createRegistries } from './registries/saved.ts';
 import { createBoundVolumeStore } from './services/bound-volumes.ts';
 import { createDataTracker } from './services/data/inventory/tracker.ts';
+import { createOldTaskReader } from './services/data/old-task-reader.ts';
 import { findPinHosts } from './services/data/pins/offer.ts';
 import { createPinStore } from './services/data/pins/store.ts';
 import { checkNodeChange } from './services/data/warnings/empty-start-warnings.ts';
@@ -197,6 +198,7 @@ export const openSwarm = async ({ digest, seal, versionSeal, unlockKeySeal, ...b
     }),
     workload,
     dataTracker,
+    oldTasks: createOldTaskReader({ state, dataTracker }),
     registries,
     storedUnlockKeys,
     approvals,

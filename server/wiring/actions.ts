@@ -131,6 +131,7 @@ import type { MembershipDeps } from '../swarm/membership/deps.ts';
 import { dissolveClusterAction } from '../swarm/membership/dissolve.ts';
 import { joinHostsAction } from '../swarm/membership/join/join.ts';
 import { leaveSwarmAction } from '../swarm/membership/leave/leave.ts';
+import { checkNoLeftoverTasks } from '../swarm/membership/leftover-tasks.ts';
 import { recoverClusterAction } from '../swarm/membership/recover.ts';
 import { removeNodesAction } from '../swarm/membership/remove.ts';
 import { unlockHostsAction } from '../swarm/membership/unlock.ts';
@@ -250,7 +251,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     pruneHostsAction(deps),
     removeStaleVolumeAction(deps),
     preflightAction(deps),
-    initClusterAction(deps),
+    initClusterAction(deps, checkNoLeftoverTasks.bind(null, deps)),
     adoptClusterAction(deps, warnAboutUnpinnedServices.bind(null, deps)),
     renameClusterAction(deps),
     forgetClusterAction(deps),

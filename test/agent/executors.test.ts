@@ -307,9 +307,17 @@ describe.each([
       running: 0,
       standalone: 0,
       names: [],
+      tasks: [],
       outOfMemory: [],
       unhealthy: [],
       health: [],
+    });
+  });
+
+  test.skipIf(isSkipped)('a member of a swarm stops no tasks', async () => {
+    const stopTasks = [{ taskId: 'any', graceSeconds: 1 }];
+    await expect(run(1, { kind: 'LeaveSwarm', nodeId: '', force: false, stopTasks })).rejects.toMatchObject({
+      code: 'ALREADY_IN_SWARM',
     });
   });
 

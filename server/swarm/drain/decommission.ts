@@ -20,6 +20,7 @@ import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { assertNoFormerNamesake } from '../membership/former-namesakes.ts';
 import { awaitDown, leaveHost } from '../membership/leave/send-leave.ts';
+import { finishLeave } from '../membership/leave/stop-leftover-tasks.ts';
 import { leavePartitionedHost, removeNode } from '../membership/remove.ts';
 import { demoteToLeave } from '../nodes/demote.ts';
 import { awaitEmpty, restoreAvailability } from '../nodes/empty.ts';
@@ -217,6 +218,7 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
             ? `${node.hostname} is Down, so its engine cannot be reached`
             : `${node.hostname} has no connected agent`,
       );
+    if (mode === 'LEFT' && host) await finishLeave(deps, run, host.id);
     if (mode === 'LEAVES' || mode === 'LEFT') await awaitDown(deps, run, clusterId, nodeId);
     if (run.cancel.aborted)
       return skipTarget(target, `cancelled; ${target.name} has left the swarm but is still listed`);

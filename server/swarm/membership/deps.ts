@@ -9,8 +9,10 @@ import type { PermissionHintDeps } from '../../operations/needs-permission.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import type { RoleDeps } from '../nodes/roles.ts';
+import type { LeftoverDeps } from './leftover-tasks.ts';
 
 export type MembershipDeps = ObjectDeps &
+  LeftoverDeps &
   Omit<RoleDeps, 'find'> & {
     db: Database;
     agentConnections: AgentConnections;

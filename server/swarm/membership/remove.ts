@@ -34,6 +34,7 @@ import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './deps.ts';
 import { assertNoFormerNamesake } from './former-namesakes.ts';
 import { awaitDown, leaveHost } from './leave/send-leave.ts';
+import { finishLeave } from './leave/stop-leftover-tasks.ts';
 import { warnAboutDownEngine } from './unreachable-engine-warnings.ts';
 
 const inputSchema = nodesInputSchema.extend({
@@ -204,6 +205,7 @@ export const removeNodesAction = (
         if (host && node.status.state === 'DOWN') await leavePartitionedHost(deps, run, host);
         else if (host && force && host.report?.swarm?.localState === 'ACTIVE')
           await leaveHost(deps, run, host.id, node.id);
+        else if (run.resumed) await finishLeave(deps, run, hosts.findByMember(node.id)?.id ?? '');
         if (!force && isUp(node)) await awaitDown(deps, run, clusterId, node.id);
         await removeNode(deps, run, clusterId, node.id, force);
       }),

@@ -1067,7 +1067,10 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     // membership/reused-address.ts; the second is a warning.
     'MANAGER_ADDRESS_TAKEN',
     'MANAGERS_MISSING',
+    // membership/leftover-tasks.test.ts, as is that of leaveSwarm.
+    'TASKS_RUNNING',
   ],
+  leaveSwarm: ['TASKS_RUNNING'],
   // nodes/drain.slow.test.ts, features/machines/replacement/
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP', 'LOCAL_DATA'],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.

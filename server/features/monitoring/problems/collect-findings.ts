@@ -19,6 +19,7 @@ import type { PinStore } from '../../../swarm/services/data/pins/store.ts';
 import { locateCachedData } from '../../../swarm/services/data/service-data.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../../swarm/services/task-explainer.ts';
+import type { OldTaskReader } from '../../../swarm/tasks/old-tasks.ts';
 import type { VersionStore } from '../../../swarm/versions/store.ts';
 import type { GitSources } from '../../deploy/git/follow/store.ts';
 import type { RepositoryService } from '../../deploy/git/repository/repositories.ts';
@@ -92,6 +93,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   suspendedEnrolments: SuspendedEnrolments;
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
+  oldTasks: OldTaskReader;
   ephemeralHosts: EphemeralHosts;
   approvals: ApprovalStore;
   pins: PinStore;
@@ -231,10 +233,6 @@ export const createFindingCollector = (
         )),
       );
     }
-    const getServiceTasks = (clusterId: string, service: string) =>
-      !clusters.find(clusterId)?.readError && state.knowsTasks(clusterId, service)
-        ? state.tasks(clusterId, service)
-        : null;
     const allHosts = hosts.list();
     await mapInSlices(allHosts, (host) => {
       const hostUsage = {
@@ -247,9 +245,7 @@ export const createFindingCollector = (
         ...detectOrphanedHost(host, sources, connectionGraceMs),
         ...detectFailoverProblems(host, agentUrls),
         ...disks.detect(host),
-      );
-      findings.push(
-        ...detectContainerProblems(host, usage.getHostTasks(host.id), getServiceTasks, connectionGraceMs),
+        ...detectContainerProblems(sources, host, usage.getHostTasks(host.id)),
       );
     });
     const followed = sources.gitSources
@@ -299,7 +295,7 @@ export const createFindingCollector = (
       return isSyncUndecided(sources.gitSources.get(subject.id));
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
-    if (kind === 'NODE_COPIED' && isSettling) return true;
+    if ((kind === 'NODE_COPIED' || kind === 'TWO_WRITERS') && isSettling) return true;
     if (kind === 'DISK_FULL' && disks.isUnobservable(hosts.find(subject.id))) return true;
     if (subject.kind === 'HOST') return isSettling && isHostUnknown(problem);
     const cluster = clusterId === null ? null : clusters.find(clusterId);

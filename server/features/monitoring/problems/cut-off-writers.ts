@@ -2,49 +2,39 @@
 
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import { formatNames } from '../../../platform/format-names.ts';
-import { nextStep } from '../../../platform/next-step.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
-import { formatMount } from '../../../swarm/nodes/impact/local-data.ts';
 import type { DataTracker } from '../../../swarm/services/data/inventory/tracker.ts';
-import { toCachedImpactService } from '../../../swarm/services/impact-state.ts';
+import { findContestedMount } from '../../../swarm/services/data/old-task-reader.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
+import { suggestKillingOldWriters } from '../../../swarm/tasks/old-tasks.ts';
 import type { CauseAndSteps } from './detect-nodes.ts';
 
-/** If there are such tasks, stopping them becomes the first step. */
+/** If there are such tasks, ending them becomes the first step. */
 export const addCutOffWriters = (
-  { state, dataTracker }: { state: SwarmState; dataTracker: DataTracker },
+  sources: { state: SwarmState; dataTracker: DataTracker },
   clusterId: string,
   node: NodeObservation,
   explanation: CauseAndSteps,
 ): CauseAndSteps => {
-  const writers = state.services(clusterId).flatMap((service) => {
-    if (service.mode !== 'REPLICATED' || service.mounts.length === 0) return [];
-    const tasks = state.tasks(clusterId, service.id);
-    // The managers keep the last state that the node has reported.
-    const running = tasks.filter((task) => task.state === 'RUNNING');
-    const isReplaced = (slot: number | null): boolean =>
-      running.some((task) => task.slot === slot && task.nodeId !== node.id);
-    const containers = running.flatMap(({ nodeId, slot, containerId }) =>
-      nodeId === node.id && containerId && isReplaced(slot) ? [containerId.slice(0, 12)] : [],
-    );
-    if (containers.length === 0) return [];
-    const homes = dataTracker.listHomes(clusterId).get(service.id) ?? [];
-    const shared = toCachedImpactService(service, tasks).mounts.find(
-      ({ isExclusive, isDeclaredShared, source }) =>
-        isExclusive && (homes.find(({ mount }) => mount === source)?.isShared ?? isDeclaredShared),
-    );
-    return shared ? [{ text: `${service.name} (${formatMount(shared)})`, containers }] : [];
-  });
+  const { state } = sources;
+  const writers = state.services(clusterId).flatMap(({ id: serviceId, name: serviceName, mounts }) =>
+    (mounts.length === 0 ? [] : state.tasks(clusterId, serviceId)).flatMap((task) => {
+      // The managers keep the last state that the node has reported.
+      if (task.nodeId !== node.id || task.state !== 'RUNNING' || !task.containerId) return [];
+      const mount = findContestedMount(sources, clusterId, [], { taskId: task.id, serviceId, serviceName });
+      return mount === null ? [] : [{ serviceName, mount, container: task.containerId.slice(0, 12) }];
+    }),
+  );
   if (writers.length === 0) return explanation;
+  const formatDistinct = (texts: readonly string[]): string => formatNames([...new Set(texts)], 3);
+  const storage = formatDistinct(writers.map(({ serviceName, mount }) => `${serviceName} (${mount})`));
   return {
-    cause: `${explanation.cause}. Old and new tasks may write to the same storage: ${formatNames(
-      writers.map(({ text }) => text),
-      3,
-    )}`,
-    next: nextStep(
-      `Stop the old tasks on ${node.hostname}`,
-      `docker stop ${writers
-        .flatMap(({ containers }) => containers)
+    cause: `${explanation.cause}. Old and new tasks may write to the same storage: ${storage}`,
+    next: suggestKillingOldWriters(
+      formatDistinct(writers.map(({ serviceName }) => serviceName)),
+      node.hostname,
+      `docker kill ${writers
+        .map(({ container }) => container)
         .map(quoteForShell)
         .join(' ')}`,
     ),

@@ -25,7 +25,8 @@ export const problemKinds = {
   RUN_FAILED: 'The last run of a periodic or one-time service failed.',
   RUN_OVERDUE: 'The next run of a periodic or one-time service is late.',
   TASK_PAUSED: 'Someone froze a task of a service with `docker pause`.',
-  TASK_LEFT_RUNNING: 'The container of a task still runs, although the task has ended for Docker.',
+  TASK_LEFT_RUNNING:
+    'The container of a task still runs, although the task has ended for Docker or its host has left the swarm.',
   UPDATE_PAUSED: 'An update or rollback of a service stopped after a failure.',
   UPDATE_STUCK: 'An update of a service makes no progress.',
   ANONYMOUS_DATA: 'A task has data in an anonymous volume, which its replacement will not get.',
@@ -33,7 +34,7 @@ export const problemKinds = {
   DATA_UNPROTECTED: 'A cluster has local data, and only warns about changes that put it at risk.',
   STALE_DATA: 'A task runs on the outdated copy of its data that a move left behind.',
   TWO_WRITERS:
-    'Replicas that had a volume each write to the same one, since a node was decommissioned without their data.',
+    'Several tasks write to the same data: an old task beside its successor, or replicas that had a volume each until a node was decommissioned.',
   PIN_DROPPED: 'A pinned service has lost its constraint, as after `docker stack deploy`.',
   PIN_MISMATCH: 'The node labels of a pin disagree with its record.',
   PIN_HOST_GONE: 'A service is pinned to a host that is no longer in the cluster.',

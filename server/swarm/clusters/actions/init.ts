@@ -17,7 +17,7 @@ import type { Hosts } from '../../../hosts/registry.ts';
 import { defineAction, type ResolvedAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import { defineMutation } from '../../../operations/mutation.ts';
-import type { Guard, Operation } from '../../../operations/operation.ts';
+import type { Guard, Operation, Warning } from '../../../operations/operation.ts';
 import { markUnchanged, predictUnchanged } from '../../../operations/unchanged.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import type { Database } from '../../../platform/database/database.ts';
@@ -162,6 +162,7 @@ export const initClusterAction = (
     agentConnections: AgentConnections;
     discover: ClusterDiscovery;
   },
+  checkNoLeftoverTasks: (host: Host) => Promise<Warning[]>,
 ) => {
   const { clusters, hosts, agentConnections, commands, read, discover, scopeOf } = deps;
   return defineAction({
@@ -212,6 +213,7 @@ export const initClusterAction = (
       return {
         guards: checkAddressIsLocal(host, plan.advertiseAddr),
         warnings: [
+          ...(await checkNoLeftoverTasks(host)),
           ...[
             ...checkAddressPool([host], plan),
             ...checkFirewallBackends([host]),

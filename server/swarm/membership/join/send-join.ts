@@ -1,5 +1,6 @@
 // Reads the join token from a manager, and sends it to the agent of the joining host.
 
+import { findHost } from '../../../hosts/actions.ts';
 import { changeHost } from '../../../hosts/agents/commands.ts';
 import type { Run, UpdateStep } from '../../../operations/action.ts';
 import { defaultListenAddr } from '../../clusters/actions/init.ts';
@@ -11,6 +12,7 @@ import { toEngineAvailability } from '../../nodes/availability.ts';
 import { confirmWrites } from '../../nodes/confirm-writes.ts';
 import { readJoinToken } from '../../tokens/join-tokens.ts';
 import type { MembershipDeps } from '../deps.ts';
+import { checkNoLeftoverTasks } from '../leftover-tasks.ts';
 import { explainJoinError, listJoinManagers } from './join-managers.ts';
 import type { JoinPlan, PlannedHost } from './join-plan.ts';
 import { isInstallLine, toLabelMap } from './join-plan.ts';
@@ -69,7 +71,12 @@ export const createSendJoin = (deps: MembershipDeps, run: Run, plan: JoinPlan): 
     const { host: hostId, labels } = requested;
     const { token } = await readJoinToken(deps, clusterId, plan.role);
     const { nodes } = await deps.read.fresh(clusterId);
-    if (!(await wasJoinSent(deps, run, hostId))) await confirmWritesOnce(nodes, updateStep);
+    if (!(await wasJoinSent(deps, run, hostId))) {
+      // The host may have been a member during validation, and have left with docker since.
+      const host = findHost(deps.hosts, hostId, null);
+      if (host.report?.swarm?.localState === 'INACTIVE') await checkNoLeftoverTasks(deps, host);
+      await confirmWritesOnce(nodes, updateStep);
+    }
     const managers = listJoinManagers(nodes);
     const startsDrained = labels.length > 0 || isInstallLine(run.operation.actor);
     const details: ExpectationDetails = { availability, labels: toLabelMap(labels) };

@@ -34,6 +34,7 @@ import { toQuorumImpact, warnAboutManagerCount } from '../../nodes/role-rules.ts
 import { validatePromotion } from '../../nodes/validate-roles.ts';
 import { authorizeJoinRole } from '../../tokens/join-permissions.ts';
 import type { MembershipDeps } from '../deps.ts';
+import { checkNoLeftoverTasks } from '../leftover-tasks.ts';
 import { predictNode } from './future-node.ts';
 import type { InstallCommandJoinDeps } from './install-command-join.ts';
 import { findAttemptedNodeId } from './install-command-join.ts';
@@ -112,6 +113,7 @@ const validateNewNodes = async (
   if (joining.length === 0) return { guards: [], warnings: [] };
   const { cluster: id, role } = plan;
   const hosts = joining.map(({ host }) => host);
+  const taskWarnings = await Promise.all(hosts.map((host) => checkNoLeftoverTasks(deps, host)));
   const ports = await validateJoinPorts({
     probePorts: deps.probePorts,
     state,
@@ -130,6 +132,7 @@ const validateNewNodes = async (
       ...ports.guards,
     ],
     warnings: [
+      ...taskWarnings.flat(),
       ...addressWarnings,
       ...ports.warnings,
       ...[...networkIssues, ...checkFirewallBackends(hosts), ...checkRootless(hosts)].map(toWarning),

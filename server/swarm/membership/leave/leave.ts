@@ -18,6 +18,7 @@ import { leaveAsClone } from './leave-as-clone.ts';
 import { leaveHostByForce } from './leave-by-force.ts';
 import { withLeavingManagerPaused } from './pause-leaving-manager.ts';
 import { awaitDown, leaveHost } from './send-leave.ts';
+import { finishLeave } from './stop-leftover-tasks.ts';
 import type { LeaveDeps, LeavePlan } from './validate-leave.ts';
 import { leaveInputSchema, resolveLeave, validateLeave, validateLeavingNodes } from './validate-leave.ts';
 
@@ -51,8 +52,9 @@ export const leaveSwarmAction = (deps: LeaveDeps, warnAboutRemoval: WarnAboutRem
       if (!force && knownClusterId !== null) await sortForLeave(deps, run, knownClusterId, members);
       await run.forEachTarget(async (target) => {
         const { hostId, nodeId = null } = findMember(members, target) ?? {};
-        if (!hostId || nodeId === null) markUnchanged(run, target);
-        else if (force) await leaveHostByForce(deps, run, clusterId, { hostId, nodeId });
+        if (!hostId || nodeId === null) {
+          if (!hostId || !(await finishLeave(deps, run, hostId))) markUnchanged(run, target);
+        } else if (force) await leaveHostByForce(deps, run, clusterId, { hostId, nodeId });
         else await leaveNode(deps, run, knownClusterId, { hostId, nodeId });
       });
     },

@@ -9,6 +9,7 @@ import { leftPath } from '../../clusters/changes/attribution.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { parseSwarmSettings } from '../../clusters/settings.ts';
 import type { MembershipDeps } from '../deps.ts';
+import { stopLeftoverTasks } from './stop-leftover-tasks.ts';
 
 /**
  * A node does not announce that it left. The managers mark it Down after three missed heartbeats, or six
@@ -20,7 +21,7 @@ const getDownTimeoutMs = (cluster: Cluster | null): number => {
 };
 
 /**
- * Makes the engine leave, and waits until it reports being in no swarm.
+ * Makes the engine leave, and waits until it reports being in no swarm and its tasks have stopped.
  * @param force leave even as a manager, which the raft group then still counts.
  */
 export const leaveHost = async (
@@ -49,6 +50,7 @@ export const leaveHost = async (
       { intervalMs: 50 },
     );
   });
+  await stopLeftoverTasks(deps, run, hostId);
 };
 
 /** Waits until the managers report the node as Down or no longer list it. */

@@ -12,7 +12,7 @@ import { optional } from '../../../operations/input.ts';
 import { needsPermission } from '../../../operations/needs-permission.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { predictUnchanged } from '../../../operations/unchanged.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { checkWritable } from '../../clusters/find.ts';
 import { findLeftNodeIds } from '../../clusters/observe/host-membership.ts';
@@ -21,6 +21,12 @@ import { checkLastActiveNode } from '../../nodes/drain-guards.ts';
 import type { NodeEffectDeps, WarnAboutRemoval } from '../../nodes/node-effect.ts';
 import { asRemoved, predictNodeEffect } from '../../nodes/node-effect.ts';
 import { validateDemotion } from '../../nodes/validate-roles.ts';
+import {
+  canStopTasks,
+  findTwoWritersFailure,
+  readRunningTasks,
+  toLeftoverFailure,
+} from '../leftover-tasks.ts';
 import type { LeaveAsCloneDeps, LeavingMember } from './leave-as-clone.ts';
 import { validateClones } from './leave-as-clone.ts';
 import type { ForcedLeaveDeps } from './leave-by-force.ts';
@@ -83,6 +89,24 @@ const checkMembership = (host: Host, nodeId: string | null): void => {
     );
 };
 
+/**
+ * Checks the tasks that earlier nodes of the host have left running. An engine that does not list its containers may
+ * still leave, and is read again afterwards.
+ * @returns whether no task is known to run on the host.
+ * @throws Failure TASKS_RUNNING if a task must not be stopped, or if stopping is all that is left and the agent cannot.
+ */
+const checkOldTasks = async (deps: LeaveDeps, { hostId, nodeId }: LeavingMember): Promise<boolean> => {
+  const host = findHost(deps.hosts, hostId, null);
+  const running = await readRunningTasks(deps, host).catch(ignoreFailure);
+  if (!running?.count) return true;
+  if (nodeId === null && !canStopTasks(host)) throw toLeftoverFailure(deps, host, running);
+  // The engine kills the tasks of a node that it runs, which overwrites nothing.
+  const oldTasks = running.tasks?.filter((task) => task.nodeId !== nodeId) ?? [];
+  const failure = findTwoWritersFailure(deps, host, oldTasks);
+  if (failure) throw failure;
+  return false;
+};
+
 /** Checks that the cluster keeps its quorum and an active node without these nodes. */
 export const validateLeavingNodes = async (
   deps: LeaveDeps,
@@ -106,7 +130,10 @@ export const validateLeave = async (
     if (!deps.agentConnections.get(hostId)) throw hostOffline(host);
     checkMembership(host, nodeId);
   }
-  const outsiderIds = allMembers.flatMap(({ hostId, nodeId }) => (nodeId === null ? hostId : []));
+  const isIdle = await Promise.all(allMembers.map((member) => checkOldTasks(deps, member)));
+  const outsiderIds = allMembers.flatMap(({ hostId, nodeId }, index) =>
+    nodeId === null && isIdle[index] ? hostId : [],
+  );
   predictUnchanged(
     operation,
     outsiderIds.map((id) => ({ id })),

@@ -12,6 +12,7 @@ import type { DetectedProblem } from '../../../../../server/features/monitoring/
 import type { Host } from '../../../../../server/hosts/host.ts';
 import type { Hosts } from '../../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../../server/swarm/clusters/cluster.ts';
+import { createOldTaskReader } from '../../../../../server/swarm/services/data/old-task-reader.ts';
 import type { Service } from '../../../../../server/swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../../../../server/swarm/services/task-explainer.ts';
 import { getTaskCause } from '../../../../../server/swarm/tasks/task-cause.ts';
@@ -199,7 +200,12 @@ const noHosts = { find: () => null, findByMember: () => null, list: () => [] };
 
 // https://github.com/moby/moby/issues/33862
 it('containers: one that docker restart started again next to its successor', () => {
-  const host = { name: 'w', status: 'CONNECTED', membership: { clusterId: 'c' } } as unknown as Host;
+  const host = {
+    name: 'w',
+    status: 'CONNECTED',
+    membership: { clusterId: 'c' },
+    memberships: [],
+  } as unknown as Host;
   const own = [task(1, 'RUNNING', 9), task(1, 'SHUTDOWN', 9), task(1, 'SHUTDOWN', 9)];
   const containers = new Map(
     [own[0]?.id, own[1]?.id, 'forgotten'].map((id) => [
@@ -207,13 +213,25 @@ it('containers: one that docker restart started again next to its successor', ()
       { service: 's', serviceName: 'web', isPaused: false },
     ]),
   );
-  const left = (known: readonly Task[] | null) => detectContainerProblems(host, containers, () => known, 0);
+  const left = (known: readonly Task[] | null) => {
+    const state = {
+      service: () => ({ id: 's', mounts: [], stopGraceSeconds: 45 }),
+      knowsTasks: () => known !== null,
+      tasks: () => known,
+    };
+    const oldTasks = createOldTaskReader({ state } as any);
+    const sources: any = { state, oldTasks, clusters: { find: () => null }, connectionGraceMs: 0 };
+    return detectContainerProblems(sources, host, containers);
+  };
   expect(left(own).map(({ kind, next }) => [kind, next.command])).toEqual([
     [
       'TASK_LEFT_RUNNING',
-      `docker stop $(docker ps -q --filter label=com.docker.swarm.task.id=${own[1]?.id})`,
+      `docker stop -t 45 $(docker ps -q --filter label=com.docker.swarm.task.id=${own[1]?.id})`,
     ],
-    ['TASK_LEFT_RUNNING', 'docker stop $(docker ps -q --filter label=com.docker.swarm.task.id=forgotten)'],
+    [
+      'TASK_LEFT_RUNNING',
+      'docker stop -t 45 $(docker ps -q --filter label=com.docker.swarm.task.id=forgotten)',
+    ],
   ]);
   expect(left(null)).toEqual([]);
 });

@@ -350,7 +350,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
             expect.fail(JSON.stringify(problems))
           );
         }, 'the writer is named');
-        expect(nextStep.command).toBe(`docker stop ${Id.slice(0, 12)}`);
+        expect(nextStep.command).toBe(`docker kill ${Id.slice(0, 12)}`);
       });
     },
   );
