@@ -13,7 +13,8 @@ const findMemoryFolder = (): string | null => {
     return null;
   }
 };
-const memoryFolder = findMemoryFolder();
+/** The default of macOS leaves too little of the 103 bytes of a socket path, and /tmp is a symbolic link there. */
+const temporaryFolder = process.platform === 'darwin' ? '/private/tmp' : findMemoryFolder();
 
 /** V8 spends a second of CPU per server on optimizing Prisma's WebAssembly, and tests start hundreds of them. */
 const serverFlags = ['--no-wasm-tier-up', '--no-wasm-dynamic-tiering'];
@@ -40,7 +41,7 @@ export const projectOptions = {
     SKEP_REVEALS_PER_HOUR: '1000000',
     SKEP_CHECK_WRITES: 'true',
     SKEP_TEST_SERVER_FLAGS: serverFlags.join(' '),
-    ...(memoryFolder && { TMPDIR: memoryFolder }),
+    ...(temporaryFolder && { TMPDIR: temporaryFolder }),
   },
   globalSetup: ['test/support/postgres-setup.ts'],
   setupFiles: ['test/support/setup.ts'],

@@ -45,7 +45,8 @@ const restartOnExit = async (agent: AgentProcess, lifetime: Lifetime): Promise<v
 };
 
 /**
- * Returns the folder of the engine sockets. Its path is short, because a socket path is limited to 107 bytes.
+ * Returns the folder of the engine sockets. Its path is short, because a socket path is limited to 107 bytes,
+ * and to 103 on macOS.
  */
 const getSocketFolder = ({ kind, hosts }: Machines): string => {
   const folder = dirname(hosts[0]?.socketPath ?? '');

@@ -79,9 +79,9 @@ const listen = async (options: ListenOptions): Promise<Server> => {
 };
 
 /**
- * Returns a free port and reserves it against other callers on this machine until this process exits, because
- * a restarted server needs the same port. Linux assigns ports from 32,768 up to outgoing connections, so they
- * cannot take it either.
+ * Returns a free port. On Linux, it is reserved against other callers on this machine until this process exits,
+ * because a restarted server needs the same port. Outgoing connections get ports from 32,768 up, so they cannot
+ * take it either.
  */
 export const reservePort = async (): Promise<number> => {
   // The range starts above 10,080, the highest port that fetch blocks
@@ -91,8 +91,8 @@ export const reservePort = async (): Promise<number> => {
     const probe = await listen({ host: '127.0.0.1', port });
     probe.close();
     // The reservation is an abstract socket, which has no file and which the kernel frees when the process
-    // exits.
-    (await listen({ path: `\0skep-port-${port}` })).unref();
+    // exits. Only Linux has them.
+    if (process.platform === 'linux') (await listen({ path: `\0skep-port-${port}` })).unref();
     return port;
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'EADDRINUSE') return reservePort();
@@ -101,8 +101,8 @@ export const reservePort = async (): Promise<number> => {
 };
 
 /**
- * @param dir the folder for data, log and socket. It must be short, because a socket path is limited to 108
- * characters.
+ * @param dir the folder for data, log and socket. It must be short, because a socket path is limited to 107
+ * bytes, and to 103 on macOS.
  * @param entry the server bundle. Defaults to the build of this checkout.
  */
 export const startServer = async ({

@@ -32,6 +32,15 @@ const print = (line) => console.log(`prepare: ${line}`);
 /** An expected failure, which is printed without a stack trace. */
 class PrepareError extends Error {}
 
+/** The npm scripts and the lab need a POSIX shell and Unix sockets. */
+const checkPlatform = () => {
+  if (process.platform !== 'win32') return;
+  throw new PrepareError(
+    "Skep's demo, tests and build do not run on Windows itself. They need WSL, with Node and a checkout inside it: " +
+      'https://learn.microsoft.com/windows/wsl/install',
+  );
+};
+
 const checkNode = () => {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   if (major > 22 || (major === 22 && minor >= 3) || (major === 20 && minor >= 19)) return;
@@ -109,7 +118,7 @@ const generate = () =>
     rmSync(generateStamp, { force: true });
     // Prisma would download its schema engine, which `generate` does not use, unless the variable names a program.
     const env = {
-      PRISMA_SCHEMA_ENGINE_BINARY: '/bin/false',
+      PRISMA_SCHEMA_ENGINE_BINARY: process.execPath,
       CHECKPOINT_DISABLE: '1',
       PRISMA_HIDE_UPDATE_MESSAGE: '1',
     };
@@ -139,6 +148,7 @@ const steps = [
 ];
 
 const prepare = async () => {
+  checkPlatform();
   checkNode();
   process.chdir(fileURLToPath(new URL('..', import.meta.url)));
   unlinkTemporaryClone();

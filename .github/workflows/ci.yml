@@ -29,3 +29,21 @@ jobs:
       - name: Trust the checkout, which belongs to another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: bash .ci/run
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - name: Install, build and pack
+        run: npm run pack
+      # With CI=true, the lack of real engines and of a browser would be a failure.
+      - name: Run the demo
+        run: CI=false npm test -- test/e2e/demo-without-linux.slow.test.ts
+      - name: Run the tests
+        run: CI=false npm test

@@ -3,8 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { test as baseTest, beforeAll, expect } from 'vitest';
 import { createArchiveScanner } from '../../agent/volumes/archive-scanner.ts';
+import { needsLinux } from '../support/linux.ts';
+
+const test = baseTest.skipIf(needsLinux('GNU tar, and file names that are not UTF-8'));
 
 const tree = `
 echo rows > file; ln file hard; ln -s file link; mkdir folder
@@ -28,8 +31,12 @@ const scan = (archive: Buffer, chunkSize = archive.length) => {
   return scanner.finish();
 };
 
-const archive = pack();
-const summary = scan(archive);
+let archive: Buffer;
+let summary: ReturnType<typeof scan>;
+beforeAll(() => {
+  archive = pack();
+  summary = scan(archive);
+});
 
 test('counts sizes as Docker does, however the archive is split', () => {
   expect(summary).toMatchObject({ bytes: 5 + 4 + 2, entries: 6 });

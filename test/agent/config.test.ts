@@ -9,6 +9,7 @@ import { ConfigError, flagOptions, readConfig } from '../../agent/config.ts';
 import { lockFolder } from '../../agent/folder-lock.ts';
 import { getHelpOrVersion } from '../../agent/help.ts';
 import { allowedNames, allowGroups } from '../../protocol/allow.ts';
+import { needsLinux } from '../support/linux.ts';
 
 const base = { SKEP_AGENT_SERVER: 'wss://server:4000/agent' };
 const read = (environment: Record<string, string>, args: string[] = []) =>
@@ -141,7 +142,7 @@ test('exits with code 2 and an explanation on an invalid configuration', () => {
   expect(stderr).toContain('--no-such-flag');
 });
 
-test('allows only one agent per state directory', async () => {
+test.skipIf(needsLinux('abstract sockets'))('allows only one agent per state directory', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-lock-'));
   const lock = await lockFolder(folder);
   await expect(lockFolder(folder)).rejects.toThrow('in use by another agent');

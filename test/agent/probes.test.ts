@@ -2,12 +2,15 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, it as baseIt, expect } from 'vitest';
 import { createProbeListener } from '../../agent/commands/probe-listen.ts';
 import { type Probe, sendProbes } from '../../agent/commands/probe-send.ts';
 import { deriveProbeTokens, type ProbePoint, probeBytes } from '../../agent/commands/probe-wire.ts';
 import { reservePort } from '../../lab/processes.ts';
+import { needsLinux } from '../support/linux.ts';
 import { until } from '../support/until.ts';
+
+const it = baseIt.skipIf(needsLinux('loopback addresses other than 127.0.0.1'));
 
 const nonce = 'nonce of one preflight';
 const address = '127.0.0.2';

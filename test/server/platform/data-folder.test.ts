@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { findNetworkFsType } from '../../../server/platform/database/network-disk.ts';
+import { needsLinux } from '../../support/linux.ts';
 
 const run = (program: string, env: NodeJS.ProcessEnv) =>
   spawnSync(process.execPath, [fileURLToPath(new URL(`../../../dist/${program}`, import.meta.url))], {
@@ -13,7 +14,7 @@ const run = (program: string, env: NodeJS.ProcessEnv) =>
   });
 
 // Only there is such a file system.
-it.skipIf(process.platform !== 'linux')('a folder in /proc is refused', () => {
+it.skipIf(needsLinux('/proc'))('a folder in /proc is refused', () => {
   const server = run('server.cjs', { SKEP_DATA_DIR: '/proc/x/y', SKEP_PORT: '0' });
   expect(server).toMatchObject({ status: 2, signal: null });
   expect(server.stderr).toContain('cannot create the data folder /proc/x/y: set SKEP_DATA_DIR');

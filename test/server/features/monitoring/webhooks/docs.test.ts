@@ -18,6 +18,7 @@ import {
 } from '../../../../../server/features/monitoring/webhooks/change-kinds.ts';
 import { buildWebhookHeaders } from '../../../../../server/features/monitoring/webhooks/deliver.ts';
 import { postgresLacks } from '../../../../support/database.ts';
+import { needsLinux } from '../../../../support/linux.ts';
 import { createPerform, type Perform } from '../../../../support/perform.ts';
 import { readSnippets, replaceTable } from '../../../../support/snippets.ts';
 import { type System, startSystem } from '../../../../support/system.ts';
@@ -145,35 +146,40 @@ describe('receivers, on no engines', () => {
     expect(await post(body, { 'content-type': 'application/json' })).toBe(401);
   });
 
-  it('uses HTTPS only with receivers whose certificate it can verify', async () => {
-    const { cert, key } = (await openCertificate({ kind: 'self-signed' }, folder, ['localhost'])) ?? {};
-    const received: string[] = [];
-    const server = createServer({ cert, key }, (request, response) => {
-      received.push(String(request.headers['webhook-id']));
-      response.writeHead(200).end();
-    });
-    await new Promise<void>((resolve) => server.listen(0, resolve));
-    try {
-      const { port } = server.address() as AddressInfo;
-      const input = { name: 'tls', url: `https://localhost:${port}/`, alarms: ['NODE_DOWN'] };
-      const { id } = (await perform('createWebhook', input)).payload.webhook;
-      const tested = await perform('testWebhook', { id });
-      expect(tested).toMatchObject({ state: 'SUCCEEDED' });
-      expect(received).toEqual([tested.payload.delivery.id]);
-      // The certificate is not for this name.
-      await perform('updateWebhook', { id, url: `https://127.0.0.2:${port}/` });
-      expect(await perform('testWebhook', { id })).toMatchObject({
-        state: 'FAILED',
-        payload: { delivery: { attempts: [{ status: null, error: 'TLS' }] } },
+  // The next test needs the webhook of this one.
+  const lacksLoopbackRange = needsLinux('the loopback address 127.0.0.2');
+  it.skipIf(lacksLoopbackRange)(
+    'uses HTTPS only with receivers whose certificate it can verify',
+    async () => {
+      const { cert, key } = (await openCertificate({ kind: 'self-signed' }, folder, ['localhost'])) ?? {};
+      const received: string[] = [];
+      const server = createServer({ cert, key }, (request, response) => {
+        received.push(String(request.headers['webhook-id']));
+        response.writeHead(200).end();
       });
-      expect(received).toHaveLength(1);
-    } finally {
-      server.closeAllConnections();
-      server.close();
-    }
-  });
+      await new Promise<void>((resolve) => server.listen(0, resolve));
+      try {
+        const { port } = server.address() as AddressInfo;
+        const input = { name: 'tls', url: `https://localhost:${port}/`, alarms: ['NODE_DOWN'] };
+        const { id } = (await perform('createWebhook', input)).payload.webhook;
+        const tested = await perform('testWebhook', { id });
+        expect(tested).toMatchObject({ state: 'SUCCEEDED' });
+        expect(received).toEqual([tested.payload.delivery.id]);
+        // The certificate is not for this name.
+        await perform('updateWebhook', { id, url: `https://127.0.0.2:${port}/` });
+        expect(await perform('testWebhook', { id })).toMatchObject({
+          state: 'FAILED',
+          payload: { delivery: { attempts: [{ status: null, error: 'TLS' }] } },
+        });
+        expect(received).toHaveLength(1);
+      } finally {
+        server.closeAllConnections();
+        server.close();
+      }
+    },
+  );
 
-  it.skipIf(postgresLacks('a server that makes a new key'))(
+  it.skipIf(lacksLoopbackRange || postgresLacks('a server that makes a new key'))(
     'with another key nothing is sent, until address and secret are set again',
     async () => {
       await system.server.stop();
