@@ -91,7 +91,8 @@ trust_new_key() {
 
 # A rotated key is accepted only if the pasted line names it, because a thief of the old key could announce one too.
 check_server_key() {
-  trusted_pin=$(get_trusted_pin) || trusted_pin=invalid
+  trusted_pin=$(get_trusted_pin) ||
+    fail "Cannot read which server this host belongs to: see the error above, and check $state/membership.json. If that file is damaged, stop the agent and rename $(readlink -f "$state"), to add this machine as a new host."
   [ "$trusted_pin" != "$identity_pin" ] || return 0
   case ,$retired_pins, in
     *,"$trusted_pin",*) ;;

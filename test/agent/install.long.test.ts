@@ -202,6 +202,14 @@ test('leaves a host that belongs to another server unchanged', async () => {
   expect(refused.said()).toContain(`delete ${realpathSync(target)} and`);
 });
 
+test('does not advise deleting a state folder whose server it cannot read', async () => {
+  mkdirSync(join(folder, 'unreadable/membership.json'), { recursive: true });
+  const refused = paste(await add(), 'unreadable');
+  expect(await refused.ended).toBe(1);
+  expect(refused.said()).toMatch(/EISDIR.*Cannot read which server this host belongs to/s);
+  expect(refused.said()).not.toContain('delete');
+});
+
 const update = async (input = ''): Promise<Record<string, any>> =>
   (
     await server.graphql(

@@ -95,6 +95,12 @@ describe.skipIf(browserSkipReason)(
       await problem.getByText('Silenced until').waitFor();
       await problem.getByRole('link', { name: 'How to get it back' }).click();
       await page.getByRole('heading', { name: 'How to get it back' }).waitFor();
+      // Skep does not know why the machine is silent, and its containers may still run.
+      const guide = page.getByRole('region', { name: 'How to get it back' });
+      expect(await guide.innerText()).not.toMatch(/restart/i);
+      expect(await guide.getByRole('textbox', { name: 'command to start Docker' }).inputValue()).toBe(
+        'sudo systemctl start docker skep-agent',
+      );
       await page.goto(`${getConsoleUrl(system)}settings/notifications`);
       await page.getByText('first admin: new disk').waitFor();
       expect(faults).toEqual([]);

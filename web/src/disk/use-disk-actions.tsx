@@ -58,9 +58,12 @@ export const useDiskActions = (host: DiskHost, onChange: () => void) => {
 /** A step that frees less than this share of the used space is not suggested. */
 const minShare = 0.05;
 
-/** Returns null if no action of the console helps. */
+/**
+ * Returns null if no action of the console helps. It never suggests removing a volume, because only the server knows
+ * whether a service needs it.
+ */
 export const chooseDiskStep = (
-  { images, buildCache, allVolumes, containerLogs }: Disk,
+  { images, buildCache, containerLogs }: Disk,
   usedBytes: number,
   { prune, limitLogs }: DiskActions,
 ): { text: string; bytes: number; action: DiskAction } | null => {
@@ -84,13 +87,5 @@ export const chooseDiskStep = (
         action: limitLogs(log),
       })),
   ].sort((a, b) => b.bytes - a.bytes);
-  // Deleting data is the last resort.
-  const volume = allVolumes.find(({ inUse }) => !inUse);
-  if (volume)
-    steps.push({
-      text: `No container uses the volume ${volume.name}, which has`,
-      bytes: volume.bytes ?? 0,
-      action: prune('Remove the volume', { volume: volume.name }),
-    });
   return steps.find(({ bytes }) => bytes > minShare * usedBytes) ?? null;
 };

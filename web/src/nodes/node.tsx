@@ -96,9 +96,8 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
   const menu = useMachineMenu([machine], isBeingMaintained ? 'Continue or stop its maintenance first' : null);
   const [stateName] = machine.state;
   const isDown = node?.health.state === 'DOWN';
-  // A restart does not help against a lock, a wrong clock or a blocked port.
-  const needsRestart =
-    isDown && ['HOST_UNREACHABLE', 'MISSING', 'ENGINE_DOWN'].includes(node.health.cause ?? '');
+  // The guide does not help against a lock, a wrong clock or a blocked port.
+  const hasGuide = isDown && ['HOST_UNREACHABLE', 'MISSING', 'ENGINE_DOWN'].includes(node.health.cause ?? '');
   const since =
     node?.downSince ?? (host?.status === 'DISCONNECTED' && stateName === 'bad' && host.lastSeenAt);
   const whatIf =
@@ -142,8 +141,11 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       )}
       <div className="split">
         <div>
-          {needsRestart && stateName !== 'off' && !isBeingMaintained && !node.isSuperseded && (
-            <NodeRecoveryGuide address={getNodeAddress(node)} hasAgent={host?.status === 'CONNECTED'} />
+          {hasGuide && stateName !== 'off' && !isBeingMaintained && !node.isSuperseded && (
+            <NodeRecoveryGuide
+              address={getNodeAddress(node)}
+              isEngineDown={node.health.cause === 'ENGINE_DOWN'}
+            />
           )}
           <MachineTimeline id={machine.id} node={node} />
           {node ? (

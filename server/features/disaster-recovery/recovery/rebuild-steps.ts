@@ -164,7 +164,7 @@ export const listRebuildSteps = (
     ...(silent.length > 0
       ? [
           nextStep(
-            `Make sure that the lost ${silentNames} never runs the old swarm again: erase its disk, or switch it off for good. Otherwise services run twice`,
+            `Make sure that the lost ${silentNames} never runs the old swarm again: keep it off, or off the network. Otherwise services run twice. Keep its disk, which may have the only copy of its volumes`,
           ),
         ]
       : []),

@@ -192,7 +192,7 @@ const describeLostHost = ({ into, hosts }: Context, { id, name, status, report }
     what: `the lost host ${name} is still listed`,
     cause: 'it still has the old swarm, so services would run twice if it started',
     next: mutationStep(
-      `Keep ${name} off for good, or erase its disk. Then forget it`,
+      `Keep ${name} off for good, and its disk until you have what you need from it. Then forget it`,
       isConnected ? chain(skep.revokeHost(reference), forget) : forget,
     ),
   };

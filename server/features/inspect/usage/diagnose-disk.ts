@@ -8,6 +8,7 @@ import { skep } from '../../../platform/steps/skep.ts';
 import { getDockerBytes, type HostDisk, readHostDisk, sumBytes } from './disk.ts';
 import { type HostLogs, type LogUsage, readLogSizes, summarizeLogs } from './log-usage.ts';
 import { type PruneDeps, planHostPrune } from './prune.ts';
+import { warnOfServiceVolumes } from './prune-volumes.ts';
 
 /** `services` are those whose logs are the cause. */
 export type DiskDiagnosis = { cause: string; next: NextStep; services?: readonly string[] };
@@ -107,6 +108,26 @@ const measurePrunable = async (deps: DiagnoseDeps, host: Host, disk: HostDisk): 
   return imageBytes + containerBytes + disk.buildCache.reclaimableBytes;
 };
 
+/** A volume without a container can still have the data of a service, whose tasks may not start on a full disk. */
+const suggestRemovingVolume = (deps: DiagnoseDeps, host: Host, volume: string): NextStep | null => {
+  if (deps.dataTracker.findStaleCopy(host.report?.swarm?.nodeId ?? '', volume))
+    return nextStep(
+      `${volume} is a stale copy. If you no longer need it, remove it`,
+      skep.removeVolume(volume, host.name),
+    );
+  const clusterId = getHostClusterId(host);
+  if (clusterId !== null && deps.state.hasFailed(clusterId)) return null;
+  if (warnOfServiceVolumes(deps, host, [volume]).length > 0) return null;
+  return viewStep(
+    `No container uses ${volume}. If you no longer need its data, remove it`,
+    skep.pruneHost(host.name, { volumes: volume }),
+  );
+};
+
+/** @param flags those of `du`, which choose what it counts. */
+export const formatLargestFoldersCommand = (flags: '-xhd' | '--inodes -xhd'): string =>
+  `du ${flags} 3 "$(stat -c %m "$(docker info -f {{.DockerRootDir}})")" | sort -h | tail -n 20`;
+
 /**
  * Names the largest use of the disk.
  * @throws Failure of reading the disk.
@@ -128,6 +149,10 @@ export const diagnoseDisk = async (
   const prunableBytes = await measurePrunable(deps, host, disk);
   const otherBytes = unexplainedBytes - (logs?.bytes ?? 0);
   const [volume] = disk.volumes.named;
+  const volumeRemoval =
+    volume?.isUsed === false && (volume.bytes ?? 0) > space.excessBytes
+      ? suggestRemovingVolume(deps, host, volume.name)
+      : null;
   const prune = viewStep('Remove what is unused', skep.pruneHost(name, { all: true }));
   /** Pruning is the easiest step, if it frees enough. */
   const describe = (bytes: number, subject: string, next: NextStep) => ({
@@ -143,15 +168,11 @@ export const diagnoseDisk = async (
     describe(
       disk.volumes.bytes,
       `volumes, above all ${volume?.name}, use`,
-      volume?.isUsed === false && (volume.bytes ?? 0) > space.excessBytes
-        ? viewStep(
-            `No container uses ${volume.name}. If you no longer need its data, remove it`,
-            skep.pruneHost(name, { volumes: volume.name }),
-          )
-        : viewStep(
-            'Delete data in the volumes, or enlarge the disk. See their sizes',
-            skep.showDiskUsage(name),
-          ),
+      volumeRemoval ??
+        viewStep(
+          'Enlarge the disk, or delete data that you do not need. See the sizes of the volumes',
+          skep.showDiskUsage(name),
+        ),
     ),
     describe(
       Math.max(0, disk.images.bytes + disk.containers.bytes + disk.buildCache.bytes - prunableBytes),
@@ -166,10 +187,7 @@ export const diagnoseDisk = async (
       logs
         ? 'files other than Docker’s images, containers, volumes and logs use'
         : 'logs, which its agent cannot measure, and files outside Docker use',
-      nextStep(
-        `As root on ${name}, find the largest folders`,
-        'du -xhd 3 "$(stat -c %m "$(docker info -f {{.DockerRootDir}})")" | sort -h | tail -n 20',
-      ),
+      nextStep(`As root on ${name}, find the largest folders`, formatLargestFoldersCommand('-xhd')),
     ),
   ];
   return candidates.reduce((largest, item) => (item.bytes > largest.bytes ? item : largest)).diagnose();

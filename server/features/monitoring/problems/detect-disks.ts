@@ -1,12 +1,17 @@
 // Detects disks that are nearly full. Only such a disk is measured, to name what fills it.
 import { getHostClusterId, type Host, isRetiredAndOffline } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { viewStep } from '../../../platform/next-step.ts';
+import { nextStep, viewStep } from '../../../platform/next-step.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { Task } from '../../../swarm/tasks/tasks.ts';
-import { type DiskDiagnosis, type DiskSpace, minFreeBytes } from '../../inspect/usage/diagnose-disk.ts';
+import {
+  type DiskDiagnosis,
+  type DiskSpace,
+  formatLargestFoldersCommand,
+  minFreeBytes,
+} from '../../inspect/usage/diagnose-disk.ts';
 import type { Usage } from '../../inspect/usage/usage.ts';
 import type { DetectedProblem } from './problem.ts';
 
@@ -135,7 +140,10 @@ export const createDiskDetector = ({
         if (ratio < nearlyFullRatio - changeRatio) measurements.delete(host.id);
         const inodeRatio = getRatio(usage.inodesUsed, usage.inodesTotal);
         if (inodeRatio < nearlyFullRatio) return [];
-        const next = viewStep(`Free space on ${name}`, skep.pruneHost(name));
+        const next = nextStep(
+          `As root on ${name}, find the folders with the most files`,
+          formatLargestFoldersCommand('--inodes -xhd'),
+        );
         return [toFinding(host, 'inode table', inodeRatio, { cause: formatLevel(inodeRatio), next })];
       }
       const excessBytes = usedBytes - nearlyFullRatio * totalBytes;

@@ -55,7 +55,7 @@ const describeRestored = ({ source, target, services }: MoveRecord, name: string
   what: `the move of ${name} was interrupted by a restore of the server`,
   cause: `the backup does not show how it ended. If ${name} has not run on ${target.hostname}, its data is on ${source.hostname}, and the copy may be unfinished`,
   next: viewStep(
-    `See where it ran last. If that is ${source.hostname} or nowhere, remove the copy on ${target.hostname}. Then activate both nodes, and scale it to ${services[0]?.replicas}`,
+    `See where it ran last. If that is ${source.hostname}, remove the copy on ${target.hostname}. If no task is listed, compare the two copies first. Then activate both nodes, and scale it to ${services[0]?.replicas}`,
     skep.listTasks(name),
   ),
 });

@@ -147,6 +147,15 @@ const checkHost = async (
         .listOnNode(node.id)
         .some(({ source, role, isShared }) => source === taken && role === 'OTHER' && !isShared);
     const isRemovable = isStale || isLeftover;
+    const home = deps.dataTracker
+      .listOnNode(node.id)
+      .find(({ source, role }) => source === taken && role === 'HOME');
+    if (home && !isRemovable)
+      return {
+        node,
+        detail: `already has a volume ${taken}, with the data of ${home.serviceName}`,
+        step: nextStep('See the volumes of that name', skep.listVolumes(taken)),
+      };
     return {
       node,
       detail: isStale ? `has a stale copy of the volume ${taken}` : `already has a volume ${taken}`,

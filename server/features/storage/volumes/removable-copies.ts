@@ -51,9 +51,15 @@ export const findHostWithCopy = (deps: VolumeDeps, ref: VolumeRef, node: string 
         `${volume} on ${home.hostname} is the current data of ${home.serviceName}`,
         remedy('see: skep volume ls', listStep),
       );
+    const message = `there is no stale copy of the volume ${volume}${node === null ? '' : ` on ${node}`}`;
+    // Without a node, a prune could hit the current data.
+    const isCurrentData = ({ role, serviceId }: DataRecord): boolean =>
+      role === 'HOME' && Boolean(deps.state.service(ref.clusterId, serviceId ?? ''));
+    if (node === null && listRecords(deps, ref).some(isCurrentData))
+      throw new Failure('NOT_FOUND', message, remedy('see: skep volume ls', listStep));
     throw new Failure(
       'NOT_FOUND',
-      `there is no stale copy of the volume ${volume}${node === null ? '' : ` on ${node}`}`,
+      message,
       remedy(
         'pruneHosts removes any unused volume',
         listStep,

@@ -135,6 +135,9 @@ describe('all managers are lost, on simulated engines', () => {
 
     const useKey = await useOperatorKey(system, ['config:reveal']);
     const { output, findCommand } = await readAdvice(shell, `${useKey} skep cluster advice`);
+    // A manager that is merely silent may still have the only copy of its volumes.
+    expect(output).not.toContain('erase');
+    expect(output).toContain('Keep its disk');
     expect(output).toContain(`${at(system.members, 0).host.address} for`);
     expect(output).toMatch(/new swarm:\n +Values of secrets.*: shop_token\n +Volumes .*: rows on \S+\n$/);
     const files = await pasteOrFail(

@@ -73,7 +73,7 @@ it('leads from an error of the only manager to a rebuild on the same machine', a
   await until(() => pasteOrFail(shell, findCommand('swarm init')), 'the agent reports that it has left');
 
   const later = await readAdvice(shell, 'skep cluster advice test');
-  expect(later.output).not.toMatch(/erase its disk|host add|swarm init/);
+  expect(later.output).not.toMatch(/never runs the old swarm|host add|swarm init/);
   const rebuild = later.findCommand('cluster rebuild');
   expect(rebuild).toBe('skep cluster rebuild test --into test-2 --confirm test');
 
