@@ -129,6 +129,7 @@ export const warningCodes = {
   PREFERENCE_IGNORED: 'The scheduler ignores this placement preference.',
   PREVIEW_INCOMPLETE: 'Skep could not predict all effects of the change.',
   PREVIOUS_NODE: 'The host joins without the settings of its earlier node.',
+  PREVIOUS_SPEC_REPLACED: 'After a pin changes, only `skep service rollback` returns to the previous release.',
   PUBLISHED_PORT_NOT_CHECKED:
     'A published port did not connect before the maintenance, so Skep will not check it.',
   PUBLISHED_PORT_UNREACHABLE: 'A published port connected before the maintenance, but not afterwards.',
@@ -192,6 +193,7 @@ export const warningCodes = {
   UNPINNED_DATA: 'After a failure, Swarm can start an unpinned service without its data.',
   UNPLACEABLE: 'Some tasks cannot start on any node.',
   UNUSED_DATA: 'The service has data from before it was scaled down, which it will not use.',
+  UPDATE_INTERRUPTED: 'A pin changes during an update, so Docker no longer rolls that update back.',
   UPDATE_RESUMED: 'Skep resumed an update that Docker had paused.',
   VERSION_NOT_GOOD: 'The version is not known to have run.',
   VERSION_NOT_SAVED: 'Skep could not store the new version.',

@@ -24,6 +24,11 @@ export const toServiceSubject = (clusterId: string, name: string): VersionSubjec
 /** Compares specs as their users wrote them, without pins and temporary changes. */
 export const isSameUserSpec = (a: Json, b: Json): boolean => isSameSpec(toUserSpec(a), toUserSpec(b));
 
+export const withoutForceUpdate = (spec: Json): Json => ({
+  ...spec,
+  TaskTemplate: { ...Object(spec.TaskTemplate), ForceUpdate: 0 },
+});
+
 /** Whether the last write changed only credentials, the pin or temporary settings, so that PreviousSpec is no version. */
 export const followsHousekeeping = ({ spec, previous }: Pick<EngineSpecs, 'spec' | 'previous'>): boolean =>
   previous !== null && isSameUserSpec(spec, previous);

@@ -12,6 +12,7 @@ import {
   isSameUserSpec,
   matchesService,
   toServiceSubject,
+  withoutForceUpdate,
 } from '../../versions/service-state.ts';
 import type { VersionContent } from '../../versions/version.ts';
 import { withStoredPin } from '../data/pins/keep-pin.ts';
@@ -110,11 +111,6 @@ export const readRollbackTarget = async (
     hostNetworks: [...(content ? listHostNetworkIds(content) : []), ...(current?.stored.hostNetworks ?? [])],
   };
 };
-
-const withoutForceUpdate = (spec: Json): Json => ({
-  ...spec,
-  TaskTemplate: { ...Object(spec.TaskTemplate), ForceUpdate: 0 },
-});
 
 /**
  * @param hasCredentials whether the caller sent registry credentials, which Docker's rollback would drop.

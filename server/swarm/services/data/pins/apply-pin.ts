@@ -1,15 +1,17 @@
 // The steps that pinService and unpinService share. Each reads first, so an operation can run again from the top.
 import type { Actor } from '../../../../audit/actor.ts';
 import type { Run } from '../../../../operations/action.ts';
-import type { Target } from '../../../../operations/operation.ts';
+import type { Target, Warning } from '../../../../operations/operation.ts';
 import { computeDeadline, waitUntilObserved } from '../../../../operations/wait.ts';
 import { Failure } from '../../../../platform/failure.ts';
 import { requireService } from '../../deps.ts';
 import type { ServiceRead } from '../../read.ts';
 import { converge } from '../../rollout/converge.ts';
+import { listOccupiedNodeIds } from './data-places.ts';
 import { hasPinLabel, listNodeIdsOfHosts } from './labels.ts';
 import type { PinDeps, PinPlan } from './resolve.ts';
-import { findOpenUpdate, findRunRisk } from './rules.ts';
+import { checkRollbackLoss } from './rollback-loss.ts';
+import { findRunRisk } from './rules.ts';
 import type { PinSubject } from './validate-pin.ts';
 import { authorizePinWrite, getPinSpecChange, overwritePreviousPin, writePinSpec } from './write-spec.ts';
 
@@ -23,7 +25,7 @@ export const readTarget = (
 
 /**
  * Checks that the record, the labels and the spec can be made to have these hosts.
- * @returns false if they have them already.
+ * @returns `isUnchanged` if they have them already, and the warnings about the write of the spec.
  * @throws Failure FORBIDDEN, NOT_ALLOWED, INVALID_ARGUMENT, BUSY
  */
 export const checkPinWrites = (
@@ -31,20 +33,24 @@ export const checkPinWrites = (
   actor: Actor,
   { cluster, name, read }: PinSubject,
   hostIds: readonly string[],
-): boolean => {
+): { isUnchanged: boolean; warnings: Warning[] } => {
   const nodeIds = listNodeIdsOfHosts(deps.hosts, hostIds);
   const changesLabels = [...cluster.nodes.values()].some(
     (node) => hasPinLabel(node, name) !== nodeIds.includes(node.id),
   );
   const changesSpec = read !== null && getPinSpecChange(read.stored.spec, hostIds.length) !== null;
   if (changesLabels) deps.change.assertAllowed(cluster.id);
+  const warnings: Warning[] = [];
   if (changesSpec) {
-    const obstacle = findRunRisk(read) ?? findOpenUpdate(read);
-    if (obstacle) throw obstacle;
+    const runRisk = findRunRisk(read);
+    if (runRisk) throw runRisk;
+    const movesTask = hostIds.length > 0 && listOccupiedNodeIds(read).some((id) => !nodeIds.includes(id));
+    warnings.push(...checkRollbackLoss(read, movesTask));
     authorizePinWrite(deps, actor, cluster.id, read);
   }
   const stored = deps.pins.find(cluster.id, name)?.hostIds ?? [];
-  return changesLabels || changesSpec || stored.toSorted().join() !== hostIds.toSorted().join();
+  const changesRecord = stored.toSorted().join() !== hostIds.toSorted().join();
+  return { isUnchanged: !changesLabels && !changesSpec && !changesRecord, warnings };
 };
 
 /** Gives the spec a pin on this many hosts, and reads it back. */

@@ -104,9 +104,10 @@ export const pinServiceAction = (deps: PinDeps) => {
       plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);
       const result = await validatePin(deps, subject, plan.hostIds);
       plan.lostNodeIds = listLostNodeIds(deps, subject);
-      plan.isUnchanged = !checkPinWrites(deps, operation.actor, subject, plan.hostIds);
+      const { isUnchanged, warnings } = checkPinWrites(deps, operation.actor, subject, plan.hostIds);
+      plan.isUnchanged = isUnchanged;
       if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);
-      return result;
+      return { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

@@ -3,7 +3,6 @@
 import { kindLabel } from '../../../../../shared/kind-settings.ts';
 import { followsPin, hasPin, isPinConstraint } from '../../../../../shared/service-pins.ts';
 import type { ServiceSpec } from '../../../../../shared/service-spec.ts';
-import { sh } from '../../../../../shared/shell-quote.ts';
 import { isTemporaryConstraint } from '../../../../../shared/temporary-changes.ts';
 import { formatList } from '../../../../../shared/wording.ts';
 import { Failure, remedyFromSteps } from '../../../../platform/failure.ts';
@@ -15,7 +14,6 @@ import { matchesConstraint } from '../../../tasks/constraints.ts';
 import type { Task } from '../../../tasks/tasks.ts';
 import { getServiceKind } from '../../kinds/service-kind.ts';
 import { toSpecChange } from '../../options.ts';
-import type { ServiceRead } from '../../read.ts';
 import { parseSettableFields, type SettableFields } from '../../swarm-service.ts';
 import { isPerSlot } from '../warnings/find-missed-data.ts';
 import type { PinStore } from './store.ts';
@@ -40,18 +38,6 @@ export const findRunRisk = (read: { service: SettableFields; tasks: readonly Tas
     ...(isCertain ? [] : [nextStep(`If it is a server, add the service label ${kindLabel}=server`)]),
   );
 };
-
-/** Any write of the spec would continue the update, and would replace the spec to which Docker rolls it back. */
-export const findOpenUpdate = ({ service: { name }, tasks, upToDate }: ServiceRead): Failure | null =>
-  tasks.some(
-    ({ id, state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING' && !upToDate.has(id),
-  )
-    ? new Failure(
-        'BUSY',
-        `the last update of ${name} has not replaced all tasks`,
-        sh`wait for it, or roll it back: skep service rollback ${name}`,
-      )
-    : null;
 
 const getReplicas = (spec: ServiceSpec | null): number => spec?.Mode?.Replicated?.Replicas ?? 0;
 

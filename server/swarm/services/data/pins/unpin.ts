@@ -102,9 +102,11 @@ export const unpinServiceAction = (deps: PinDeps) =>
       const read = await readTarget(deps, plan, operation.targets[0]);
       const subject = { cluster: getWritableCluster(deps, clusterId), name, read };
       plan.previous = listHostNames(deps, deps.pins.find(clusterId, name)?.hostIds ?? []);
-      plan.isUnchanged = !checkPinWrites(deps, operation.actor, subject, []);
+      const { isUnchanged, warnings } = checkPinWrites(deps, operation.actor, subject, []);
+      plan.isUnchanged = isUnchanged;
       if (plan.isUnchanged && read) predictUnchanged(operation, [read.service]);
-      return validateUnpin(deps, subject);
+      const result = await validateUnpin(deps, subject);
+      return { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

@@ -16,6 +16,7 @@ import type { CachedService, SwarmState } from '../../state.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import { type DataPlace, isHome, isLocal } from '../locate-data.ts';
 import { listCachedMounts, locateCachedData } from '../service-data.ts';
+import { findOpenUpdate } from './rollback-loss.ts';
 import { findPinObstacle } from './rules.ts';
 
 export const pinSkipReasons = {
@@ -23,7 +24,7 @@ export const pinSkipReasons = {
   TIED_TO_NODE: { description: 'A constraint names one node.' },
   PERIODIC: { description: 'It is a periodic or one-time service, or a job.' },
   SEVERAL_REPLICAS: { description: 'A pin would limit its replicas and its update order.' },
-  WOULD_RESTART: { description: 'A pin could replace its task.' },
+  WOULD_RESTART: { description: 'A pin could replace its task, or interrupt its update.' },
   NOT_PINNABLE: { description: 'Skep cannot choose a host, or a pin would keep none of its data.' },
 } as const;
 
@@ -62,7 +63,7 @@ const assess = (
   places: readonly DataPlace[],
 ): UnpinnedService => {
   const { service } = read;
-  const { name, image, labels, replicas, updateStatus } = service;
+  const { name, image, labels, replicas } = service;
   const toResult = (skipReason: UnpinnedService['skipReason'], detail: string, ...nextSteps: NextStep[]) => ({
     service,
     skipReason,
@@ -103,12 +104,14 @@ const assess = (
       `cannot be pinned: ${obstacle.message}`,
       ...(obstacle.details.nextSteps ?? [keepStep]),
     );
-  if (updateStatus && !/completed$/i.test(updateStatus.state))
-    return toResult(
-      'WOULD_RESTART',
-      'has an unfinished update',
-      nextStep('Finish the update or roll it back first'),
+  const openUpdate = findOpenUpdate(read);
+  if (openUpdate) {
+    const step = nextStep(
+      `Pin ${name} when the update has completed or is rolled back`,
+      skep.pinService(name),
     );
+    return toResult('WOULD_RESTART', `cannot be pinned yet: ${openUpdate.message}`, step);
+  }
   const stored = { spec: toSpecChange({ image, labels }) };
   if (listTasksWithOlderCredentials({ ...read, stored }, registries.list(cluster.id)).length > 0)
     return toResult('WOULD_RESTART', 'may restart, because its registry credentials were renewed', keepStep);
