@@ -58,6 +58,8 @@ const desiredStates: Record<string, string> = {
   failed: 'shutdown',
   rejected: 'shutdown',
   unattached: 'shutdown',
+  pruned: 'shutdown',
+  killed: 'shutdown',
   shutdown: 'shutdown',
   ready: 'ready',
 };
@@ -66,12 +68,16 @@ const errors: Record<string, string> = {
   failed: 'task: non-zero exit (1)',
   rejected: 'error while removing network: unknown network app_default id n1',
   unattached: 'node is missing network attachments, ip addresses may be exhausted',
+  pruned: 'No such container: app.1.x',
+  killed: 'task: non-zero exit (255)',
 };
+
+const engineStates: Record<string, string> = { unattached: 'rejected', pruned: 'failed', killed: 'failed' };
 
 /**
  * Parses `ready 4 5, complete 0 4 | running 0 2`: slots are separated by `|`, and a task has its state, the time
  * of its creation, that of its state, and optionally a desired state. `unattached` means rejected because
- * its node had no address in a network.
+ * its node had no address in a network, `pruned` failed without its container, and `killed` failed with its node.
  */
 export const parseHistory = (history: string): Task[] =>
   history
@@ -91,7 +97,7 @@ export const parseHistory = (history: string): Task[] =>
           CreatedAt: toTimestamp(Number(createdAt)),
           UpdatedAt: Timestamp,
           Status: {
-            State: State === 'unattached' ? 'rejected' : State,
+            State: engineStates[State] ?? State,
             Timestamp,
             Err: errors[State] ?? null,
           },

@@ -88,8 +88,9 @@ const findFastSeries = (ended: readonly Task[]): Series | null => {
   return { tasks, lifetimeMs, stableMs: Math.max(minStableMs, 2 * lifetimeMs), isSlow: false };
 };
 
-const wasLostInRestart = ({ endedBeforeRestart, error }: Task): boolean =>
-  endedBeforeRestart === true || /^No such container/i.test(error ?? '');
+export const hasLostContainer = ({ error }: Task): boolean => /^No such container/i.test(error ?? '');
+
+const wasLostInRestart = (task: Task): boolean => task.endedBeforeRestart === true || hasLostContainer(task);
 
 const findSlowSeries = (service: Service, ended: readonly Task[]): Series | null => {
   const mayExit = service.ports.length === 0 && getDeclaredKind(service) !== 'server';

@@ -24,6 +24,7 @@ export const problemKinds = {
   RESTART_GIVEN_UP: 'Tasks of a service ended, and Docker does not restart them.',
   RUN_FAILED: 'The last run of a periodic or one-time service failed.',
   RUN_OVERDUE: 'The next run of a periodic or one-time service is late.',
+  SCHEDULE_STOPPED: 'A periodic service has 0 replicas, so it does not run.',
   TASK_PAUSED: 'Someone froze a task of a service with `docker pause`.',
   TASK_LEFT_RUNNING:
     'The container of a task still runs, although the task has ended for Docker or its host has left the swarm.',

@@ -115,8 +115,18 @@ const classifyNonRestarting = (service: KindFields, tasks: readonly Task[]): Cla
     : likely('server', 'it is not restarted after exit code 0, but no task has ended that way');
 };
 
+const isCronjobEnabled = (service: KindFields): boolean => readLabel(service, schedulerLabel) === 'true';
+
 export const hasSchedulerLabel = (service: KindFields): boolean =>
-  !restartsAfterSuccess(service) && readLabel(service, schedulerLabel) === 'true';
+  !restartsAfterSuccess(service) && isCronjobEnabled(service);
+
+/** Whether the restart delay is long enough to be the schedule of a periodic service. */
+export const hasRestartSchedule = (service: KindFields): boolean =>
+  restartsAfterSuccess(service) && getRestartDelayMs(service) >= minPeriodMs;
+
+/** Whether a periodic service runs only while it has replicas. One that an outside scheduler starts rests at 0. */
+export const needsReplicasToRun = (service: KindFields): boolean =>
+  hasRestartSchedule(service) && !isCronjobEnabled(service);
 
 const inferKind = (service: KindFields, tasks: readonly Task[]): Classification => {
   const restarts = restartsAfterSuccess(service);

@@ -37,6 +37,9 @@ const play = async (options: ServiceOptions, timeline: Timeline): Promise<Proble
 const hourly = { delaySeconds: 3600 };
 const never = { condition: 'none' };
 const slowStart = { container: { Healthcheck: { Test: ['CMD', 'check'], StartPeriod: 600e9 } } };
+const periodic = { labels: { 'skep.kind': 'periodic' } };
+/** Like the backup recipe, it passes its health check after its first run, and then waits in its container. */
+const selfScheduled = { ...periodic, ...slowStart, delaySeconds: 1800 };
 const waiting = 'ready 4 4, complete 0 4';
 const threeRuns = 'ready 96 96, complete 64 96, complete 32 64, complete 0 32';
 const slowCrashes = 'failed 1200 1800, failed 600 1200, failed 0 600';
@@ -87,6 +90,23 @@ it.each<[string, ServiceOptions, Timeline]>([
   ],
   ['a migration after a reboot', { condition: 'on-failure' }, { 90100: 'complete 0 90000' }],
   ['a scheduled task at 0 replicas', { ...never, replicas: 0, update: ['paused', 9] }, { 60: '', 90: '' }],
+  ['a long first run', { ...periodic, delaySeconds: 60 }, { 3000: 'running 0 2' }],
+  ['a server with a long restart delay', { delaySeconds: 600 }, { 90000: 'running 0 2' }],
+  ['a wait inside the container', selfScheduled, { 900000: 'running 0 30' }],
+  ['such a wait after a short task', selfScheduled, { 90000: 'running 60 1890, complete 0 60' }],
+  ['a retry that has passed its health check', selfScheduled, { 1840: 'running 4 1830, failed 0 4' }],
+  [
+    'a move after such a retry',
+    selfScheduled,
+    { 9010: 'running 4 1830, failed 0 4 > starting 9000 9002, shutdown 4 9001, failed 0 4' },
+  ],
+  ['a periodic service that a scheduler scales', { ...periodic, replicas: 0 }, { 60: '', 900: '' }],
+  ['one that is never restarted', { ...periodic, ...hourly, ...never, replicas: 0 }, { 60: '', 900: '' }],
+  [
+    'one that swarm-cronjob starts',
+    { ...hourly, replicas: 0, labels: { 'swarm.cronjob.enable': 'true' } },
+    { 60: '', 900: '' },
+  ],
   ['a job that runs for long', { mode: 'ReplicatedJob' }, { 600: 'running 0 2 complete' }],
   ['an update after an earlier failure', {}, { 541: 'ready 540 540, running 5 10 shutdown, failed 0 5' }],
   [
@@ -122,6 +142,19 @@ it.each<[string, string, ServiceOptions, Timeline]>([
   ['a run that does not start', 'RUN_OVERDUE ERROR', hourly, { 3800: waiting }],
   ['a schedule that has ended', 'RUN_OVERDUE ERROR', hourly, { 3800: 'complete 0 4' }],
   ['a run that hangs', 'RUN_OVERDUE WARNING', hourly, { 7300: 'running 4 3605, complete 0 4' }],
+  ['a first run that hangs', 'RUN_OVERDUE WARNING', { ...periodic, ...hourly }, { 3700: 'running 0 2' }],
+  [
+    'a failed run, until a retry passes its health check',
+    'RUN_FAILED ERROR',
+    selfScheduled,
+    { 5: 'ready 4 4, failed 0 4', 2300: 'starting 4 1805, failed 0 4' },
+  ],
+  [
+    'a periodic service at 0 replicas',
+    'SCHEDULE_STOPPED NOTE',
+    { ...selfScheduled, replicas: 0 },
+    { 60: '' },
+  ],
   ['a start beyond the start period', 'TASKS_MISSING ERROR', slowStart, { 800: 'starting 0 1' }],
   [
     'a crash every ten minutes, at every moment',
@@ -185,6 +218,16 @@ it.each<[string, string, ServiceOptions, Timeline]>([
   expect(problems.map(({ kind, severity }) => `${kind} ${severity}`)).toEqual(
     Object.keys(timeline).map(() => expected),
   );
+});
+
+it.each([
+  ['pruned', 'Run it now', 'skep service update --force app'],
+  ['killed', 'Run it now', 'skep service update --force app'],
+  ['failed', 'Read its last log lines', 'skep service logs --tail 50 app'],
+])('advises for a periodic run that is %s: %s', async (state, text, command) => {
+  expect(await play(hourly, { 3610: `ready 3605 3605, ${state} 4 3605, complete 0 4` })).toMatchObject([
+    { kind: 'RUN_FAILED', next: { text, command } },
+  ]);
 });
 
 it('reports a server that exited with code 0 when its machine shut down', async () => {
