@@ -70,7 +70,8 @@ if [ "$layer_set" = restic ]; then
   fetch_packages restic restic-rest-server postgresql-client busybox-static tzdata bash libc-bin
   mkdir -p "$work/result" "$root/dev"
   postgres=$(cd "$root"; echo usr/lib/postgresql/*)
-  build_layer pg-restic usr/bin/restic "$postgres/bin/pg_dump" "$postgres/bin/pg_restore" "$postgres/bin/pg_isready"
+  build_layer pg-restic usr/bin/restic "$postgres/bin/pg_dump" "$postgres/bin/pg_restore" "$postgres/bin/pg_isready" \
+    "$postgres/bin/psql"
   build_layer rest-server usr/bin/restic-rest-server
   build_tools usr/bin/restic
   mv "$work/result" "$target"

@@ -129,7 +129,8 @@ export const warningCodes = {
   PREFERENCE_IGNORED: 'The scheduler ignores this placement preference.',
   PREVIEW_INCOMPLETE: 'Skep could not predict all effects of the change.',
   PREVIOUS_NODE: 'The host joins without the settings of its earlier node.',
-  PREVIOUS_SPEC_REPLACED: 'After a pin changes, only `skep service rollback` returns to the previous release.',
+  PREVIOUS_SPEC_REPLACED:
+    'After a pin changes, only `skep service rollback` returns to the previous release.',
   PUBLISHED_PORT_NOT_CHECKED:
     'A published port did not connect before the maintenance, so Skep will not check it.',
   PUBLISHED_PORT_UNREACHABLE: 'A published port connected before the maintenance, but not afterwards.',

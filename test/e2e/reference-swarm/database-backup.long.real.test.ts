@@ -1,7 +1,8 @@
-// Follows docs/apps/database-backup.md on the reference swarm, with Debian's restic, and destroys the database's machine.
+// Follows docs/apps/database-backup.md on the reference swarm, with Debian's restic, and disturbs the backup's schedule.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { LabHost } from '../../../lab/engines/host.ts';
 import { installRestic } from '../../../lab/reference/restic.ts';
 import { at } from '../../support/at.ts';
 import { checkConsoleExamples } from '../../support/console-examples.ts';
@@ -43,30 +44,70 @@ describe.skipIf(engines.kind !== 'real')(
         timeoutMs,
         1_000,
       );
-    /** The newest task only waits for the next day. */
-    const waitForRun = (state: string) =>
-      waitForOutput(
-        "docker service ps --format '{{.CurrentState}}' backup_dump",
-        new RegExp(`^Ready.*\n${state}`),
+    const listStates = "docker service ps --format '{{.CurrentState}}' backup_dump";
+    /** The health check keeps a task in the state Starting until its first backup is complete. */
+    const waitForBackup = () => waitForOutput(listStates, /^Running/);
+    const waitForFailure = () => waitForOutput(listStates, /^Ready.*\nFailed/);
+    const waitForNoProblem = () =>
+      until(() => installation.run('skep problems'), 'no problem is left', timeoutMs, 1_000);
+    const waitForSnapshotAfter = (count: number, beforeCheck?: () => Promise<unknown>) =>
+      until(
+        async () => {
+          await beforeCheck?.();
+          return (await countSnapshots()) > count || expect.fail(await prepare(shell, listStates));
+        },
+        'the next backup is made',
+        90_000,
+        2_000,
       );
 
-    /** A lock holds pg_dump until its connection is cut. */
-    const interruptDump = async (): Promise<void> => {
-      const terminate = (condition: string): Promise<string> =>
-        query(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE ${condition}`);
-      const lock = query('BEGIN; LOCK orders; SELECT pg_sleep(600)').catch(() => undefined);
+    const terminate = (condition: string): Promise<string> =>
+      query(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE ${condition}`);
+    const blockedDump = "application_name = 'pg_dump' AND wait_event_type = 'Lock'";
+    /** Holds every pg_dump with a lock on a table that the recipe's own query does not read. */
+    const whileDumpsHang = async (action: () => Promise<unknown>): Promise<void> => {
+      await query('CREATE TABLE IF NOT EXISTS locked ()');
+      const lock = query('BEGIN; LOCK locked; SELECT pg_sleep(600)').catch(() => undefined);
       await until(
         () => query("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'").then(Boolean),
         'the table is locked',
       );
-      await prepare(shell, 'docker service update --detach --force backup_dump');
-      await until(
-        () => terminate("application_name = 'pg_dump' AND wait_event_type = 'Lock'").then(Boolean),
-        'the dump is cut',
-        timeoutMs,
+      try {
+        await action();
+      } finally {
+        await terminate("wait_event = 'PgSleep'");
+        await lock;
+      }
+    };
+    const interruptDump = (): Promise<void> =>
+      whileDumpsHang(async () => {
+        await prepare(shell, 'docker service update --detach --force backup_dump');
+        await until(() => terminate(blockedDump).then(Boolean), 'the dump is cut', timeoutMs);
+      });
+
+    /**
+     * Creates the page's backup service anew with shorter times, and waits for its first snapshot. It runs on a worker,
+     * because the manager has the repository.
+     * @returns the host of its task.
+     */
+    const deployWithTimes = async (times: Record<string, string>): Promise<LabHost> => {
+      const { text } = at(
+        readSnippets('docs/apps/database-backup.md').filter(({ text }) => text.startsWith('# backup.yml')),
+        0,
       );
-      await terminate("wait_event = 'PgSleep'");
-      await lock;
+      const onWorker = {
+        '    deploy:': '    deploy:\n      placement: { constraints: [node.role==worker] }',
+      };
+      shell.save(
+        'short.yml',
+        Object.entries({ ...times, ...onWorker }).reduce((result, pair) => result.replaceAll(...pair), text),
+      );
+      await shell.paste('docker service rm backup_dump || true; . ./backup.env && restic init');
+      const count = await countSnapshots();
+      await prepare(shell, 'docker stack deploy --detach -c short.yml backup');
+      await waitForSnapshotAfter(count);
+      await waitForBackup();
+      return at(await installation.swarm.listContainers('backup_dump'), 0).host;
     };
 
     beforeAll(async () => {
@@ -104,10 +145,10 @@ describe.skipIf(engines.kind !== 'real')(
       await checkConsoleExamples('docs/apps/database-backup.md', shell, {
         before: {
           'skep problems': async () => {
-            await waitForRun('Complete');
+            await waitForBackup();
             expect(await countSnapshots()).toBe(1);
             await interruptDump();
-            await waitForRun('Failed');
+            await waitForFailure();
             expect(await countSnapshots()).toBe(1);
             await waitForOutput('skep problems --format json', /RUN_FAILED/);
           },
@@ -116,7 +157,7 @@ describe.skipIf(engines.kind !== 'real')(
             rowsBeforeBackup = (await swarm.checkRows()).acknowledged;
           },
           'skep service scale backup_dump=0': async () => {
-            await waitForRun('Complete');
+            await waitForBackup();
             expect(await countSnapshots()).toBe(2);
             const { host } = await findDatabase();
             await swarm.replaceHost(host);
@@ -125,23 +166,26 @@ describe.skipIf(engines.kind !== 'real')(
           },
           'skep stack deploy -c restore.yml': async () => {
             expect((await swarm.checkRows()).lost).toContain(1);
-            // A backup of the empty database must not become the latest snapshot.
+            // A database that has only been migrated must not become the latest snapshot.
+            await query('CREATE TABLE orders (number int)');
             await prepare(shell, 'docker service scale --detach backup_dump=1');
-            await waitForRun('Failed');
+            await waitForFailure();
             await prepare(shell, 'docker service scale --detach backup_dump=0');
             expect(await countSnapshots()).toBe(2);
+            await query('DROP TABLE orders');
+            await waitForOutput('skep problems', /backup_dump is periodic, but has 0 replicas/);
           },
           'skep stack rm': async () => {
-            const dump = `. ./backup.env && restic dump latest /tmp/db.dump | grep -acP '\\d\\t\\d{4}-\\d\\d-\\d\\d '`;
+            const dump = `. ./backup.env && restic dump latest db.dump | grep -acP '\\d\\t\\d{4}-\\d\\d-\\d\\d '`;
             expect(await query('SELECT count(*) FROM orders')).toBe((await prepare(shell, dump)).trim());
           },
         },
       });
       expect(rowsBeforeBackup).toBeGreaterThan(0);
       expect((await swarm.checkRows()).lost.filter((row) => row <= rowsBeforeBackup)).toEqual([]);
-      await waitForRun('Complete');
+      await waitForBackup();
       expect(await countSnapshots()).toBe(3);
-      await until(() => run('skep problems'), 'no problem is left', timeoutMs, 1_000);
+      await waitForNoProblem();
     });
 
     it('fails to restore over existing tables, and changes no row', async () => {
@@ -152,6 +196,62 @@ describe.skipIf(engines.kind !== 'real')(
       });
       await waitForOutput('skep service logs restore_load', /already exists/);
       expect((await installation.swarm.checkRows()).lost).toEqual(lost);
+    });
+
+    it('replaces existing tables with the flags of the page', async () => {
+      await prepare(shell, 'docker service scale --detach shop_writer=0');
+      await query('DELETE FROM orders WHERE number = 1');
+      await prepare(shell, "RESTORE_FLAGS='--clean --if-exists' skep stack deploy -c restore.yml restore");
+      expect(await query('SELECT count(*) FROM orders WHERE number = 1')).toBe('1');
+      await prepare(shell, 'skep stack rm restore --yes');
+    });
+
+    it('makes the next backup after a docker system prune in every period', async () => {
+      const host = await deployWithTimes({ '24h': '30s' });
+      await waitForSnapshotAfter(await countSnapshots(), () =>
+        host.exec(['docker', 'system', 'prune', '-f']),
+      );
+      expect(await prepare(shell, listStates)).not.toContain('Failed');
+    });
+
+    it('makes the next backup after a reboot of its node, without waiting for a day', async () => {
+      const host = await deployWithTimes({ 'delay: 30m': 'delay: 30s' });
+      const count = await countSnapshots();
+      await host.powerOff();
+      await host.start();
+      await waitForSnapshotAfter(count);
+      await waitForNoProblem();
+    });
+
+    it('holds up no maintenance of the workers', async () => {
+      await deployWithTimes({});
+      const workers = installation.swarm.hosts
+        .map(({ hostname }) => hostname)
+        .filter((name) => name !== 'manager');
+      await prepare(
+        shell,
+        `skep maintenance roll ${workers.join(' ')} --graceful --proceed none --reason patch`,
+      );
+      await waitForBackup();
+      await waitForNoProblem();
+    });
+
+    it('ends a dump that hangs, and reports it until a later attempt has succeeded', async () => {
+      await deployWithTimes({
+        'timeout 1h restic backup': 'timeout 20s restic backup',
+        'delay: 30m': 'delay: 30s',
+      });
+      const count = await countSnapshots();
+      await whileDumpsHang(async () => {
+        await prepare(shell, 'docker service update --detach --force backup_dump');
+        await waitForFailure();
+        await waitForOutput('skep problems --format json', /RUN_FAILED/);
+        await waitForOutput(listStates, /^Starting.*\nFailed/);
+        expect((await shell.paste('skep problems --format json')).output).toContain('RUN_FAILED');
+        expect(await countSnapshots()).toBe(count);
+      });
+      await waitForSnapshotAfter(count);
+      await waitForNoProblem();
     });
   },
 );

@@ -82,10 +82,11 @@ describe(`a pin and Docker's rollback (${enginesLabel})`, () => {
     });
     await until(
       async () =>
-        (await swarm.listTasks('blog_db')).some(({ Status }) => /no suitable node/.test(Status.Err)),
-      'the new task finds no node',
+        (await swarm.listTasks('blog_db')).some(
+          ({ Status, DesiredState }) => DesiredState === 'running' && /no suitable node/.test(Status.Err),
+        ),
+      'the old task has stopped, and the new task finds no node',
     );
-    await until(async () => (await swarm.listRunning('blog_db')).length === 0, 'the old task has stopped');
     const { code, err } = await swarm.skep('service unpin blog_db --override local-data --reason test');
     expect(code, err).toBe(0);
     expect(err).toContain('UPDATE_INTERRUPTED');
