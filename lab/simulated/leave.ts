@@ -56,10 +56,10 @@ export const leaveSwarm = async (world: World, engine: Engine, force: boolean): 
   const { membership } = engine;
   if (!membership) throw new ApiError(503, ERROR_MESSAGES.notPartOfSwarm);
   if (membership.state === 'locked' && !force) throw new ApiError(503, ERROR_MESSAGES.leaveLocked);
-  const hasExpired = engine.startError === ERROR_MESSAGES.certificateExpired;
-  // A node with an expired certificate does not run, so it is not an active manager (moby
+  const hasFailed = engine.startError !== '' && engine.cable === 'cut';
+  // A node that has failed to start does not run, so it is not an active manager (moby
   // daemon/cluster/swarm.go, Leave: IsActiveManager).
-  if (membership.role === 'manager' && !force && !hasExpired) {
+  if (membership.role === 'manager' && !force && !hasFailed) {
     throw createManagerLeaveError(world, engine, membership.cluster, membership.nodeId);
   }
   await world.clock.wait(membership.role === 'manager' ? MANAGER_LEAVE_MS : WORKER_LEAVE_MS);
@@ -68,7 +68,7 @@ export const leaveSwarm = async (world: World, engine: Engine, force: boolean): 
   const quorum = trackQuorum(world, membership.cluster, () => {
     engine.membership = undefined;
   });
-  if (hasExpired) {
+  if (hasFailed) {
     engine.startError = '';
     engine.cable = 'in';
   }

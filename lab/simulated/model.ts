@@ -256,6 +256,8 @@ export type Engine = {
   pendingJoin: PendingJoin | undefined;
   /** An injected fault: the only address through which the engine can join a raft group. */
   onlyRaftAddress: string | undefined;
+  /** An injected fault: what a firewall does with connections to the engine's manager port. */
+  managerPortRule: 'DROP' | 'REJECT' | undefined;
   /** An injected fault: how long the managers delay the demotions of this node. */
   demotionDelayMs: number;
   /** The error of the last attempt to start as a manager. The engine keeps retrying. */

@@ -86,6 +86,21 @@ const canJoinRaft = (cluster: Cluster, engine: Engine): boolean =>
 const formatRaftJoinError = ({ onlyRaftAddress }: Engine): string =>
   `manager stopped: can't initialize raft node: rpc error: code = Unavailable desc = connection error: desc = "transport: Error while dialing dial tcp ${onlyRaftAddress}:2377: connect: connection refused"`;
 
+/** These are the words of Engine 26.1. */
+const formatManagerPortError = ({ address, managerPortRule }: Engine): string => {
+  const [code, cause] =
+    managerPortRule === 'DROP'
+      ? [
+          'DeadlineExceeded',
+          'received context error while waiting for new LB policy update: context deadline exceeded',
+        ]
+      : [
+          'Unavailable',
+          `connection error: desc = "transport: Error while dialing: dial tcp ${address}:2377: connect: connection refused"`,
+        ];
+  return `manager stopped: can't initialize raft node: rpc error: code = ${code} desc = could not connect to prospective new cluster member using its advertised address: rpc error: code = ${code} desc = ${cause}`;
+};
+
 /** Executes a promotion after the spec was updated. An offline node joins the raft group when it returns. */
 export const promote = (world: World, cluster: Cluster, node: SwarmNode): void => {
   const sinceDemotionMs = world.clock.nowMs() - node.demotedAtMs;
@@ -101,8 +116,10 @@ export const promote = (world: World, cluster: Cluster, node: SwarmNode): void =
     node.cancelRoleChange = undefined;
     const engine = findNodeEngine(world, cluster, node.id);
     if (node.spec.Role !== 'manager' || !engine || !canReachLeader(world, cluster, engine)) return;
-    if (!canJoinRaft(cluster, engine)) {
-      engine.startError = formatRaftJoinError(engine);
+    if (!canJoinRaft(cluster, engine) || engine.managerPortRule) {
+      engine.startError = canJoinRaft(cluster, engine)
+        ? formatManagerPortError(engine)
+        : formatRaftJoinError(engine);
       cancelJoin = world.clock.after(RETRY_MS, join);
       return;
     }

@@ -36,6 +36,8 @@ export type SimulatedEngine = LabHost & {
   faultsLeft(): number;
   /** Makes the engine join a raft group only through this address, as real 20.10 engines sometimes do. */
   restrictRaftJoinTo(address: string): void;
+  /** Keeps the leader from connecting to the engine when it is promoted. Without a rule, the port is open again. */
+  blockManagerPort(rule: Engine['managerPortRule']): void;
   /**
    * Makes the managers accept demotions of this node but execute them `ms` later, as when the majority is at
    * risk.
@@ -43,6 +45,8 @@ export type SimulatedEngine = LabHost & {
   delayDemotions(ms: number): void;
   /** Expires the node's certificate, so that its swarm component stops and it cannot reach other nodes. */
   expireCertificate(): void;
+  /** Stops the engine's swarm component with this error, as `expireCertificate` does. */
+  failToStart(error: string): void;
   /** Simulates a restart with a daemon setting that affects compatibility with swarm mode. */
   setDaemonSetting(setting: Engine['daemonSetting']): void;
   /** Drops all events of the engine until it is called with `false`. */
@@ -140,6 +144,7 @@ const createEngine = (options: EngineOptions, index: number, version: EngineVers
   droppedMembership: undefined,
   pendingJoin: undefined,
   onlyRaftAddress: undefined,
+  managerPortRule: undefined,
   demotionDelayMs: 0,
   startError: '',
   daemonSetting: undefined,
@@ -190,6 +195,12 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
     engine.process = 'running';
     engine.powered = true;
     handleNodeOnline(world, engine, 'start');
+  };
+  const failToStart = (error: string): void => {
+    engine.startError = error;
+    goOffline(() => {
+      engine.cable = 'cut';
+    });
   };
   return {
     index: engine.index,
@@ -258,15 +269,14 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
     restrictRaftJoinTo: (address) => {
       engine.onlyRaftAddress = address;
     },
+    blockManagerPort: (rule) => {
+      engine.managerPortRule = rule;
+    },
     delayDemotions: (ms) => {
       engine.demotionDelayMs = ms;
     },
-    expireCertificate: () => {
-      engine.startError = ERROR_MESSAGES.certificateExpired;
-      goOffline(() => {
-        engine.cable = 'cut';
-      });
-    },
+    expireCertificate: () => failToStart(ERROR_MESSAGES.certificateExpired),
+    failToStart,
     setDaemonSetting: (setting) => {
       engine.daemonSetting = setting;
     },

@@ -1,6 +1,6 @@
 // Finds changes of a machine's hostname and main address in its agent's reports. All functions are pure.
 import type { HostAddress, HostReport } from '../../protocol/report.ts';
-import { listCandidateAddresses } from './addresses.ts';
+import { findAddressInSameSubnet, listCandidateAddresses } from './addresses.ts';
 import type { Host, HostRename, MachineNames } from './host.ts';
 
 const unknownNames: MachineNames = { hostname: null, address: null };
@@ -83,3 +83,11 @@ export const findLostNodeAddress = ({ report, renames }: Host): { old: string; n
   const changes = renames.filter(({ field }) => field === 'ADDRESS');
   return changes[0] && changes.some((change) => change.old === old) ? { old, now: changes[0].new } : null;
 };
+
+/**
+ * Whether a host that lacks this address has evidently lost it: Skep saw the change, or the host has another address in
+ * the same subnet. A host behind NAT never has the address that it advertises.
+ */
+export const isAddressChangeEvident = ({ report, renames }: Host, oldAddress: string): boolean =>
+  renames.some(({ field, old }) => field === 'ADDRESS' && old === oldAddress) ||
+  (report !== null && findAddressInSameSubnet(report, oldAddress) !== null);

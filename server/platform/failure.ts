@@ -124,7 +124,7 @@ export const failureCodes = {
   OUT_OF_SEQUENCE: 'Others kept changing the object.',
   JOIN_TOKEN_INVALID: 'The cluster rejected the join token.',
   CA_MISMATCH: 'The join token belongs to another cluster.',
-  CERTIFICATES_EXPIRED: 'The host’s swarm certificate expired. Let it leave with force, then join again.',
+  CERTIFICATES_EXPIRED: 'The host’s swarm certificate expired. `skep problems` shows how it joins again.',
   SWARM_UNSUPPORTED: 'A setting in the engine’s `daemon.json`, named in the message, rules out a swarm.',
   MANAGER_UNREACHABLE: 'The host cannot reach the manager’s address.',
   CA_ROTATION_BLOCKED: 'Some nodes have no new certificate yet. Bring them back or remove them.',
@@ -146,7 +146,7 @@ export const failureCodes = {
   IMAGE_NOT_RESOLVED: 'You required a digest, and the registry did not resolve the tag of an image.',
   UPDATE_PAUSED: 'The update or rollback failed, and Docker paused it.',
   DEMOTION_PUT_OFF: 'Docker delays the demotion until a quorum would remain.',
-  PROMOTION_STUCK: 'The engine joined through a former manager. Promote the node at that address.',
+  PROMOTION_STUCK: 'The promoted engine cannot enter the raft group, as when a firewall blocks its 2377/tcp.',
   HOOK_FAILED:
     'The maintenance hook failed or timed out. The node stays in drain, unless it was the return hook.',
   DELIVERY_FAILED: 'The webhook’s receiver did not accept the message.',

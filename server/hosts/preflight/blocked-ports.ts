@@ -96,6 +96,14 @@ const describeFirewall = (
   ];
 };
 
+const suggestAddressRepair = ({ name, isOnlyManager, isMoveEvident }: ProbeEnd): string => {
+  if (isOnlyManager)
+    return 'give the host its old address back: the only manager cannot join again. If the address is gone for good, see: skep cluster advice';
+  return isMoveEvident
+    ? sh`give the host its old address back. Or let it join again: skep decommission ${name}, then skep swarm join --host ${name} --restore (add --role manager for a manager)`
+    : 'give the host its old address back. If it is behind NAT, check that the ports are forwarded to it';
+};
+
 /**
  * Returns one finding per port and target, listing all hosts that cannot reach it. An isolated host gets a
  * single finding.
@@ -139,9 +147,7 @@ export const checkBlockedPorts = (
           end.hostId,
           'ADDRESS_CHANGED',
           `the swarm expects host ${end.name} at ${end.address}, but its address is now ${end.movedTo}`,
-          end.isOnlyManager
-            ? 'give the host its old address back: the only manager cannot join again. If the address is gone for good, see: skep cluster advice'
-            : sh`give the host its old address back. Or let it join again: skep decommission ${end.name}, then skep swarm join --host ${end.name} --restore (add --role manager for a manager)`,
+          suggestAddressRepair(end),
         ),
       ];
     },

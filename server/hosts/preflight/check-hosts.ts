@@ -1,6 +1,7 @@
 // The preflight checks of individual hosts: engine, clock, MTU and name.
 import type { Host } from '../host.ts';
 import { getKernelFeatureState, kernelFeatures, kernelModules, missingFeatureMessages } from '../kernel.ts';
+import { findBlockedManagerPort } from '../manager-port-error.ts';
 import {
   engineFaults,
   formatSettingRemedy,
@@ -221,6 +222,27 @@ export const checkEngineSettings = (hosts: readonly Host[]): ReadinessFinding[] 
             formatSettingRemedy(host),
           ),
         ];
+  });
+
+/** Reports members whose engines cannot start their nodes. Such an engine answers no probe reliably. */
+export const checkSwarmErrors = (hosts: readonly Host[]): ReadinessFinding[] =>
+  hosts.flatMap((host) => {
+    const { id, name, report } = host;
+    if (report?.swarm?.localState !== 'ERROR') return [];
+    const port = findBlockedManagerPort(host);
+    return port
+      ? blockingFinding(
+          id,
+          'PORT_BLOCKED',
+          `host ${name} was promoted, but its engine reports that the managers cannot connect to its ${port}`,
+          `open ${port} on host ${name} for all nodes of the swarm`,
+        )
+      : warningFinding(
+          id,
+          'ENGINE_FAULT',
+          aboutHost(name, (subject) => `the engine of ${subject} cannot start its node`),
+          'see the error and what to do: skep problems',
+        );
   });
 
 /**

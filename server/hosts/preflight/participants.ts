@@ -48,6 +48,9 @@ const isUnreachable = (host: Host, agentConnections: AgentConnections): boolean 
 
 export const isMember = ({ report }: Host): boolean => report?.swarm?.localState !== 'INACTIVE';
 
+export const isActiveWorker = ({ report }: Host): boolean =>
+  report?.swarm?.localState === 'ACTIVE' && !report.swarm.controlAvailable;
+
 /** Returns the named hosts and the connected hosts of the cluster. */
 export const listParticipants = (
   { hosts, agentConnections }: Pick<HostDeps, 'hosts' | 'agentConnections'>,

@@ -10,6 +10,7 @@ import { remedies } from '../../platform/remedies.ts';
 import { findHost, type GetClusterScope, getReachableHost } from '../actions.ts';
 import type { HostDeps } from '../deps.ts';
 import { getHostClusterId } from '../host.ts';
+import { isAddressChangeEvident } from '../renames.ts';
 import { checkAddressPool, checkNetworkSubnets, type ListClusterNetworks } from './address-pool.ts';
 import { checkBlockedPorts, checkTakenPorts, checkUntestedPorts } from './blocked-ports.ts';
 import {
@@ -25,6 +26,7 @@ import {
   checkHosts,
   checkKernels,
   checkRootless,
+  checkSwarmErrors,
 } from './check-hosts.ts';
 import { checkGuessedAddresses, listDataPathFindings, toLinkResult } from './data-path-findings.ts';
 import {
@@ -37,6 +39,7 @@ import { defaultDataPathPort, planProbeLinks } from './pairs.ts';
 import {
   findNewAddresses,
   getManagerPort,
+  isActiveWorker,
   isMember,
   listParticipants,
   type Participant,
@@ -148,14 +151,16 @@ const runPreflight = async (
   const participants = await Promise.all(
     listed.map((participant) => withSwarmDataPath(deps, plan, participant)),
   );
-  const ends: ProbeEnd[] = participants.map(({ host, addresses }) => ({
+  const ends: ProbeEnd[] = participants.map(({ host, addresses, managerListenPort }) => ({
     hostId: host.id,
     name: host.name,
     address: addresses.address,
     dataPath: addresses.dataPath,
     isMember: isMember(host),
+    unusedPort: isActiveWorker(host) ? managerListenPort : null,
     isOnlyManager: getManagerPort(host) !== null && host.report?.swarm?.remoteManagers.length === 1,
     movedTo: findNewAddresses(host, addresses.address),
+    isMoveEvident: addresses.address !== null && isAddressChangeEvident(host, addresses.address),
   }));
   const clusterId = plan.cluster ?? participants.map(({ host }) => getActiveClusterId(host)).find(Boolean);
   const port =
@@ -178,6 +183,7 @@ const runPreflight = async (
   };
   const findings: ReadinessFinding[] = [
     ...participants.flatMap(({ addresses }) => addresses.findings),
+    ...checkSwarmErrors(participants.map(({ host }) => host)),
     ...checkBlockedPorts(ends, probed.links),
     ...listDataPathFindings(dataPaths),
     ...checkGuessedAddresses(dataPaths),

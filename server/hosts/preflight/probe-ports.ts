@@ -25,9 +25,13 @@ export type ProbeEnd = {
    * behind NAT.
    */
   movedTo?: string | null;
+  /** Whether more than the missing address says that it has changed. */
+  isMoveEvident?: boolean;
   isOnlyManager?: boolean;
   /** The host is in a swarm. Its engine or kernel may need a port at any moment, so its agent binds none. */
   isMember: boolean;
+  /** The exception for a worker: its manager port, on which the engine listens only after a promotion. */
+  unusedPort?: number | null;
 };
 
 /** One port in one direction. `from` and `to` are indexes into the list of ends. */
@@ -56,6 +60,8 @@ export type ProbedLink = ProbeLink & {
   detail: string | null;
   sendFailure?: SendFailure;
   taken: boolean;
+  /** The target's agent listened, and no connection reached it. */
+  isProvenBlocked?: boolean;
 };
 
 type PointState = ListeningPoint['state'];
@@ -98,6 +104,8 @@ const getTargetPoint = (
   const address = isData ? ends[to]?.dataPath : ends[to]?.address;
   return address ? { address, port, protocol } : null;
 };
+const isLeftToEngine = (end: ProbeEnd | undefined, { port, protocol }: ProbeLink): boolean =>
+  end?.isMember === true && !(protocol === 'tcp' && port === end.unusedPort);
 const toPointKey = ({ address, port, protocol }: ProbePoint): string => `${address} ${port}/${protocol}`;
 
 type LinkResult = Pick<ProbedLink, 'result' | 'detail' | 'sendFailure'>;
@@ -134,6 +142,9 @@ export const interpretOutcome = (state: PointState, { outcome, detail }: ProbeOu
     : { result: 'OPEN', detail: null };
 };
 
+const isConnection = (probe: ProbeOutcome | null | undefined): boolean =>
+  probe?.outcome === 'ANSWERED' || probe?.outcome === 'CONNECTED';
+
 const explainUntestable = (state: PointState | null, protocol: string): string => {
   if (state === null) return 'one of the two agents did not answer';
   if (state === 'NOT_LOCAL') return 'the target does not have this address, so its agent cannot listen there';
@@ -164,7 +175,7 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
         });
       const points = new Map(
         links
-          .filter(({ to }) => to === index && !end.isMember)
+          .filter((link) => link.to === index && !isLeftToEngine(end, link))
           .flatMap((link) => getTargetPoint(ends, link) ?? [])
           .map((point) => [toPointKey(point), point]),
       );
@@ -198,7 +209,7 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
       const point = getTargetPoint(ends, link);
       const sender = observations[link.from];
       if (!point || !sender || sender instanceof Failure) return null;
-      if (ends[link.to]?.isMember) return 'HELD';
+      if (isLeftToEngine(ends[link.to], link)) return 'HELD';
       return states.get(`${link.to} ${toPointKey(point)}`) ?? null;
     };
     const isProbeable = (state: PointState | null, { protocol }: ProbeLink): state is PointState =>
@@ -261,7 +272,14 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
                     result: 'UNTESTABLE',
                     detail: explainUntestable(sent.includes(link) ? null : state, link.protocol),
                   };
-            return { ...link, ...linkResult, taken: state === 'HELD' && ends[link.to]?.isMember === false };
+            // A connection without a response may be due to a slow agent.
+            const isUnreached = linkResult.result !== 'UNTESTABLE' && !isConnection(outcome);
+            return {
+              ...link,
+              ...linkResult,
+              taken: state === 'HELD' && ends[link.to]?.isMember === false,
+              ...(state === 'LISTENING' && isUnreached && { isProvenBlocked: true }),
+            };
           });
         }),
       );

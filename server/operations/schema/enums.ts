@@ -36,7 +36,8 @@ export const GuardEnum = builder.enumType('Guard', {
       description: 'The host does not have this address. Behind NAT it may still be right.',
     },
     PORT_BLOCKED: {
-      description: 'A swarm port (2377 or 7946) is closed or filtered between a joining host and a manager.',
+      description:
+        'A swarm port (2377 or 7946) is closed or filtered between a manager and a host that joins or is promoted.',
     },
     CLOCK_DIFFERENCE: {
       description:

@@ -167,8 +167,11 @@ export const hasLaterRead = ({ observedAt }: Cluster, began: Date, now: Date): b
 
 /** A locked manager does not count as reachable, whatever the other managers list. */
 export const getClusterQuorum = (cluster: Cluster): Quorum => {
+  // A node whose promotion has failed is Ready again during each attempt, but never enters the raft group.
+  const hasFailedToEnter = ({ managerStatus, health }: ObservedNode): boolean =>
+    managerStatus === null && health.state === 'DOWN';
   const members = [...cluster.nodes.values()].filter(
-    (node) => isRaftMember(node) && !isFormerManager(cluster, node),
+    (node) => isRaftMember(node) && !isFormerManager(cluster, node) && !hasFailedToEnter(node),
   );
   const locked = new Set(cluster.lockedManagers.map(({ nodeId }) => nodeId));
   const { managers } = getCurrentQuorum(members);
@@ -198,8 +201,9 @@ export const getClusterState = (cluster: Cluster): ClusterState => {
 };
 
 /**
- * Whether a node is listed as a manager but is in no raft group, left over from before the cluster was
- * recovered. A node that was just promoted looks the same for half a second, but it is Ready.
+ * Whether a node is listed as a manager but is in no raft group, so that it can be neither trusted nor demoted. A node
+ * that was just promoted looks the same for half a second, but it is Ready. This does not prove a recovery, because a
+ * failed promotion matches too: for the cause, use `listManagersOutsideRaft`.
  */
 export const isFormerManager = (
   { formerManagers }: Pick<Cluster, 'formerManagers'>,

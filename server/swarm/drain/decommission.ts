@@ -166,7 +166,7 @@ export const decommissionNodesAction = (deps: DecommissionDeps, dataMover: DataM
     }
     const cluster = deps.clusters.find(clusterId);
     if (cluster && isFormerManager(cluster, node)) {
-      run.skip('demote', id, `${hostname} is not in the raft group since the recovery`);
+      run.skip('demote', id, `${hostname} is not in the raft group`);
       return;
     }
     await run.step('demote', id, () => demoteToLeave(deps, run, clusterId, id, id, isCutOff));

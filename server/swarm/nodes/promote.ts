@@ -13,7 +13,7 @@ import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import type { ObserveHooks } from './change.ts';
 import { confirmWrites } from './confirm-writes.ts';
 import { warnAboutEphemeralManagers } from './ephemeral-managers.ts';
-import { explainPromotionTimeout } from './explain-promotion.ts';
+import { explainPromotionTimeout, watchForStuckPromotion } from './explain-promotion.ts';
 import { planPromotionOrder } from './join-addresses.ts';
 import type { NodeEffectDeps } from './node-effect.ts';
 import { predictNodeEffect, withRole } from './node-effect.ts';
@@ -107,7 +107,7 @@ const promoteNode = async (
   await settle.waitForDemotion(run, nodeId);
   const startedMs = run.clock.monotonicMs();
   const hooks: ObserveHooks = {
-    findFailure: settle.watchForStuckPromotion(nodeId),
+    findFailure: watchForStuckPromotion(deps, run.clock, clusterId, nodeId),
     explainDelay: explainPromotionDelay,
     explainTimeout: (node) => explainPromotionTimeout(deps.clusters.find(clusterId), node),
     describeResult: describeQuorum,

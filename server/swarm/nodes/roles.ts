@@ -1,6 +1,7 @@
 // What promote.ts and demote.ts share. The safety checks are in role-rules.ts, and the raft arithmetic is in
 // clusters/health/quorum.ts.
 
+import type { ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { markUnchanged } from '../../operations/unchanged.ts';
@@ -14,7 +15,8 @@ import type { FindNodes } from './reference.ts';
 import type { RoleSettler } from './settle.ts';
 import { waitForWorkerCertificate } from './worker-certificate.ts';
 
-export type RoleDeps = Pick<ClusterDeps, 'managers' | 'clusters' | 'hosts' | 'commands'> & {
+export type RoleDeps = Pick<ClusterDeps, 'managers' | 'clusters' | 'hosts' | 'commands' | 'db'> & {
+  probePorts: ProbePorts;
   find: FindNodes;
   change: NodeUpdater;
   settle: RoleSettler;

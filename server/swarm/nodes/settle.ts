@@ -20,11 +20,6 @@ const noControlCodes: ReadonlySet<string> = new Set(['NOT_MANAGER', 'NO_LEADER']
 const demotionSettleMs = 15_000;
 /** A demotion waits two minutes for stalled writes, and they can stall for longer. */
 const stalledDemotionMs = 300_000;
-/**
- * Longer than an engine needs to get past a mere change of leader, when it retries after 0.2, 0.4, … 6.4
- * seconds.
- */
-const stuckMs = 15_000;
 /** Events are read in pages, newest first, until they are too old for a demotion to matter. */
 const pageSize = 500;
 
@@ -121,30 +116,6 @@ export const createRoleSettler = ({
           intervalMs: 250,
         });
       });
-    },
-    /**
-     * Watches a promotion. An engine before 25.0.6 enters the raft group only through the address that it
-     * joined the swarm with (join-addresses.ts). If no manager is there, it retries forever, is Down and
-     * cannot be demoted. By then it has discarded all other addresses, and a restart does not help (measured
-     * on 20.10, 4 of 4 times).
-     * @returns a function that returns PROMOTION_STUCK once the engine has reported only this error for 15
-     * seconds.
-     */
-    watchForStuckPromotion: (nodeId: string): (() => Failure | null) => {
-      const hostId = hosts.findByMember(nodeId)?.id ?? null;
-      let lastHealthyMs = clock.monotonicMs();
-      return () => {
-        const host = hostId === null ? null : hosts.find(hostId);
-        const error = host?.report?.swarm?.error ?? '';
-        if (!host || !error.includes("can't initialize raft node")) lastHealthyMs = clock.monotonicMs();
-        if (!host || clock.monotonicMs() - lastHealthyMs < stuckMs) return null;
-        const joinAddress = /dial tcp (\S+?): connect/.exec(error)?.[1];
-        return new Failure(
-          'PROMOTION_STUCK',
-          `the engine of ${host.name} joined the swarm through ${joinAddress ?? 'a manager'}, which is no longer a manager, and cannot reach the raft group any other way`,
-          `promote the node at ${joinAddress ?? 'that address'}; ${host.name} then follows within 30 seconds. Restarting its engine does not help now. If the former manager is gone, ${host.name} must join again. To see how, run: skep problems`,
-        );
-      };
     },
   };
 };

@@ -1,7 +1,6 @@
 // Validates role changes. It combines the pure rules with what they cannot know: which agents are connected,
-// and through which address each node joined.
+// through which address each node joined, and which ports are open.
 
-import type { Hosts } from '../../hosts/registry.ts';
 import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -16,16 +15,18 @@ import type { NodeUpdater } from './change.ts';
 import { planPromotionOrder, type ReadJoinAddresses, warnAboutJoinAddresses } from './join-addresses.ts';
 import { checkManagerAddresses, toPromotedManager, warnAboutMissingManagers } from './new-managers.ts';
 import type { NodesPlan } from './plan.ts';
+import { checkPromotionPorts, type PromotionPortDeps } from './promotion-port.ts';
 import { checkDemotionRules, checkPromotionRules } from './role-rules.ts';
 
 type Deps = { clusters: Clusters; managers: Managers; joinAddresses: ReadJoinAddresses };
 
-/** Applies role-rules.ts, and checks that each engine can reach the raft group, and has an address of its own. */
+/** Applies role-rules.ts, and checks that each engine and the raft group can reach each other. */
 export const validatePromotion = async (
-  { joinAddresses, hosts }: Pick<Deps, 'joinAddresses'> & { hosts: Hosts },
+  deps: Pick<Deps, 'joinAddresses'> & PromotionPortDeps,
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Promise<Required<ValidationResult>> => {
+  const { joinAddresses, hosts } = deps;
   const result = checkPromotionRules(nodes, targets);
   const { stranded } = planPromotionOrder(nodes, targets, await joinAddresses());
   const guards: Guard[] = stranded.map(({ node, address }) => ({
@@ -40,10 +41,15 @@ export const validatePromotion = async (
   }));
   const added = targets.filter((node) => !isRaftMember(node)).map((node) => toPromotedManager(hosts, node));
   const after = getQuorumAfterPromotion(nodes, new Set(targets.map(({ id }) => id)));
+  const ports = await checkPromotionPorts(deps, nodes, targets);
   return {
     ...result,
-    guards: [...result.guards, ...checkManagerAddresses(hosts, nodes, added), ...guards],
-    warnings: [...warnAboutMissingManagers(hosts, nodes, added, after), ...result.warnings],
+    guards: [...result.guards, ...checkManagerAddresses(hosts, nodes, added), ...guards, ...ports.guards],
+    warnings: [
+      ...warnAboutMissingManagers(hosts, nodes, added, after),
+      ...result.warnings,
+      ...ports.warnings,
+    ],
   };
 };
 

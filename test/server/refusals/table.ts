@@ -922,8 +922,11 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   ],
   // membership/recover.long.test.ts
   recoverCluster: ['NO_LEADER', 'MAJORITY_RECOVERABLE', 'AUTOLOCK_ON'],
-  // nodes/promotion-stuck.long.test.ts. The last two: membership/reused-address.ts; one is a warning.
+  // The first two: nodes/promotion-port.real.test.ts. Then nodes/promotion-stuck.long.test.ts. The last two:
+  // membership/reused-address.ts. NOT_PROBED and MANAGERS_MISSING are warnings.
   promoteNodes: [
+    'PORT_BLOCKED',
+    'NOT_PROBED',
     'PROMOTION_STUCK',
     'JOIN_ADDRESS_GONE',
     'NO_LEADER',

@@ -10,6 +10,7 @@ import { chain, withFlags } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { hasSwarmError, type ObservedManager } from '../../../swarm/clusters/health/manager-states.ts';
+import { hasUnusableSwarmState, readEngineLogStep } from '../../../swarm/clusters/health/swarm-errors.ts';
 import type { DataRecord } from '../../../swarm/services/data/inventory/record.ts';
 import { type DataPlace, isLocal } from '../../../swarm/services/data/locate-data.ts';
 import { getFixedSettings } from './fixed-settings.ts';
@@ -93,15 +94,17 @@ const listFinalSteps = (
   ];
 };
 
-/** Leaving deletes the state, which may be the last copy of the secrets. */
+/** Leaving deletes the state, which may be the last copy of the secrets, so an unknown error gets no leave. */
 const listDamagedStateSteps = (managers: readonly ObservedManager[]): NextStep[] =>
   managers
     .filter(hasSwarmError)
-    .map(({ name }) =>
-      nextStep(
-        `If the disk of ${name} was full, free space and restart Docker first. If the error stays, run this there as root, to save its state and leave the old swarm`,
-        '(umask 077 && tar -C /var/lib/docker -czf "swarm-damaged-$(date +%s).tar.gz" swarm) && docker swarm leave --force',
-      ),
+    .map(({ name, host }) =>
+      !host || !hasUnusableSwarmState(host)
+        ? readEngineLogStep(name)
+        : nextStep(
+            `If the disk of ${name} was full, free space and restart Docker first. If the error stays, run this there as root, to save its state and leave the old swarm`,
+            '(umask 077 && tar -C /var/lib/docker -czf "swarm-damaged-$(date +%s).tar.gz" swarm) && docker swarm leave --force',
+          ),
     );
 
 /** A cluster with the advised name and an old hostname, created after the last read, is the result of earlier advice. */

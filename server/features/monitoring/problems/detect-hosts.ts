@@ -12,11 +12,15 @@ import { skep } from '../../../platform/steps/skep.ts';
 import { findEngineFault, isSwarmError } from '../../../swarm/clusters/health/host-faults.ts';
 import { healthCauses } from '../../../swarm/clusters/health/node-health.ts';
 import {
-  getSwarmErrorText,
   restartEngineStep,
   setClockStep,
   startAgentStep,
 } from '../../../swarm/clusters/health/node-remedies.ts';
+import {
+  getSwarmErrorRemedy,
+  getSwarmErrorText,
+  readEngineLogStep,
+} from '../../../swarm/clusters/health/swarm-errors.ts';
 import type { HostUsage } from '../../inspect/usage/usage.ts';
 import { type DetectedProblem, getTopicProblemId } from './problem.ts';
 
@@ -115,6 +119,28 @@ const detectWrongClock = (
   ];
 };
 
+/** These steps are for a host whose cluster is unknown. refine-outages.ts has those that need the cluster. */
+const explainSwarmError = (
+  host: Host,
+  allHosts: readonly Host[],
+): Pick<DetectedProblem, 'what' | 'cause' | 'next'> => {
+  const { id, name, memberships } = host;
+  const fault = findEngineFault(host);
+  const { reason, repair } = getSwarmErrorRemedy(host, null);
+  // A damaged raft log may be the last copy of the swarm's state.
+  const next = repair ?? readEngineLogStep(name);
+  if (fault === 'MANAGER_PORT_BLOCKED')
+    return { what: `a blocked port keeps ${name} out of its swarm`, cause: reason, next };
+  const cause = getSwarmErrorText(host);
+  if (fault !== 'CERTIFICATE_EXPIRED') return { what: `the swarm of ${name} reports an error`, cause, next };
+  const leave = skep.forceLeave(toHostReference(host, allHosts), id);
+  return {
+    what: `the certificate of ${name} has expired`,
+    cause,
+    next: mutationStep('Let it leave, then join it again', withRejoin(leave, name, memberships[0]?.settings)),
+  };
+};
+
 export const detectHostProblems = (
   host: Host,
   {
@@ -185,26 +211,8 @@ export const detectHostProblems = (
       },
     ];
   if (fault === 'WRONG_CLOCK') return detectWrongClock(base, clockAheadMs);
-  if (isSwarmError(fault)) {
-    const isExpired = fault === 'CERTIFICATE_EXPIRED';
-    return [
-      {
-        ...base,
-        kind: 'SWARM_ERROR',
-        severity: 'ERROR',
-        what: isExpired ? `the certificate of ${name} has expired` : `the swarm of ${name} reports an error`,
-        cause: getSwarmErrorText(host),
-        next: mutationStep(
-          'Let it leave, then join it again',
-          withRejoin(
-            skep.forceLeave(toHostReference(host, allHosts), id),
-            name,
-            host.memberships[0]?.settings,
-          ),
-        ),
-      },
-    ];
-  }
+  if (isSwarmError(fault))
+    return [{ ...base, kind: 'SWARM_ERROR', severity: 'ERROR', ...explainSwarmError(host, allHosts) }];
   const { topic: _, ...baseWithoutTopic } = base;
   return [
     ...detectClockSkew(baseWithoutTopic, clockAheadMs),

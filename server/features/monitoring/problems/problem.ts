@@ -74,7 +74,7 @@ export const problemKinds = {
   SUBNET_FULL: 'An overlay network has no free IP addresses, or almost none.',
   ENGINE_DOWN: 'The Docker Engine of a host does not answer.',
   SWARM_ERROR:
-    'The engine of a host reports an error of its swarm, such as a wrong clock or an expired certificate.',
+    'The engine of a host reports an error of its swarm, such as a wrong clock, an expired certificate or a blocked manager port.',
   AGENT_SILENT: 'The agent of a host is not connected.',
   NO_FAILOVER: 'The agent of a host lacks the address of a server that can take over.',
   AGENT_OUTDATED: 'Agents are older than the server.',

@@ -1,6 +1,6 @@
 // Corrects the cause and next step of a host's or cluster's outage with facts that its detector does not have.
 
-import type { Host } from '../../../hosts/host.ts';
+import { type Host, hasJoinedAnotherNode } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import { withRejoin } from '../../../hosts/rejoin-command.ts';
 import { mutationStep, viewStep } from '../../../platform/next-step.ts';
@@ -8,26 +8,44 @@ import { skep } from '../../../platform/steps/skep.ts';
 import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
 import { findEngineFault } from '../../../swarm/clusters/health/host-faults.ts';
 import { listManagers } from '../../../swarm/clusters/health/manager-states.ts';
+import { getSwarmErrorRemedy } from '../../../swarm/clusters/health/swarm-errors.ts';
+import { getMembership } from '../../../swarm/clusters/observe/host-membership.ts';
 import type { DetectedProblem } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & { keyRotatedAt: Date | null };
 
-/** A host that its cluster still lists may not leave by force, and may have the last copy of the swarm's state. */
+/**
+ * A host leaves only if its node was removed, or if its error is known to need that. A manager that its cluster still
+ * lists may have the last copy of the swarm's state, so the cluster's advice decides about it.
+ */
 const refineSwarmError = ({ clusters, hosts }: Deps, finding: DetectedProblem): DetectedProblem => {
   const { id, name } = finding.subject;
   const cluster = clusters.find(finding.clusterId ?? '');
   const host = hosts.find(id);
-  const node = cluster?.nodes.get(host?.membership?.nodeId ?? '');
+  if (!cluster || !host?.membership || hasJoinedAnotherNode(host, host.membership.nodeId)) return finding;
+  const node = cluster.nodes.get(host.membership.nodeId);
   // A wrong clock is repaired on the host, which stays the same node.
-  if (!cluster || !host || !node || findEngineFault(host) === 'WRONG_CLOCK') return finding;
-  const next =
-    cluster.readError || node.managerStatus
-      ? viewStep('See what its cluster needs', skep.showAdvice(cluster.name))
-      : mutationStep(
-          finding.next.text,
-          withRejoin(skep.leaveSwarm([toHostReference({ id, name }, hosts.list())], [id]), name, node),
-        );
-  return { ...finding, next };
+  if (findEngineFault(host) === 'WRONG_CLOCK') return finding;
+  const showAdvice = viewStep('See what its cluster needs', skep.showAdvice(cluster.name));
+  if (cluster.readError && !cluster.dissolvedAt) return { ...finding, next: showAdvice };
+  const reference = toHostReference(host, hosts.list());
+  // An engine that reports no node id does not count as orphaned, so a cluster that works refuses it the force.
+  const leave =
+    cluster.dissolvedAt || getMembership(host, clusters) === 'ORPHANED'
+      ? skep.forceLeave(reference, id)
+      : skep.leaveSwarm([reference], [id]);
+  const rejoin = withRejoin(leave, name, node ?? host.memberships[0]?.settings);
+  if (!node)
+    return {
+      ...finding,
+      next: mutationStep('Its node was removed. Let it leave, then join it again', rejoin),
+    };
+  if (cluster.formerManagers.includes(node.id)) return { ...finding, next: showAdvice };
+  const { repair } = getSwarmErrorRemedy(host, cluster);
+  const replacement = node.managerStatus
+    ? showAdvice
+    : mutationStep('Let it leave, then join it again', rejoin);
+  return { ...finding, next: repair ?? replacement };
 };
 
 /** A host without a node may be gone for good, as after `node rm`, and then nothing else would end its problem. */

@@ -95,6 +95,14 @@ export const requireFreeHost = (
   const swarm = host.report?.swarm;
   const formatLeaveHint = (): string =>
     sh`run: skep swarm leave --host ${toHostReference(host, deps.hosts.list())}`;
+  const problemsHint = 'see what it needs: skep problems';
+  // A member that restarts is also pending until it reaches a manager.
+  if (swarm?.localState === 'PENDING' && swarm.nodeId === host.membership?.nodeId)
+    throw new Failure(
+      'JOIN_PENDING',
+      `host ${host.name} is in a swarm, and waits for its managers`,
+      problemsHint,
+    );
   if (swarm?.localState === 'PENDING')
     throw new Failure('JOIN_PENDING', `host ${host.name} is still trying an earlier join`, formatLeaveHint());
   if (swarm?.localState === 'LOCKED')
@@ -108,7 +116,7 @@ export const requireFreeHost = (
     throw new Failure(
       'ALREADY_IN_SWARM',
       `host ${host.name} is in a swarm, but its engine reports an error: ${swarm.error ?? 'no reason given'}`,
-      formatLeaveHint(),
+      problemsHint,
     );
   if (swarm?.localState !== 'INACTIVE')
     throw new Failure('ALREADY_IN_SWARM', `host ${host.name} is already in a swarm`, formatLeaveHint());

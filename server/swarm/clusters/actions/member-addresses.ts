@@ -11,7 +11,7 @@ export type SettingDifference = { setting: string; current: string; requested: s
 const argsSchema = z.object({ listenAddr: z.string(), dataPathAddr: z.string().nullish() });
 
 /** No engine reports these two addresses, so they are known only while Skep has the command that set them. */
-const readSentAddresses = async (
+export const readSentAddresses = async (
   db: Pick<Database, 'read'>,
   hostId: string,
   nodeId: string,

@@ -16,15 +16,17 @@ import {
   areAllLost,
   canRegainQuorum,
   findOfflineMajority,
+  hasSwarmError,
   isRecoverable,
-  listFormerManagers,
   listManagers,
+  listManagersOutsideRaft,
   type ObservedManager,
 } from './manager-states.ts';
 import type { HealthCause } from './node-health.ts';
 import { getNodeRemedy, type NodeRemedy } from './node-remedies.ts';
 import { computeQuorum, getQuorumAdvice, type Quorum } from './quorum.ts';
 import { mapDisplacedManagers } from './shared-addresses.ts';
+import { getSwarmErrorRemedy } from './swarm-errors.ts';
 
 export type Advice = {
   /** What is wrong, in one sentence. */
@@ -135,7 +137,12 @@ const adviseOnOutage = (
   const missing = managers
     .filter((manager) => manager.state !== 'UP' || findAddressChange(manager))
     .map((manager) => explainManager(cluster, hosts, manager));
-  const repairable = missing.filter((manager) => manager.state !== 'GONE' || isRecoverable(manager));
+  const mayRecover = (manager: ObservedManager): boolean =>
+    isRecoverable(manager) ||
+    (hasSwarmError(manager) &&
+      manager.host !== null &&
+      getSwarmErrorRemedy(manager.host, cluster).repair !== null);
+  const repairable = missing.filter((manager) => manager.state !== 'GONE' || mayRecover(manager));
   const needsLastResort = areAllLost(managers) || !canRegainQuorum(managers);
   return {
     cause: missing.length === 0 ? heading : `${heading}. Missing: ${formatReasons(missing)}`,
@@ -216,6 +223,37 @@ const adviseOnFormerManagers = (
   };
 };
 
+/** Covers the nodes whose promotion has not finished. After a recovery with docker, the old managers look the same. */
+const adviseOnPendingManagers = (
+  cluster: Cluster,
+  pending: readonly ObservedManager[],
+  hosts: Hosts,
+): Advice | null => {
+  if (pending.length === 0) return null;
+  const explained = pending.map((manager): MissingManager => {
+    const cause = diagnoseNode(cluster, manager.node, hosts).cause ?? 'AWAITING_HEARTBEAT';
+    return { ...manager, ...getNodeRemedy(cluster, manager.node, hosts, cause) };
+  });
+  const stopped = pending.filter(({ state }) => state === 'AGENT_AWAY' || state === 'ENGINE_DOWN');
+  const caution = nextStep(
+    `If the swarm was recovered with --force-new-cluster, start only one of ${formatNames(stopped)} at a time, because two old managers can form a second swarm`,
+  );
+  return {
+    cause: `${pending.length === 1 ? 'a node has' : `${pending.length} nodes have`} the role of a manager, but no place in the raft group: ${formatReasons(explained)}`,
+    steps: [...(stopped.length > 1 ? [caution] : []), ...explained.map(({ next }) => next)],
+    alternatives: explained.flatMap(({ alternative }) => alternative ?? []),
+  };
+};
+
+const mergeAdvice = (first: Advice | null, second: Advice | null): Advice | null =>
+  first && second
+    ? {
+        cause: `${first.cause}, and ${second.cause}`,
+        steps: [...first.steps, ...second.steps],
+        alternatives: [...first.alternatives, ...second.alternatives],
+      }
+    : (first ?? second);
+
 /**
  * The hosts must leave before the two sides can reach each other. A recovered manager has removed the others
  * from its raft group and responds accordingly, which makes them stop and wipe their state (swarmkit,
@@ -266,13 +304,16 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
     case 'UNREACHABLE':
       return adviseOnUnreachable(cluster, hosts, managers);
     default: {
-      const former = listFormerManagers(cluster, hosts);
+      const { former, pending } = listManagersOutsideRaft(cluster, hosts);
       if (former.length > 0) return adviseOnFormerManagers(cluster, former, hosts);
       // A leader continues for up to half a minute without a majority, but can change nothing.
       const quorum = getClusterQuorum(cluster);
       if (hasNoMajority(managers) || (quorum.tolerates < 0 && findOfflineMajority(managers).length > 0))
         return lostQuorum();
-      return adviseOnMissingManagers(cluster, hosts, managers) ?? adviseOnCount(quorum);
+      const missingAdvice = adviseOnMissingManagers(cluster, hosts, managers);
+      return (
+        mergeAdvice(missingAdvice, adviseOnPendingManagers(cluster, pending, hosts)) ?? adviseOnCount(quorum)
+      );
     }
   }
 };

@@ -1,9 +1,10 @@
 // Reads from an agent's last report what keeps its engine from running a node.
 import { listCandidateAddresses, stripPort } from '../../../hosts/addresses.ts';
 import { type Host, hasLeftNode } from '../../../hosts/host.ts';
+import { isManagerPortError } from '../../../hosts/manager-port-error.ts';
 import type { NodeObservation } from '../observe/observation.ts';
 
-const swarmErrors = ['WRONG_CLOCK', 'CERTIFICATE_EXPIRED', 'SWARM_ERROR'] as const;
+const swarmErrors = ['WRONG_CLOCK', 'CERTIFICATE_EXPIRED', 'MANAGER_PORT_BLOCKED', 'SWARM_ERROR'] as const;
 type SwarmError = (typeof swarmErrors)[number];
 export type EngineFault = 'ENGINE_DOWN' | 'SWARM_LOCKED' | SwarmError;
 export type HostFault = 'NO_AGENT' | 'AGENT_SILENT' | 'LEFT_SWARM' | EngineFault;
@@ -17,6 +18,8 @@ export const isSwarmError = (cause: string | null): cause is SwarmError =>
  */
 const classifySwarmError = (error: string, reportedAt: Date | null): SwarmError => {
   if (/not valid before|current time \S+ is before/.test(error)) return 'WRONG_CLOCK';
+  // An expired certificate in the error of a request is that of the other node.
+  if (error.includes('rpc error')) return isManagerPortError(error) ? 'MANAGER_PORT_BLOCKED' : 'SWARM_ERROR';
   if (!/certificate.*expired/i.test(error)) return 'SWARM_ERROR';
   const [, expiry = ''] =
     /not valid after (.+? UTC)|current time \S+ is after (\S+Z)/.exec(error)?.filter(Boolean) ?? [];

@@ -36,6 +36,7 @@ const statesByFault: Readonly<Record<HostFault, ManagerState>> = {
   LEFT_SWARM: 'GONE',
   WRONG_CLOCK: 'GONE',
   CERTIFICATE_EXPIRED: 'GONE',
+  MANAGER_PORT_BLOCKED: 'GONE',
   SWARM_ERROR: 'GONE',
 };
 
@@ -73,12 +74,28 @@ export const findOfflineMajority = (all: readonly ObservedManager[]): readonly O
   return computeQuorum(all.length, all.length - offline.length).tolerates < 0 ? offline : [];
 };
 
-/** Lists the nodes that are listed as managers but are in no raft group, left over from before a recovery. */
-export const listFormerManagers = (cluster: Cluster, hosts: MemberLookup): ObservedManager[] =>
-  toObservedManagers(
-    [...cluster.nodes.values()].filter((node) => isFormerManager(cluster, node)),
+/**
+ * Lists the nodes that have the role of a manager, but are not in the raft group.
+ * @returns `former`: those that are known to be left over from before a recovery, because Skep made it, or because
+ * their engines still have a manager's state. `pending`: the others that have a fault, as after a failed promotion.
+ */
+export const listManagersOutsideRaft = (
+  cluster: Cluster,
+  hosts: MemberLookup,
+): Record<'former' | 'pending', ObservedManager[]> => {
+  const outside = toObservedManagers(
+    [...cluster.nodes.values()].filter(({ role, managerStatus }) => role === 'MANAGER' && !managerStatus),
     hosts,
   );
+  const former = outside.filter(
+    ({ node, state }) =>
+      isFormerManager(cluster, node) &&
+      (cluster.formerManagers.includes(node.id) || state === 'UP' || state === 'LOCKED'),
+  );
+  const hasFault = ({ node, fault }: ObservedManager): boolean =>
+    node.status.state !== 'READY' || isSwarmError(fault);
+  return { former, pending: outside.filter((manager) => !former.includes(manager) && hasFault(manager)) };
+};
 
 /** Whether the manager can return without data loss: its engine at most needs to be started or unlocked. */
 export const isRecoverable = ({ state, fault }: ObservedManager): boolean =>

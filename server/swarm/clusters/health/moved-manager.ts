@@ -3,6 +3,7 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import { findAddressInSameSubnet, listCandidateAddresses } from '../../../hosts/addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
+import { isAddressChangeEvident } from '../../../hosts/renames.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { nodeSubject } from '../../../platform/finding.ts';
 import { formatNextStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
@@ -35,8 +36,7 @@ export const findMovedManager = (
   return {
     node,
     host,
-    isEvident:
-      neighbor !== null || host.renames.some(({ field, old }) => field === 'ADDRESS' && old === change.old),
+    isEvident: isAddressChangeEvident(host, change.old),
     title: `the only manager, ${node.hostname}, has a new address`,
     cause: `the other nodes expect it at ${change.old}, but its address is now ${change.now}. Docker cannot change the address of a manager`,
     restoreStep: addAddress

@@ -17,6 +17,7 @@ export const healthCauses = {
   SWARM_LOCKED: 'its engine waits for the unlock key',
   WRONG_CLOCK: 'its engine was started with a wrong clock, and therefore rejects its certificate',
   CERTIFICATE_EXPIRED: 'its certificate has expired',
+  MANAGER_PORT_BLOCKED: 'it was promoted, but the managers cannot connect to its manager port',
   SWARM_ERROR: 'its engine cannot start its node',
   RESTARTED: 'it has restarted, and has not reconnected to the managers yet',
   ADDRESS_CHANGED: 'it no longer has the address with which it joined',

@@ -5,7 +5,7 @@ import type { Host } from '../../../hosts/host.ts';
 import { toHostReference } from '../../../hosts/host-reference.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { toRejoinCommand } from '../../../hosts/rejoin-command.ts';
-import { findLostNodeAddress } from '../../../hosts/renames.ts';
+import { findLostNodeAddress, isAddressChangeEvident } from '../../../hosts/renames.ts';
 import { mutationStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
 import { chain } from '../../../platform/steps/command.ts';
 import { skep } from '../../../platform/steps/skep.ts';
@@ -13,6 +13,7 @@ import { type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts'
 import { findAddressChange } from './host-faults.ts';
 import { listUnlockSteps } from './locked-managers.ts';
 import { type HealthCause, healthCauses } from './node-health.ts';
+import { getSwarmErrorRemedy, readEngineLogStep } from './swarm-errors.ts';
 
 /** `reason` is a clause about the node. `alternative` gives the node up. */
 export type NodeRemedy = { reason: string; next: NextStep; alternative?: NextStep };
@@ -30,10 +31,6 @@ export const startAgentStep = (name: string): NextStep =>
 export const setClockStep = (name: string): NextStep =>
   nextStep(`Set the clock of ${name}, then restart Docker there`, 'timedatectl set-ntp true');
 
-/** Returns the first sentence of the error with which the engine failed to start its node. */
-export const getSwarmErrorText = (host: Host | null): string =>
-  host?.report?.swarm?.error?.split('. ')[0] || 'its engine does not say why';
-
 const startMachineStep = ({ node, name }: Member): NextStep => {
   const address = getNodeAddress(node);
   return nextStep(
@@ -48,9 +45,9 @@ const removeStep = ({ node, host, name }: Member): NextStep =>
     skep.decommission(node.id),
   );
 
-const rejoinStep = ({ node, name }: Member, introduction = 'Join'): NextStep =>
+const rejoinStep = ({ node, name }: Member): NextStep =>
   viewStep(
-    `${introduction} ${name} again as a new node`,
+    `Join ${name} again as a new node`,
     chain(skep.decommission(node.id), toRejoinCommand(name, node, node.role)),
   );
 
@@ -61,7 +58,11 @@ const remedyAddressChange = (member: Member): NodeRemedy => {
     return {
       reason: `the other managers expect it at ${moved.old}, but its address is now ${moved.now}`,
       // A manager cannot be replaced without a quorum.
-      next: cluster.readError ? nextStep(`Give ${name} the address ${moved.old} back`) : rejoinStep(member),
+      next: cluster.readError
+        ? nextStep(`Give ${name} the address ${moved.old} back`)
+        : host && isAddressChangeEvident(host, moved.old)
+          ? rejoinStep(member)
+          : nextStep(`Give ${name} the address ${moved.old} back, or forward that address to it`),
     };
   const lost = host && findLostNodeAddress(host);
   return {
@@ -96,13 +97,16 @@ const listSteps = (cause: HealthCause, member: Member): Omit<NodeRemedy, 'reason
     case 'WRONG_CLOCK':
       return { next: setClockStep(name) };
     case 'CERTIFICATE_EXPIRED':
-      return { next: rejoinStep(member) };
-    case 'SWARM_ERROR':
-      return { reason: `its engine reports an error: ${getSwarmErrorText(host)}`, next: rejoinStep(member) };
+    case 'MANAGER_PORT_BLOCKED':
+    case 'SWARM_ERROR': {
+      if (!host) return { next: readEngineLogStep(name) };
+      const { reason, repair } = getSwarmErrorRemedy(host, cluster);
+      return { reason, next: repair ?? rejoinStep(member) };
+    }
     case 'NOT_MANAGER':
       return {
         next: restartEngineStep(name),
-        alternative: rejoinStep(member, 'If that does not help, join'),
+        alternative: viewStep(`If that does not help, demote ${name}`, skep.demoteNode(node.id)),
       };
     case 'ADDRESS_CHANGED':
       return remedyAddressChange(member);

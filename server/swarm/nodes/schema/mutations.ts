@@ -9,7 +9,7 @@ import { LabelInput, nodesFields } from './inputs.ts';
 
 operationMutation(promoteNodesMutation, {
   description:
-    'Promotes workers to managers, one at a time. Waits until each is reachable in the raft group and its own engine confirms it. After a demotion, waits until 15 seconds have passed. Safety checks: MANAGER_ADDRESS_TAKEN, JOIN_ADDRESS_GONE (only engines before 25.0.6 and 26.1.4). Warning: MANAGERS_MISSING (another manager is unreachable). Codes: NODE_NOT_READY, NO_LEADER; PROMOTION_STUCK if the engine cannot reach the raft group.',
+    'Promotes workers to managers, one at a time. Waits until each is reachable in the raft group and its own engine confirms it. After a demotion, waits until 15 seconds have passed. Safety checks: PORT_BLOCKED (a firewall blocks 2377/tcp of the node), MANAGER_ADDRESS_TAKEN, JOIN_ADDRESS_GONE (only engines before 25.0.6 and 26.1.4). Warnings: MANAGERS_MISSING (another manager is unreachable), NOT_PROBED (no agent could test the port). Codes: NODE_NOT_READY, NO_LEADER; PROMOTION_STUCK if the engine cannot enter the raft group.',
   fields: nodesFields,
 });
 operationMutation(demoteNodesMutation, {
