@@ -85,7 +85,6 @@ describe.skipIf(engines.kind !== 'real')(
         outputs.push(await readOutput(line));
         expect(outputs.at(-1)).toMatch(step);
       }
-      console.log(outputs.join('\n-----\n'));
       for (const output of outputs) expect(output).not.toMatch(falseAdvice);
 
       await openPort();
@@ -93,9 +92,13 @@ describe.skipIf(engines.kind !== 'real')(
         inspectNode('{{.Status.State}} {{.ManagerStatus.Reachability}}'),
         /^ready reachable/,
       );
+      // shop_app has moved away, because it requires a worker. That problem stays.
       await until(
-        async () => expect(await readOutput('skep problems')).not.toContain(home.hostname) ?? true,
-        'no problem names the node',
+        async () => {
+          expect(await readOutput('skep problems')).not.toMatch(/blocked port|is down/);
+          return true;
+        },
+        'the problem has ended',
         120_000,
         2_000,
       );

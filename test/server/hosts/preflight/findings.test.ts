@@ -238,9 +238,15 @@ describe('ports', () => {
       { severity: 'WARNS', remedy: `open 4789/udp on host c for 10.0.0.1 ${forAll}` },
     ]);
   });
+  it('a member that may be behind NAT is not told to join again', () => {
+    const translated = ends.map((end) => ({ ...end, isMember: true, movedTo: '192.168.0.9' }));
+    expect(checkBlockedPorts(translated, [link(0, 1)])).toMatchObject([
+      { remedy: expect.stringMatching(/^(?!.*decommission).*behind NAT/) },
+    ]);
+  });
   it('a member whose address changed is named with both addresses, and no firewall is blamed', () => {
     const moved = ends.map((end, index) =>
-      index === 1 ? { ...end, isMember: true, movedTo: '10.0.0.99' } : end,
+      index === 1 ? { ...end, isMember: true, movedTo: '10.0.0.99', isMoveEvident: true } : end,
     );
     expect(
       checkBlockedPorts(moved, [link(0, 1), link(2, 1, { port: 2_377, protocol: 'tcp' }), link(1, 0)]),

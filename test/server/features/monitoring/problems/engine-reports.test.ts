@@ -9,6 +9,7 @@ import { followEngineRun, toEngineRun } from '../../../../../server/hosts/engine
 import type { Host } from '../../../../../server/hosts/host.ts';
 import type { Cluster, ObservedNode } from '../../../../../server/swarm/clusters/cluster.ts';
 import { diagnoseNode } from '../../../../../server/swarm/clusters/health/diagnose-node.ts';
+import { getNodeRemedy } from '../../../../../server/swarm/clusters/health/node-remedies.ts';
 
 const recorded = JSON.parse(
   readFileSync(new URL('../../../../fixtures/engine-reports.json', import.meta.url), 'utf8'),
@@ -70,6 +71,26 @@ it('calls a certificate expired only if the server’s clock agrees', () => {
   expect(diagnose(toHost('expired')).cause).toBe('CERTIFICATE_EXPIRED');
   const lastSeenAt = new Date(Date.parse(recorded.expired.at) - 48 * hourMs);
   expect(diagnose(toHost('expired', { lastSeenAt })).cause).toBe('WRONG_CLOCK');
+});
+
+it('does not take the expired certificate of another node for its own', () => {
+  const host = toHost('expired');
+  const error = 'rpc error: authentication handshake failed: x509: certificate has expired';
+  const report = reportSchema.parse({ ...host.report, swarm: { ...host.report?.swarm, error } });
+  expect(listProblems({ ...host, report }, 0)).toEqual([
+    ['SWARM_ERROR', 'the swarm of web reports an error', expect.stringContaining('journalctl')],
+  ]);
+});
+
+it('replaces an unreachable manager only if it has evidently lost its address', () => {
+  const hosts = { findByMember: () => toHost('running'), list: () => [] };
+  const formatRemedy = (address: string, cause: 'ADDRESS_CHANGED' | 'NOT_MANAGER'): string => {
+    const node = { ...toNode('READY'), labels: {}, managerStatus: { address } } as ObservedNode;
+    return JSON.stringify(getNodeRemedy(toCluster(node), node, hosts, cause));
+  };
+  expect(formatRemedy('10.88.0.77:2377', 'ADDRESS_CHANGED')).toContain('skep decommission');
+  expect(formatRemedy('203.0.113.7:2377', 'ADDRESS_CHANGED')).not.toContain('skep decommission');
+  expect(formatRemedy('10.88.0.4:2377', 'NOT_MANAGER')).not.toContain('skep decommission');
 });
 
 it('names a restart, and blames the network only if the node stays down', () => {
