@@ -69,6 +69,8 @@ describe.skipIf(engines.kind !== 'real')(
     it('is explained after docker node promote, and opening the port heals the node', async () => {
       await installation.run(`docker node promote ${home.hostname}`);
       const step = new RegExp(`open 2377/tcp on (host )?${home.hostname}`, 'i');
+      const advice = await waitForOutput('skep cluster advice', step);
+      await installation.run(`${/skep node .*pause.*/.exec(advice)?.[0] ?? expect.fail(advice)} --yes`);
       const outputs = [
         await waitForOutput('skep problems', step),
         await waitForOutput('skep node ls', /managers cannot connect to its manager port/),
@@ -81,10 +83,7 @@ describe.skipIf(engines.kind !== 'real')(
           expect(outputs.at(-1)).toMatch(step);
         }
       }
-      for (const line of [`skep preflight ${home.hostname}`, `skep node promote --yes ${home.hostname}`]) {
-        outputs.push(await readOutput(line));
-        expect(outputs.at(-1)).toMatch(step);
-      }
+      outputs.push(await waitForOutput(`skep preflight ${home.hostname}`, step));
       for (const output of outputs) expect(output).not.toMatch(falseAdvice);
 
       await openPort();
@@ -92,6 +91,12 @@ describe.skipIf(engines.kind !== 'real')(
         inspectNode('{{.Status.State}} {{.ManagerStatus.Reachability}}'),
         /^ready reachable/,
       );
+      await until(
+        async () => (await installation.swarm.listContainers('shop_db')).length === 0,
+        'the old task has stopped',
+        120_000,
+      );
+      await installation.run(`skep node update --availability active --yes ${home.hostname}`);
       // shop_app has moved away, because it requires a worker. That problem stays.
       await until(
         async () => {

@@ -6,9 +6,9 @@ import type { Host } from '../../../hosts/host.ts';
 import { findBlockedManagerPort, parseDialedAddress } from '../../../hosts/manager-port-error.ts';
 import { hasEngineFault } from '../../../hosts/preflight/engine-faults.ts';
 import { findLostNodeAddress } from '../../../hosts/renames.ts';
-import { type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
+import { mutationStep, type NextStep, nextStep, viewStep } from '../../../platform/next-step.ts';
 import { skep } from '../../../platform/steps/skep.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster, ObservedNode } from '../cluster.ts';
 import { findEngineFault } from './host-faults.ts';
 import { healthCauses } from './node-health.ts';
 
@@ -55,18 +55,28 @@ export const findLostJoinAddress = (host: Host, cluster: Pick<Cluster, 'nodes'> 
   return hasManager ? null : address;
 };
 
-const openPortStep = (host: Host, port: string): NextStep => {
+/**
+ * The node alternates between Down and Ready. Docker replaces its tasks each time, and may start a replacement there
+ * while the old container still runs. A paused node gets no replacement.
+ */
+const openPortStep = (host: Host, port: string, node: ObservedNode | undefined): NextStep => {
   const lost = findLostNodeAddress(host);
   const action = lost
     ? `Give ${host.name} the address ${lost.old} back`
     : `Open ${port} on ${host.name} for all nodes of the swarm`;
-  return nextStep(`${action}. The node then becomes a manager by itself within a minute`);
+  const text = `${action}. The node then becomes a manager by itself within a minute`;
+  if (node?.availability !== 'ACTIVE') return nextStep(text);
+  return mutationStep(
+    `${text}. Until then, Docker may run two tasks on one volume there. Pause the node now, and activate it when it is a manager and its old tasks have stopped`,
+    skep.setAvailability('PAUSE', [node.id]),
+  );
 };
 
 /** Covers each error but a wrong clock. */
 export const getSwarmErrorRemedy = (host: Host, cluster: Pick<Cluster, 'nodes'> | null): SwarmErrorRemedy => {
   const port = findBlockedManagerPort(host);
-  if (port) return { reason: healthCauses.MANAGER_PORT_BLOCKED, repair: openPortStep(host, port) };
+  const node = cluster?.nodes.get(host.membership?.nodeId ?? '');
+  if (port) return { reason: healthCauses.MANAGER_PORT_BLOCKED, repair: openPortStep(host, port, node) };
   if (findEngineFault(host) === 'CERTIFICATE_EXPIRED')
     return { reason: healthCauses.CERTIFICATE_EXPIRED, repair: null };
   const joinAddress = findLostJoinAddress(host, cluster);
