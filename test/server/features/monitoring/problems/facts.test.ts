@@ -269,9 +269,10 @@ it('nodes that are down though their engine runs: the network, or the engine lef
     'skep preflight w',
   ]);
   expect(next('INACTIVE')).toEqual(['its engine left the swarm', 'skep decommission a']);
-  const addresses = [{ address: '10.0.0.33', interface: 'eth0' }];
+  const addresses = [{ address: '10.0.0.33', interface: 'eth0', prefixLength: 24 }];
   const host = {
     name: 'w',
+    renames: [],
     status: 'CONNECTED',
     report: { addresses, swarm: { localState: 'ACTIVE', nodeId: 'a' } },
   };
