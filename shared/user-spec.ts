@@ -1,12 +1,15 @@
-// Separates what a user wrote in a service's spec from what Skep adds: a pin and temporary changes.
+// Separates what a user wrote in a service's spec from what Skep adds: a pin, temporary changes and its own restarts.
+
 import type { Json } from './json.ts';
+import { carryOverOwnRestarts, stripOwnRestarts } from './own-restarts.ts';
 import { carryOverPin, removePin } from './service-pins.ts';
 import type { ServiceSpec } from './service-spec.ts';
 import { carryOverTemporaryChanges, stripTemporaryChanges } from './temporary-changes.ts';
 
 /** Returns the spec as its user wrote it, for comparisons and versions. */
-export const toUserSpec = (spec: ServiceSpec): ServiceSpec => removePin(stripTemporaryChanges(spec));
+export const toUserSpec = (spec: ServiceSpec): ServiceSpec =>
+  stripOwnRestarts(removePin(stripTemporaryChanges(spec)));
 
 /** Returns `next` with what Skep has added to `current`. Read `current` while holding the service's lock. */
 export const carryOverAdditions = (current: Json, next: Json): ServiceSpec =>
-  carryOverTemporaryChanges(current, carryOverPin(current, next));
+  carryOverOwnRestarts(current, carryOverTemporaryChanges(current, carryOverPin(current, next)));

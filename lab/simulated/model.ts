@@ -78,6 +78,10 @@ export type Task = {
    * state `ready`.
    */
   isDelayed: boolean;
+  /** The service's `specVersion` when the task was created. */
+  specVersion: number;
+  /** Whether the scheduler has stopped trying to place the task. */
+  isDropped: boolean;
   /** The run of its job. Undefined if the service is not a job. */
   readonly jobIteration: number | undefined;
 };
@@ -89,6 +93,9 @@ export type Service = {
   versionIndex: number;
   spec: JsonObject;
   previousSpec: JsonObject | undefined;
+  /** Raised by every update. A rollback restores `previousSpecVersion`. The API shows neither. */
+  specVersion: number;
+  previousSpecVersion: number;
   /** The credentials with which nodes pull the image. `previousAuth` belongs to the previous spec. */
   registryAuth: string;
   previousAuth: string;

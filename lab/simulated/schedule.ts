@@ -259,6 +259,8 @@ const createTask = (world: World, cluster: Cluster, service: Service, slot: numb
     stateAt: formatGoTime(nano),
     desiredState: 'running',
     isDelayed: false,
+    specVersion: service.specVersion,
+    isDropped: false,
     jobIteration: service.jobIteration,
   };
   cluster.tasks.set(task.id, task);
@@ -301,7 +303,7 @@ const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: read
     const [running, surplus] = history.filter((task) => task.desiredState === 'running');
     if (running && surplus && !isDisplaced(cluster, service, running)) stopTask(world, cluster, surplus);
     for (const task of [running, surplus])
-      if (task?.desiredState === 'running' && ['pending', 'new'].includes(task.state))
+      if (task?.desiredState === 'running' && ['pending', 'new'].includes(task.state) && !task.isDropped)
         placeTask(world, cluster, service, task);
     // The replacement starts only after the old task has stopped, unless its node is lost.
     if (running || history.some((task) => isStopping(cluster, task))) continue;
@@ -344,6 +346,12 @@ const fillNodes = (world: World, cluster: Cluster, service: Service, tasks: read
   }
 };
 
+/** The scheduler does not retry a task that is older than its service's spec (swarmkit scheduler, `noSuitableNode`). */
+const dropOlderTasks = (service: Service, tasks: readonly Task[]): void => {
+  for (const task of tasks)
+    if (task.state === 'pending' && task.specVersion < service.specVersion) task.isDropped = true;
+};
+
 /**
  * Reconciles the tasks with the services and nodes. Must be called after every change of either.
  * @param changedService limits the work to this service if nothing else has changed.
@@ -377,6 +385,8 @@ export const reschedule = (world: World, cluster: Cluster, changedService?: Serv
     if (!service.isPaused) replaceDisplacedTasks(world, cluster, service, tasks);
     if (isGlobal(service)) fillNodes(world, cluster, service, tasks);
     else fillSlots(world, cluster, service, tasks);
+    // The write of a service does not wake the scheduler.
+    if (!changedService) dropOlderTasks(service, tasks);
   }
 };
 

@@ -151,6 +151,8 @@ export const createService = async (
     versionIndex: ++cluster.index,
     spec,
     previousSpec: undefined,
+    specVersion: 0,
+    previousSpecVersion: 0,
     registryAuth,
     previousAuth: '',
     updateStatus: undefined,
@@ -196,6 +198,9 @@ export const updateService = async (
     throw grpcError('FailedPrecondition', `service ${service.id} does not have a previous spec`);
   service.spec = isRollback && service.previousSpec ? service.previousSpec : spec;
   service.previousSpec = before;
+  const specVersion = isRollback ? service.previousSpecVersion : version;
+  service.previousSpecVersion = service.specVersion;
+  service.specVersion = specVersion;
   // An update without credentials keeps the existing ones (moby daemon/cluster/services.go).
   const storedAuth =
     query.get('registryAuthFrom') === 'previous-spec' ? service.previousAuth : service.registryAuth;

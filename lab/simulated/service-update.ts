@@ -166,6 +166,7 @@ const handleUpdateFailure = (
   const action = getString(config, 'FailureAction') || 'pause';
   if (action === 'rollback' && !isRollback && service.previousSpec) {
     service.spec = service.previousSpec;
+    service.specVersion = service.previousSpecVersion;
     service.registryAuth = service.previousAuth;
     service.previousSpec = undefined;
     setUpdateStatus(
@@ -188,6 +189,20 @@ const handleUpdateFailure = (
     `${isRollback ? 'rollback' : 'update'} paused due to failure or early termination of task ${task.id}`,
     false,
   );
+};
+
+const toSchedulingKey = (spec: JsonObject): string => {
+  const template = getObject(spec, 'TaskTemplate');
+  return toPlacementKey(template) + JSON.stringify(getObject(template, 'Resources'), toCanonical);
+};
+
+/** Swarm replaces a task without a node if its placement or resources change. The simulation reuses the task. */
+const renewWaitingTasks = (service: Service, tasks: readonly Task[]): void => {
+  if (toSchedulingKey(service.spec) === toSchedulingKey(service.previousSpec ?? {})) return;
+  for (const task of tasks.filter(({ nodeId }) => nodeId === undefined)) {
+    task.specVersion = service.specVersion;
+    task.isDropped = false;
+  }
 };
 
 /**
@@ -214,6 +229,7 @@ export const startServiceUpdate = (
     return;
   }
   const tasks = listServiceTasks(cluster, service);
+  renewWaitingTasks(service, tasks);
   const newestTasks = new Set(new Map(tasks.map((task) => [task.slot || task.nodeId, task])).values());
   const dirty = tasks.some(
     (task) =>

@@ -179,6 +179,8 @@ export const warningCodes = {
   SYNC_STARTS: 'Resuming the stack deploys a commit now.',
   SYNC_WAITS: 'The sync of the stack will wait.',
   TASKS_ENDED: 'The new tasks ended, although an earlier task ran until it was stopped.',
+  TASKS_MAY_STAY_PENDING:
+    'After this change, Docker may no longer try to start the tasks that wait for a node.',
   TASKS_MOVE: 'The node no longer matches the constraints of its tasks.',
   TASKS_NOT_MOVED: 'The pinned service still has a task on another node.',
   TASKS_RESTARTED: 'The service runs, but was restarted during the change.',

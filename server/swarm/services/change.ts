@@ -26,6 +26,7 @@ import { listChangedOptions, readServiceOptions } from './options.ts';
 import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
+import { requeueWaitingTasks } from './requeue-waiting-tasks.ts';
 import { resumeUpdate } from './resume-update.ts';
 import { authorizeRollback } from './rollback/authorize-rollback.ts';
 import { converge, type RolloutGroup } from './rollout/converge.ts';
@@ -121,7 +122,10 @@ export const changeService = async (
     requested.kind === 'UpdateService'
       ? keepTemporaryChanges(keepPin(requested, before.stored.spec), before.stored.spec)
       : requested;
-  const forced = write.kind === 'RollBackService' ? write : forceIfPortsWouldStay(before, write);
+  const forced =
+    write.kind === 'RollBackService'
+      ? write
+      : requeueWaitingTasks(deps, run, clusterId, before, forceIfPortsWouldStay(before, write));
   const body =
     forced.kind === 'RollBackService' || request.detach
       ? forced

@@ -1,6 +1,5 @@
 // Keeps Swarm from reverting the update of a periodic service after a short run. See shared/deferred-rollback.ts.
 import { isDeepStrictEqual } from 'node:util';
-import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import { addDeferredRollback } from '../../../shared/deferred-rollback.ts';
 import type { Json } from '../../../shared/json.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
@@ -11,11 +10,9 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import { checkManagerAccess } from '../clusters/object-rules/access-refusal.ts';
 import type { ServicesDeps } from './deps.ts';
 import { getSpecKind } from './kinds/service-kind.ts';
-import { predictSpec } from './moved-tasks.ts';
+import { predictSpec, type ServiceWrite } from './moved-tasks.ts';
 import type { ServiceRead } from './read.ts';
 import { housekeepingNeeds, toAccessRequest } from './write-housekeeping.ts';
-
-type ServiceWrite = CommandBodyOf<'UpdateService'> | CommandBodyOf<'ReplaceService'>;
 
 export const pickDeferredFields = ({ Labels = {}, UpdateConfig }: ServiceSpec): Json => ({
   Labels,

@@ -118,7 +118,7 @@ export const assertHostPortsPublished = ({ service, stored, tasks }: ServiceRead
     );
 };
 
-type ServiceWrite = CommandBodyOf<'UpdateService'> | CommandBodyOf<'ReplaceService'>;
+export type ServiceWrite = CommandBodyOf<'UpdateService'> | CommandBodyOf<'ReplaceService'>;
 
 /** Computes the spec that the agent will write, except for the environment and the ids of references. */
 export const predictSpec = (current: ServiceSpec, body: ServiceWrite): ServiceSpec => {
@@ -131,13 +131,19 @@ export const predictSpec = (current: ServiceSpec, body: ServiceWrite): ServiceSp
     : applySpecChange(current, body.change);
 };
 
-/** Returns the write, forced if tasks would otherwise keep their ports. */
-export const forceIfPortsWouldStay = (read: ServiceRead, body: ServiceWrite): ServiceWrite => {
-  const next = predictSpec(read.stored.spec, body);
-  if (!needsForcedUpdate(read, next)) return body;
-  if (body.kind === 'UpdateService') return { ...body, forceUpdate: true };
-  // ReplaceService cannot force an update. Every agent that has it can also apply the difference of two specs.
+/** ReplaceService cannot force an update. Every agent that has it can also apply the difference of two specs. */
+export const toUpdateCommand = (
+  { stored }: ServiceRead,
+  body: ServiceWrite,
+): CommandBodyOf<'UpdateService'> => {
+  if (body.kind === 'UpdateService') return body;
   const { spec: _, previousAuthImage: __, env, ...fields } = body;
-  const before = splitEnv(read.stored.spec).spec;
-  return { ...fields, kind: 'UpdateService', before, change: next, env: env ?? [], forceUpdate: true };
+  const [before, change] = [splitEnv(stored.spec).spec, predictSpec(stored.spec, body)];
+  return { ...fields, kind: 'UpdateService', before, change, env: env ?? [], forceUpdate: false };
 };
+
+/** Returns the write, forced if tasks would otherwise keep their ports. */
+export const forceIfPortsWouldStay = (read: ServiceRead, body: ServiceWrite): ServiceWrite =>
+  needsForcedUpdate(read, predictSpec(read.stored.spec, body))
+    ? { ...toUpdateCommand(read, body), forceUpdate: true }
+    : body;

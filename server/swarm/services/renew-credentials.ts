@@ -1,4 +1,5 @@
 // Gives a service the saved credentials of its registry. Only the tasks that were moved restart (moved-tasks.ts).
+
 import type { Run } from '../../operations/action.ts';
 import type { Target, Warning } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
@@ -10,7 +11,9 @@ import { type LocalDataDeps, warnAboutServiceData } from './data/warnings/local-
 import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { listMovedTasks } from './moved-tasks.ts';
 import type { ServiceRead } from './read.ts';
+import { requeueWaitingTasks } from './requeue-waiting-tasks.ts';
 import { saveBeforeWrite } from './save-before-write.ts';
+import { isUpdateRunning } from './update-status.ts';
 
 export type RenewalDeps = ServicesDeps & LocalDataDeps;
 
@@ -53,7 +56,7 @@ export const renewCredentials = async (
   try {
     const read = await requireService(deps, clusterId, serviceId, [target]);
     const { service } = read;
-    if (service.updateStatus?.state === 'updating')
+    if (service.updateStatus?.state === 'updating' && isUpdateRunning(read))
       throw new Failure('BUSY', `${service.name} is being updated`, 'save the credentials again afterwards');
     const warnings = await warnOfRenewal(deps, clusterId, read);
     // The guard stops only this service, because the others need their credentials in time.
@@ -73,7 +76,11 @@ export const renewCredentials = async (
       renewAuth: true,
     };
     await saveBeforeWrite(deps, run, clusterId, read);
-    if (warnings.length === 0) await changeThroughManager(deps, run, clusterId, { step, body });
+    if (warnings.length === 0)
+      await changeThroughManager(deps, run, clusterId, {
+        step,
+        body: requeueWaitingTasks(deps, run, clusterId, read, body),
+      });
     else await changeService(deps, run, target, { clusterId, deadlineSeconds, step, body });
   } finally {
     release();

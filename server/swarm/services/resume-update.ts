@@ -1,9 +1,11 @@
 // Continues an update that Swarm has paused.
+
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { deferRollback } from './defer-rollback.ts';
 import type { ServicesDeps } from './deps.ts';
 import type { ServiceRead } from './read.ts';
+import { requeueWaitingTasks } from './requeue-waiting-tasks.ts';
 import { housekeepingNeeds } from './write-housekeeping.ts';
 
 /**
@@ -31,6 +33,7 @@ export const resumeUpdate = async (
   const edit = { ...rewrite, before: {} };
   const deferred = deferRollback(deps, clusterId, read, edit, true);
   const isDeferred = deferred !== edit;
-  const change = { step, body: isDeferred ? deferred : rewrite, needs: isDeferred ? housekeepingNeeds : [] };
+  const body = requeueWaitingTasks(deps, run, clusterId, read, isDeferred ? deferred : rewrite);
+  const change = { step, body, needs: isDeferred ? housekeepingNeeds : [] };
   await changeThroughManager(deps, run, clusterId, change, updateStep);
 };

@@ -24,9 +24,10 @@ import { createAddressUsageCache, explainFullSubnet } from './full-subnet.ts';
 import { explainExitedServer } from './kinds/exited-server.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
 import type { SwarmState } from './state.ts';
+import { explainStrandedTask, mayBeStranded } from './stranded-tasks.ts';
 
 /** `nodes` is the number of nodes that were evaluated, or 0 if the task is not waiting for a node. */
-export type TaskReason = Cause & { excluded: ExcludedNode[]; nodes: number };
+export type TaskReason = Cause & { excluded: ExcludedNode[]; nodes: number; isStranded?: true };
 
 /**
  * The stacks that a caller is limited to, or null for no limit. A limited caller's reasons name no other
@@ -49,6 +50,8 @@ export type TaskExplainer = {
     stacks?: StackScope,
     removedServiceIds?: readonly (string | null)[],
   ): Placement;
+  /** Whether a node has room for one more task of the service. */
+  hasFittingNode(clusterId: string, requirements: TaskRequirements, serviceId: string): boolean;
   /**
    * Counts the service's running tasks on nodes that these requirements exclude. The managers shut those
    * tasks down.
@@ -226,6 +229,11 @@ export const createTaskExplainer = ({
     const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
     const requirements = getTaskRequirements(task.spec, service?.ports ?? []);
     const found = getTaskPlacement(clusterId, requirements, task, stacks);
+    const { excluded, nodes } = found;
+    if (service && excluded.length < nodes && mayBeStranded(service, task)) {
+      const cause = explainStrandedTask(clusterId, { service, tasks: state.tasks(clusterId, service.id) });
+      return { ...cause, excluded, nodes, isStranded: true };
+    }
     const reasonPromise =
       reasons.get(found) ?? explainPlacement(found, clusterId, service?.name ?? task.serviceId ?? '', stacks);
     reasons.set(found, reasonPromise);
@@ -238,7 +246,7 @@ export const createTaskExplainer = ({
     const reason = stopFirst ? { ...(await reasonPromise), next: stopFirst } : await reasonPromise;
     // For a rule that is not evaluated here, such as cluster volumes, the engine's error is the only
     // explanation.
-    const isUnexplained = found.excluded.length < found.nodes && task.error !== null;
+    const isUnexplained = excluded.length < nodes && task.error !== null;
     return isUnexplained ? { ...reason, text: `${reason.text}: ${task.error}` } : reason;
   };
 
@@ -259,6 +267,14 @@ export const createTaskExplainer = ({
         replacedServiceId,
         withVisibleNames(clusterId, capacities, stacks),
       );
+    },
+    hasFittingNode: (clusterId, requirements, serviceId) => {
+      const { nodes, excluded } = computePlacement(
+        requirements,
+        serviceId,
+        getClusterCache(clusterId).capacities,
+      );
+      return excluded.length < nodes;
     },
     countDisplaced: (clusterId, requirements, serviceId) => {
       const nodes = clusters.find(clusterId)?.nodes;

@@ -1,13 +1,22 @@
 // Tells whether Swarm is still updating a service. Any write of the spec would resume that update.
 
+import { hasOtherOwnRestarts } from '../../../shared/own-restarts.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Task } from '../tasks/tasks.ts';
 import { hasNotEnded } from '../tasks/tasks.ts';
 import type { ServiceRead } from './read.ts';
+import { canReplaceWaitingTasks } from './stranded-tasks.ts';
 
-export const isUpdateRunning = ({ service }: ServiceRead): boolean =>
-  ['updating', 'rollback_started'].includes(service.updateStatus?.state ?? '');
+/** The update that replaces waiting tasks (requeue-waiting-tasks.ts) lasts until a node fits, and releases nothing. */
+const isRequeueWaiting = (read: ServiceRead): boolean => {
+  const { spec, previous } = read.stored;
+  return previous !== null && hasOtherOwnRestarts(spec, previous) && canReplaceWaitingTasks(read);
+};
+
+export const isUpdateRunning = (read: ServiceRead): boolean =>
+  ['updating', 'rollback_started'].includes(read.service.updateStatus?.state ?? '') &&
+  !isRequeueWaiting(read);
 
 export const isUpdatePaused = ({ service }: ServiceRead): boolean =>
   ['paused', 'rollback_paused'].includes(service.updateStatus?.state ?? '');

@@ -3,6 +3,8 @@
 import { randomUUID } from 'node:crypto';
 import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Json } from '../../../shared/json.ts';
+import { getNextOwnRestart } from '../../../shared/own-restarts.ts';
+import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
 import type { Run } from '../../operations/action.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { authorizeChange, checkManagerAccess } from '../clusters/object-rules/access-refusal.ts';
@@ -11,6 +13,7 @@ import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
 import { classifyStoredSpec } from './approved-access.ts';
 import type { ServicesDeps } from './deps.ts';
 import type { ServiceRead } from './read.ts';
+import { requeueWaitingTasks } from './requeue-waiting-tasks.ts';
 import { saveBeforeWrite } from './save-before-write.ts';
 
 export const housekeepingNeeds = ['UpdateService', capabilities.specEdits];
@@ -45,18 +48,18 @@ export const writeSpec = async (
   await changeThroughManager(deps, run, clusterId, {
     // A read decides whether a write is needed, so a resumed operation never looks for this command.
     step: `temporary:${service.id}:${randomUUID()}`,
-    body: {
+    body: requeueWaitingTasks(deps, run, clusterId, read, {
       kind: 'UpdateService',
       service: service.id,
       before,
-      change,
+      change: restartsTasks ? applySpecChange(change, getNextOwnRestart(read.stored.spec)) : change,
       env: null,
-      forceUpdate: restartsTasks,
+      forceUpdate: false,
       // Without credentials, this forces the write and the service keeps its own.
       renewAuth: true,
       mayPrivileged: findings.length > 0,
       mayControlEngine: findings.some(({ level }) => level === 'engine'),
-    },
+    }),
     needs: [...housekeepingNeeds, ...allowances],
   });
 };

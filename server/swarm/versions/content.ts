@@ -97,6 +97,10 @@ export const toStackContent = (stack: Stack, source: VersionSource | null): Vers
   };
 };
 
-/** Compares two specs that the engine returned. An absent Placement equals an empty one. */
-export const isSameSpec = (a: Json, b: Json): boolean =>
-  isDeepStrictEqual(withPlacement(a), withPlacement(b));
+const withDefaults = (spec: Json): Json => ({
+  ...spec,
+  TaskTemplate: { ForceUpdate: 0, ...Object(withPlacement(spec).TaskTemplate) },
+});
+
+/** Compares two specs that the engine returned. An absent Placement equals an empty one, and an absent counter 0. */
+export const isSameSpec = (a: Json, b: Json): boolean => isDeepStrictEqual(withDefaults(a), withDefaults(b));

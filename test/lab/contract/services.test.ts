@@ -91,6 +91,45 @@ describeContract('services', (lab) => {
     await until(async () => expect(await tasksOf(manager, {})).toHaveLength(2));
   });
 
+  test('gives up a pending task whose service was written, unless the write replaces the task', async () => {
+    const manager = lab.member(1);
+    const { api } = manager;
+    const nodeId = await getNodeId(lab.member(2));
+    const Constraints = [`node.id==${nodeId}`];
+    const changes = {
+      labelled: {},
+      forced: { ForceUpdate: 1 },
+      constrained: { Placement: { Constraints: [...Constraints, 'node.role==worker'] } },
+    };
+    const toSpec = (name: string, overrides = {}) => ({
+      ...service(name, gracefulCommand, { Placement: { Constraints }, ...overrides }),
+      Mode: { Replicated: { Replicas: 1 } },
+    });
+    const listWaiting = (name: string) => tasksOf(manager, { service: [name], 'desired-state': ['running'] });
+    const createWaiting = async (name: string): Promise<void> => {
+      expect((await api.call('POST', '/services/create', toSpec(name))).status).toBe(201);
+      await until(async () => expect(JSON.stringify(await listWaiting(name))).toContain('no suitable node'));
+    };
+    await updateNodeSpec(manager, nodeId, { Availability: 'pause' });
+    for (const [name, overrides] of Object.entries(changes)) {
+      await createWaiting(name);
+      const { Version } = JSON.parse((await api.call('GET', `/services/${name}`)).text);
+      const spec = { ...toSpec(name, overrides), Labels: { owner: 'ops' } };
+      const updated = await api.call('POST', `/services/${name}/update?version=${Version.Index}`, spec);
+      expect(updated.status).toBe(200);
+    }
+    await updateNodeSpec(manager, nodeId, { Labels: { pass: '1' } });
+    // The error of this task shows that the scheduler has run since the writes.
+    await createWaiting('untouched');
+    await updateNodeSpec(manager, nodeId, { Availability: 'active', Labels: {} });
+    const started = ['untouched', 'forced', 'constrained'];
+    await until(async () => expect(await running({ service: started })).toHaveLength(3));
+    expect(await listWaiting('labelled')).toMatchObject([{ Status: { State: 'pending' } }]);
+    for (const name of ['labelled', ...started])
+      expect((await api.call('DELETE', `/services/${name}`)).status).toBe(200);
+    await until(async () => expect(await tasksOf(manager, {})).toHaveLength(2));
+  });
+
   test('refuses a published port that another service has, and a name that differs only in case', async () => {
     const { api } = lab.member(1);
     const published = (name: string, ...ports: number[]) => ({

@@ -1,4 +1,5 @@
-// Handles servers whose restart policy keeps Swarm from replacing a task that ends with a drain or a restart.
+// Handles servers that Swarm does not start again after a drain or a restart: because of their restart policy, or because
+// they were changed while they waited.
 
 import { kindLabel } from '../../../../shared/kind-settings.ts';
 import type { Run } from '../../../operations/action.ts';
@@ -17,14 +18,20 @@ import {
   restartsAfterSuccess,
 } from '../../../swarm/services/kinds/service-kind.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
+import { canReplaceWaitingTasks, mayBeStranded } from '../../../swarm/services/stranded-tasks.ts';
+import type { Service } from '../../../swarm/services/swarm-service.ts';
 import { authorizeTemporary } from '../../../swarm/services/temporary/authorize-temporary.ts';
 import { findUnfinishedUpdate } from '../../../swarm/services/update-status.ts';
 import { forceUpdate } from '../../../swarm/services/write-housekeeping.ts';
 import { matchesAllConstraints } from '../../../swarm/tasks/constraints.ts';
+import { getTaskRequirements } from '../../../swarm/tasks/task-requirements.ts';
+import type { Task } from '../../../swarm/tasks/tasks.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain } from './outage.ts';
 
 const lockTimeoutMs = 2_000;
+/** How long Swarm gets to place a waiting task by itself once a node fits. */
+const schedulerGraceMs = 5_000;
 
 const listLiveTasks = ({ tasks }: ServiceRead) =>
   tasks.filter(({ desiredState }) => ['READY', 'RUNNING'].includes(desiredState));
@@ -36,7 +43,7 @@ const canForceUpdate = (
   nodeId: string,
   read: ServiceRead,
 ): boolean =>
-  listLiveTasks(read).every((task) => task.nodeId === nodeId) &&
+  listLiveTasks(read).every((task) => task.nodeId === nodeId || task.nodeId === null) &&
   (read.service.mounts.length === 0 ||
     [...requireCluster(clusters, clusterId).nodes.values()].every(
       (node) => node.id === nodeId || !matchesAllConstraints(read.service.constraints, node),
@@ -89,7 +96,21 @@ export const validateRestartPolicies = async (
   return { guards, warnings };
 };
 
-/** Returns a function that forces one update of an incomplete server whose slots Swarm has left empty. */
+const isStranded = (
+  { explainTask }: MaintenanceDeps,
+  clusterId: string,
+  read: { service: Service; tasks: readonly Task[] },
+): boolean => {
+  const { service, tasks } = read;
+  const task = tasks.find((candidate) => mayBeStranded(service, candidate));
+  return (
+    task !== undefined &&
+    canReplaceWaitingTasks(read) &&
+    explainTask.hasFittingNode(clusterId, getTaskRequirements(task.spec, service.ports), service.id)
+  );
+};
+
+/** Returns a function that forces one update of an incomplete server whose slots Swarm has left empty or stranded. */
 export const createServiceRestarter = (
   deps: MaintenanceDeps,
   run: Run,
@@ -97,17 +118,28 @@ export const createServiceRestarter = (
   nodeId: string,
   baseline: Baseline,
 ): ((serviceId: string) => Promise<void>) => {
-  const pending = new Map(
-    baseline.filter(({ mayNeedRestart }) => mayNeedRestart).map(({ id, running }) => [id, running]),
-  );
+  const pending = new Map(baseline.map((service) => [service.id, service]));
+  const strandedSinceMs = new Map<string, number>();
+  const staysStranded = (serviceId: string): boolean => {
+    const service = deps.state.service(clusterId, serviceId);
+    const nowMs = run.clock.monotonicMs();
+    if (!service || !isStranded(deps, clusterId, { service, tasks: deps.state.tasks(clusterId, serviceId) }))
+      strandedSinceMs.delete(serviceId);
+    else if (!strandedSinceMs.has(serviceId)) strandedSinceMs.set(serviceId, nowMs);
+    return nowMs - (strandedSinceMs.get(serviceId) ?? nowMs) >= schedulerGraceMs;
+  };
   return async (serviceId) => {
-    const running = pending.get(serviceId);
-    if (running === undefined || run.cancel.aborted) return;
+    const before = pending.get(serviceId);
+    if (!before || run.cancel.aborted) return;
+    const wasStranded = staysStranded(serviceId);
+    if (!before.mayNeedRestart && !wasStranded) return;
     const release = await run.acquireLocks([getServiceLock(serviceId)], lockTimeoutMs);
     try {
       const read = await deps.services.one(clusterId, serviceId);
-      if (!read || listLiveTasks(read).length >= Math.min(running, read.service.replicas ?? running)) return;
-      if (!canForceUpdate(deps, clusterId, nodeId, read) || findUnfinishedUpdate(read)) return;
+      if (!read || !canForceUpdate(deps, clusterId, nodeId, read) || findUnfinishedUpdate(read)) return;
+      const needed = Math.min(before.running, read.service.replicas ?? before.running);
+      const isStopped = before.mayNeedRestart && listLiveTasks(read).length < needed;
+      if (!isStopped && !(wasStranded && isStranded(deps, clusterId, read))) return;
       pending.delete(serviceId);
       await run.step('restart service', serviceId, () => forceUpdate(deps, run, clusterId, read));
     } finally {

@@ -18,6 +18,7 @@ import {
   isUpdating,
 } from '../../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
+import type { TaskReason } from '../../../swarm/services/task-explainer.ts';
 import { awaitRestartText, type Cause } from '../../../swarm/tasks/task-cause.ts';
 import { getLifetimeMs, isDelayed, isEnding, type Task } from '../../../swarm/tasks/tasks.ts';
 import { findRestartLoop, getRestartGraceMs, type RestartLoop } from './detect-restart-loops.ts';
@@ -123,23 +124,24 @@ const kindsByPriority: readonly ProblemKind[] = [
 
 /** Returns the summary and next step of the most common cause. The text lists all causes. */
 const findMainCause = async (slots: readonly SlotProblem[], { clusterId, explainTask }: DetectionContext) => {
-  const causes = new Map<string, { reason: Cause; count: number }>();
+  const causes = new Map<string, { reason: Cause & Pick<TaskReason, 'isStranded'>; count: number }>();
   for (const { representative, pending, loop } of slots.slice(0, maxCauses)) {
     const pendingReason = pending && (await explainTask.explain(clusterId, pending));
-    // If some node can run the pending task, it is only waiting between two attempts.
+    // If some node can run the pending task, it is only waiting between two attempts, unless it is stranded.
     const isUnschedulable =
       pendingReason !== null &&
       pendingReason.nodes > 0 &&
       pendingReason.excluded.length === pendingReason.nodes;
-    const reason = isUnschedulable
-      ? pendingReason
-      : (loop?.cause ?? (await explainTask.explain(clusterId, representative)));
+    const reason =
+      isUnschedulable || pendingReason?.isStranded
+        ? pendingReason
+        : (loop?.cause ?? (await explainTask.explain(clusterId, representative)));
     if (reason) causes.set(reason.text, { reason, count: (causes.get(reason.text)?.count ?? 0) + 1 });
   }
   const [first, ...others] = [...causes.values()].sort((a, b) => b.count - a.count);
   if (!first) return null;
   const text = [first, ...others].map(({ reason }) => reason.text).join('; ');
-  return { summary: first.reason.summary, text, next: first.reason.next };
+  return { ...first.reason, text };
 };
 
 /**
@@ -261,6 +263,7 @@ export const detectTaskProblem = async (
     next: next ?? viewStep('See its tasks', skep.listTasks(name)),
     graceMs: getGraceMs(service, failingSlots, context.now),
     ...((worst.kind === 'TASKS_MISSING' || worst.kind === 'RESTART_GIVEN_UP') &&
+      !cause?.isStranded &&
       findVacatedNodes(
         failingSlots.map((slot) => slot.tasks),
         context.nodes,

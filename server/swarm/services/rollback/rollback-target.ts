@@ -1,4 +1,5 @@
 // Chooses the spec to which the rollback of a service returns, and how it is written.
+
 import { isInStackScope } from '../../../../shared/grants.ts';
 import type { Json } from '../../../../shared/json.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
@@ -20,6 +21,7 @@ import type { ServicesDeps } from '../deps.ts';
 import { needsForcedUpdate } from '../moved-tasks.ts';
 import type { StoredSpec } from '../privileged.ts';
 import type { ServiceRead } from '../read.ts';
+import { keepsWaitingTasks } from '../requeue-waiting-tasks.ts';
 import { toEngineSpecs } from '../save-before-write.ts';
 
 /** A stored version. With `isPrevious`, the target is the previous spec that was saved with it. */
@@ -130,6 +132,7 @@ export const chooseRollbackMethod = (
     isSameSpec(previous, target) &&
     !hasCredentials &&
     !needsForcedUpdate(current, previous) &&
+    !keepsWaitingTasks(current, previous) &&
     (hasPlacement(previous) || !isFromOlderAgent);
   // Only Docker's rollback restores the counter of forced updates, which restarts the tasks.
   const isUnchanged = isNative

@@ -8,6 +8,7 @@ import {
   wasRejectedForAddress,
 } from '../../tasks/task-cause.ts';
 import { hasCompleted, type Task } from '../../tasks/tasks.ts';
+import { mayBeStranded } from '../stranded-tasks.ts';
 import type { Service } from '../swarm-service.ts';
 import { groupTasksBySlot, hasFailed, isFinishedRun } from './rollout-status.ts';
 
@@ -30,6 +31,8 @@ const describeTaskError = (
 ): string | null => {
   if (hasExitedEarly(service, tasks, task)) return earlyExitReason;
   if (!task.error) return null;
+  if (mayBeStranded(service, task))
+    return `${task.error} at Docker’s last attempt, and it may make no other because the service was changed since (see: skep problems)`;
   if (wasRejectedForAddress(task)) return describeFullSubnet() ?? lateAddressText;
   const unhealthy = /unhealthy container(:.*)?$/s.exec(task.error);
   if (unhealthy) return `its health check failed${unhealthy[1]?.trimEnd() ?? ''}`;

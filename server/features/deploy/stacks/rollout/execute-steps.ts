@@ -14,6 +14,7 @@ import { deferRollback } from '../../../../swarm/services/defer-rollback.ts';
 import { assertHostPortsPublished, forceIfPortsWouldStay } from '../../../../swarm/services/moved-tasks.ts';
 import { pickHostAccessGrants } from '../../../../swarm/services/privileged.ts';
 import type { ServiceRead } from '../../../../swarm/services/read.ts';
+import { requeueWaitingTasks } from '../../../../swarm/services/requeue-waiting-tasks.ts';
 import { resumeUpdate } from '../../../../swarm/services/resume-update.ts';
 import { confirmServices } from '../../../../swarm/services/rollout/confirm-services.ts';
 import {
@@ -25,6 +26,7 @@ import {
 import { createProgressAggregator } from '../../../../swarm/services/rollout/progress-aggregator.ts';
 import { saveBeforeWrite } from '../../../../swarm/services/save-before-write.ts';
 import { splitEnv } from '../../../../swarm/services/split-env.ts';
+import { hasNotEnded, isEnding, type Task } from '../../../../swarm/tasks/tasks.ts';
 import type { VersionOutcome } from '../../../../swarm/versions/version.ts';
 import type { ExecutionContext, ExecutionOptions } from '../deployment.ts';
 import { fileKinds } from '../plan/file-versions.ts';
@@ -129,8 +131,10 @@ const sendService = async (
         suffix,
       );
     const body = { kind: 'ReplaceService', service: target.id, spec, ...fields } as const;
-    const forced = before ? forceIfPortsWouldStay(before, body) : body;
-    const { deps, plan } = context;
+    const { deps, run, plan } = context;
+    const forced = before
+      ? requeueWaitingTasks(deps, run, plan.clusterId, before, forceIfPortsWouldStay(before, body))
+      : body;
     const write = before && isAwaitedUpdate ? deferRollback(deps, plan.clusterId, before, forced) : forced;
     return sendDeployCommand(context, target, write, needs, suffix);
   };
@@ -190,6 +194,18 @@ const getReplicas = ({ Mode }: ServiceSpec): number | undefined =>
 const countPlannedTasks = ({ does, write, restarts, stops }: StackStep): number =>
   does === 'CREATE' && write ? (getReplicas(write.spec) ?? 0) : restarts - stops;
 
+/** Spares a detached deployment the read of each service. The cache may lack the successor of a displaced task. */
+const mayHaveWaitingTasks = ({ deps, plan }: ExecutionContext, serviceId: string | null): boolean => {
+  const nodes = deps.clusters.find(plan.clusterId)?.nodes;
+  const isUnplaced = (task: Task): boolean => {
+    const node = nodes?.get(task.nodeId ?? '');
+    return (
+      hasNotEnded(task) && (isEnding(task) || node?.status.state !== 'READY' || node.availability === 'DRAIN')
+    );
+  };
+  return serviceId !== null && deps.state.tasks(plan.clusterId, serviceId).some(isUnplaced);
+};
+
 const executeServiceStep = async (
   context: ExecutionContext,
   step: StackStep,
@@ -198,7 +214,10 @@ const executeServiceStep = async (
 ): Promise<void> => {
   const { deps, run, plan, deadline } = context;
   const { id, write, does, reason } = step;
-  const needsTasks = deadline !== null || step.changes.some(({ path }) => path.startsWith('EndpointSpec'));
+  const needsTasks =
+    deadline !== null ||
+    mayHaveWaitingTasks(context, id) ||
+    step.changes.some(({ path }) => path.startsWith('EndpointSpec'));
   const before = id !== null && write && needsTasks ? await deps.services.one(plan.clusterId, id) : null;
   if (write) {
     const result = await sendService(context, target, write, before, deadline !== null && does === 'UPDATE');
