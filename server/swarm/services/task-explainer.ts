@@ -20,6 +20,7 @@ import { computeCapacities, isEligibleNode, type NodeCapacity } from '../tasks/p
 import { type Cause, getTaskCause } from '../tasks/task-cause.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../tasks/task-requirements.ts';
 import { isDelayed, isEnding, type Task } from '../tasks/tasks.ts';
+import { getFolderUse } from './folder-use.ts';
 import { createAddressUsageCache, explainFullSubnet } from './full-subnet.ts';
 import { explainExitedServer } from './kinds/exited-server.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
@@ -303,6 +304,12 @@ export const createTaskExplainer = ({
           cluster && service
             ? explainFullSubnet(getAddressUsage(cluster), cluster, service.id, stacks === null)
             : null,
+        getFolderUse: (path) =>
+          getFolderUse(
+            path,
+            Object.fromEntries((service?.labels ?? []).map(({ key, value }) => [key, value])),
+            read?.tasks ?? [],
+          ),
         now: clock.now(),
       });
       return cause && { ...cause, excluded: [], nodes: 0 };

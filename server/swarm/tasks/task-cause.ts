@@ -10,6 +10,7 @@ import { chain, regardless } from '../../platform/steps/command.ts';
 import type { UpdateFlags, UpdateInput } from '../../platform/steps/services.ts';
 import { skep } from '../../platform/steps/skep.ts';
 import { allocationGraceMs, explainAllocationWait, type ServiceEndpoints } from './allocation-wait.ts';
+import { adviseOnMissingFolder, type FolderUse } from './missing-folder.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 
@@ -28,6 +29,7 @@ export type TaskContext = {
   endpoints: ServiceEndpoints;
   /** Names the service's network that has no free address, if that is known. */
   explainFullSubnet?: () => Cause | null;
+  getFolderUse?: (path: string) => FolderUse;
   now: Date;
 };
 
@@ -125,9 +127,9 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
   ],
   [
     endsWithPattern('bind source path does not exist: (.+?)'),
-    ([path = ''], { node }) => [
+    ([path = ''], { node, getFolderUse }) => [
       `the folder ${path}, which it mounts, is missing on ${node}`,
-      nextStep('Create it on every node that may run the service', sh`mkdir -p ${path}`),
+      adviseOnMissingFolder(path, node, getFolderUse?.(path) ?? 'UNKNOWN'),
     ],
   ],
   [

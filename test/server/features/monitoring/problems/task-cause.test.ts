@@ -1,5 +1,6 @@
 // Explains the error messages of failed tasks, as recorded from engines 20.10 and 28.5.
 import { expect, it } from 'vitest';
+import { getFolderUse } from '../../../../../server/swarm/services/folder-use.ts';
 import { explainFullSubnet } from '../../../../../server/swarm/services/full-subnet.ts';
 import { getTaskCause } from '../../../../../server/swarm/tasks/task-cause.ts';
 import type { Task } from '../../../../../server/swarm/tasks/tasks.ts';
@@ -26,12 +27,7 @@ it.each([
   [
     'invalid mount config for type "bind": bind source path does not exist: /nope/x',
     'the folder /nope/x, which it mounts, is missing on w-1',
-    'mkdir -p /nope/x',
-  ],
-  [
-    'invalid mount config for type "bind": bind source path does not exist: /a; reboot',
-    'the folder /a; reboot, which it mounts, is missing on w-1',
-    "mkdir -p '/a; reboot'",
+    'Check on w-1 whether a disk or share is not mounted: findmnt',
   ],
   [
     'node is missing network attachments, ip addresses may be exhausted',
@@ -103,6 +99,31 @@ it.each([
   expect(cause?.text).toBe(text);
   expect(`${cause?.next.text}: ${cause?.next.command}`).toContain(next);
 });
+
+it.each([
+  [{}, null, 'only if it is new', 'findmnt'],
+  [{}, 'c1', 'has used this folder before. Do not create it', 'findmnt'],
+  [{ 'skep.shared-volumes': 'true' }, null, 'marked as shared. Do not create it', 'findmnt'],
+  [{ 'skep.disposable-volumes': '/other' }, null, 'only if it is new', 'findmnt'],
+  [{ 'skep.disposable-volumes': '/data' }, 'c1', 'is disposable', "mkdir -p '/a; reboot'"],
+])(
+  'advises on a missing folder with the labels %j and the container %s',
+  (labels, containerId, text, command) => {
+    const spec = { ContainerSpec: { Mounts: [{ Type: 'bind', Source: '/a; reboot', Target: '/data' }] } };
+    const rejected = ended(
+      'invalid mount config for type "bind": bind source path does not exist: /a; reboot',
+    );
+    const tasks = [{ ...rejected, spec, containerId }];
+    const cause = getTaskCause(rejected, {
+      ...about,
+      getFolderUse: (path) => getFolderUse(path, labels, tasks),
+    });
+    expect(cause).toMatchObject({
+      text: 'the folder /a; reboot, which it mounts, is missing on w-1',
+      next: { text: expect.stringContaining(text), command },
+    });
+  },
+);
 
 it('reports where an assigned task waits, and nothing for one that runs or exited successfully', () => {
   expect(getTaskCause(ended(null, 'PREPARING'), about)?.text).toContain('being prepared on w-1');
