@@ -200,6 +200,7 @@ export const warningCodes = {
   UPDATE_RESUMED: 'Skep resumed an update that Docker had paused.',
   VERSION_NOT_GOOD: 'The version is not known to have run.',
   VERSION_NOT_SAVED: 'Skep could not store the new version.',
+  VOLUME_NOT_SHARED: 'A volume is shared storage on one node, but not on another that may run the service.',
   WAS_MANAGER: 'The old host was a manager, but its replacement is a worker.',
   WORKLOAD_INCOMPLETE: 'Some services have fewer running tasks than before.',
   WORKLOAD_UNKNOWN: 'Skep could not read the services to check the effect on them.',

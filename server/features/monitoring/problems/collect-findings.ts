@@ -62,6 +62,7 @@ import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
+import { detectSplitVolumes } from './detect-split-volumes.ts';
 import { addCopyFindings } from './detect-stale-data.ts';
 import type { StandbyDetector } from './detect-standby.ts';
 import { detectSuspendedEnrolments } from './detect-suspended-enrolments.ts';
@@ -210,8 +211,12 @@ export const createFindingCollector = (
           ...detectDataProblems(cluster, service, homes, state.tasks(cluster.id, id), replacedIds),
         );
       }
+      const dataFindings = addCopyFindings(sources, cluster, leftBehind);
       findings.push(
-        ...addCopyFindings(sources, cluster, leftBehind),
+        ...dataFindings,
+        ...detectSplitVolumes(sources, cluster).filter(
+          ({ subject }) => !dataFindings.some((other) => other.subject.id === subject.id),
+        ),
         ...detectTwoWriters(sources, cluster.id),
         ...detectUnprotectedData(sources, cluster),
       );

@@ -31,7 +31,8 @@ export const problemKinds = {
   UPDATE_PAUSED: 'An update or rollback of a service stopped after a failure.',
   UPDATE_STUCK: 'An update of a service makes no progress.',
   ANONYMOUS_DATA: 'A task has data in an anonymous volume, which its replacement will not get.',
-  DATA_LEFT_BEHIND: 'A task runs on another node than the one with its local volume or bind mount.',
+  DATA_LEFT_BEHIND:
+    'A task runs on another node than the one with its local volume or bind mount, or without its shared volume.',
   DATA_UNPROTECTED: 'A cluster has local data, and only warns about changes that put it at risk.',
   STALE_DATA: 'A task runs on the outdated copy of its data that a move left behind.',
   TWO_WRITERS:

@@ -8,6 +8,7 @@ import {
   type LocalDataDeps,
   warnAboutServiceData,
 } from '../../../../swarm/services/data/warnings/local-data-warnings.ts';
+import { withNamedVolumes } from '../../../../swarm/services/data/warnings/split-volume-warnings.ts';
 import { type ServiceChange, toSpecAdvice } from '../../../../swarm/services/data/warnings/start-warnings.ts';
 import { indexByName } from '../by-name.ts';
 import { createNetworkNameResolver } from '../stack-state.ts';
@@ -38,7 +39,8 @@ export const warnOfLeftData = async (
     const hasData =
       anonymousData.has(found?.id ?? '') ||
       (spec !== null && homes.has(found?.id ?? '')) ||
-      (spec !== null && toImpactService('', spec).mounts.some(({ holdsData }) => holdsData));
+      (spec !== null && toImpactService('', spec).mounts.some(({ holdsData }) => holdsData)) ||
+      (spec !== null && withNamedVolumes('', spec).mounts.length > 0);
     if (!hasData || (spec === null && does !== 'REMOVE')) return [];
     const replacesAll =
       !found ||

@@ -33,6 +33,7 @@ import type { DataTracker } from '../inventory/tracker.ts';
 import { advisePin } from '../pins/advice.ts';
 import { listOccupiedNodeIds } from '../pins/data-places.ts';
 import { warnAboutScaleUp } from './scale-warnings.ts';
+import { warnAboutSplitVolumes } from './split-volume-warnings.ts';
 import { warnAboutStaleCopies } from './stale-warnings.ts';
 import {
   type FormatAdvice,
@@ -203,7 +204,7 @@ const formatCommandAdvice: FormatAdvice = (constraint, name) => {
   };
 };
 
-/** Returns the warnings LOCAL_DATA, ANONYMOUS_DATA and TWO_WRITERS. */
+/** Returns the warnings LOCAL_DATA, ANONYMOUS_DATA, TWO_WRITERS and VOLUME_NOT_SHARED. */
 export const warnAboutServiceData = async (
   deps: LocalDataDeps,
   cluster: Cluster,
@@ -211,9 +212,10 @@ export const warnAboutServiceData = async (
   formatAdvice = formatCommandAdvice,
 ): Promise<Warning[]> => {
   const stopping = changes.filter((change) => mayReplaceTasks(change) || removesTasks(change));
-  const [starts, scaleUps] = await Promise.all([
+  const [starts, scaleUps, splitVolumes] = await Promise.all([
     warnAboutStarts(deps.dataTracker, cluster, changes, formatAdvice),
     Promise.all(changes.map((change) => warnAboutScaleUp(deps.workload, cluster, change))),
+    warnAboutSplitVolumes(deps.workload, cluster, changes),
     deps.dataTracker.refreshTasks(
       cluster,
       stopping.flatMap(({ read }) => read?.tasks ?? []),
@@ -228,6 +230,7 @@ export const warnAboutServiceData = async (
     ...stale,
     ...starts.filter(isDistinct),
     ...scaleUps.flat(),
+    ...splitVolumes,
     ...(await warnAboutReplacements(deps, cluster, changes, formatAdvice)).filter(isDistinct),
     ...warnAboutRemovals(deps, cluster, changes),
   ];
