@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { database, type PinFixture, startPinFixture, withVolume } from '../../../support/pin-fixture.ts';
-import { removeServices } from '../../../support/services.ts';
+import { createService, removeServices } from '../../../support/services.ts';
 import { service } from '../../../support/stack-system.ts';
 import { until } from '../../../support/until.ts';
 import { writeVolume } from '../../../support/volumes.ts';
@@ -54,10 +54,16 @@ describe(`a service that is changed while it waits for a node, on ${enginesLabel
           state === 'PENDING' && desiredState === 'RUNNING' && error && cause.text.includes('can run it:'),
       );
     }, `${name} waits`);
-  /** Any change of a node makes the scheduler try again, which is when it gives a task up. */
-  const wakeScheduler = (): Promise<void> => {
+  /** A change of a node makes the scheduler try again and give tasks up. The error of a later task shows that it has. */
+  const wakeScheduler = async (): Promise<void> => {
     count += 1;
-    return updateNode(swarm.host.hostname, { Labels: { pass: String(count) } });
+    const probe = `probe${count}`;
+    await updateNode(swarm.host.hostname, { Labels: { pass: String(count) } });
+    await createService(swarm.host, {
+      name: probe,
+      template: { Placement: { Constraints: ['node.id==none'] } },
+    });
+    await until(async () => (await swarm.listTasks(probe))[0]?.Status.Err, 'the scheduler has run');
   };
   const whileDrained = async <Result>(hostname: string, change: () => Promise<Result>): Promise<Result> => {
     await updateNode(hostname, { Availability: 'drain' });
