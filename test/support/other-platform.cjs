@@ -4,23 +4,26 @@ const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
 const { Server } = require('node:net');
 
+/** @param {unknown} path */
 const hidePath = (path) =>
   typeof path === 'string' && /^\/(proc|sys)(\/|$)/.test(path) ? `/nonexistent${path}` : path;
 const fileFunctions = ['access', 'exists', 'open', 'readdir', 'readFile', 'readlink', 'stat', 'statfs'];
-for (const functions of [fs, fs.promises])
+/** @type {Record<string, any>[]} */
+const modules = [fs, fs.promises];
+for (const functions of modules)
   for (const name of fileFunctions.flatMap((base) => [base, `${base}Sync`])) {
     const original = functions[name];
     if (original)
       functions[name] = Object.defineProperties(
-        (path, ...args) => original(hidePath(path), ...args),
+        (/** @type {unknown[]} */ ...[path, ...args]) => original(hidePath(path), ...args),
         Object.getOwnPropertyDescriptors(original),
       );
   }
 syncBuiltinESMExports();
 
 const { listen } = Server.prototype;
-Server.prototype.listen = function (target, ...args) {
-  if (!String(target?.path ?? target).startsWith('\0')) return listen.call(this, target, ...args);
+Server.prototype.listen = function (/** @type {any[]} */ ...args) {
+  if (!String(args[0]?.path ?? args[0]).startsWith('\0')) return Reflect.apply(listen, this, args);
   process.nextTick(() => this.emit('error', Object.assign(new Error('listen EINVAL'), { code: 'EINVAL' })));
   return this;
 };
