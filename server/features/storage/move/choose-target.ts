@@ -149,7 +149,10 @@ const checkHost = async (
     const isRemovable = isStale || isLeftover;
     const home = deps.dataTracker
       .listOnNode(node.id)
-      .find(({ source, role }) => source === taken && role === 'HOME');
+      .find(
+        ({ source, role, serviceId }) =>
+          source === taken && role === 'HOME' && !group.some(({ id }) => id === serviceId),
+      );
     if (home && !isRemovable)
       return {
         node,
