@@ -26,7 +26,7 @@ const findUnconfirmed = ({ machines, options }: RebuildContext): Failure[] => {
       new Failure(
         'NOT_CONFIRMED',
         `${name} is still in the old swarm, and its engine reports an error`,
-        `run on ${name}: docker swarm leave --force`,
+        `see its error with skep problems. A leave deletes /var/lib/docker/swarm, so copy that folder if ${name} was a manager. Then run on ${name}: docker swarm leave --force`,
       ),
   );
   const names = listNames(unconfirmed.filter((machine) => !broken.includes(machine)));

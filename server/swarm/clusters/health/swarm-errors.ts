@@ -1,6 +1,7 @@
 // Says what to do about an engine that cannot start its node. Leaving the swarm deletes the node's state, so it is
 // advised only for the errors that are known to need it.
 
+import { capitalize } from '../../../../shared/wording.ts';
 import { stripPort } from '../../../hosts/addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { findBlockedManagerPort, parseDialedAddress } from '../../../hosts/manager-port-error.ts';
@@ -56,18 +57,18 @@ export const findLostJoinAddress = (host: Host, cluster: Pick<Cluster, 'nodes'> 
 };
 
 /**
- * The node alternates between Down and Ready. Docker replaces its tasks each time, and may start a replacement there
- * while the old container still runs. A paused node gets no replacement.
+ * The node alternates between Down and Ready. Docker replaces its tasks each time, and starts a replacement there
+ * while the old container still runs (2 to 3 seconds on 26.1). A paused node gets no replacement.
  */
 const openPortStep = (host: Host, port: string, node: ObservedNode | undefined): NextStep => {
   const lost = findLostNodeAddress(host);
   const action = lost
-    ? `Give ${host.name} the address ${lost.old} back`
-    : `Open ${port} on ${host.name} for all nodes of the swarm`;
-  const text = `${action}. The node then becomes a manager by itself within a minute`;
-  if (node?.availability !== 'ACTIVE') return nextStep(text);
+    ? `give ${host.name} the address ${lost.old} back`
+    : `open ${port} on ${host.name} for all nodes of the swarm`;
+  const text = `${action}. The node becomes a manager by itself within a minute`;
+  if (node?.availability !== 'ACTIVE') return nextStep(capitalize(text));
   return mutationStep(
-    `${text}. Until then, Docker may run two tasks on one volume there. Pause the node now, and activate it when it is a manager and its old tasks have stopped`,
+    `First pause ${host.name}, or Docker may run two tasks on one volume there. Then ${text}. Activate it once its old tasks have stopped`,
     skep.setAvailability('PAUSE', [node.id]),
   );
 };
