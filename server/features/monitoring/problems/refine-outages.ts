@@ -9,7 +9,6 @@ import type { ClusterDeps } from '../../../swarm/clusters/deps.ts';
 import { findEngineFault } from '../../../swarm/clusters/health/host-faults.ts';
 import { listManagers } from '../../../swarm/clusters/health/manager-states.ts';
 import { getSwarmErrorRemedy } from '../../../swarm/clusters/health/swarm-errors.ts';
-import { getMembership } from '../../../swarm/clusters/observe/host-membership.ts';
 import type { DetectedProblem } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'hosts'> & { keyRotatedAt: Date | null };
@@ -29,11 +28,8 @@ const refineSwarmError = ({ clusters, hosts }: Deps, finding: DetectedProblem): 
   const showAdvice = viewStep('See what its cluster needs', skep.showAdvice(cluster.name));
   if (cluster.readError && !cluster.dissolvedAt) return { ...finding, next: showAdvice };
   const reference = toHostReference(host, hosts.list());
-  // An engine that reports no node id does not count as orphaned, so a cluster that works refuses it the force.
   const leave =
-    cluster.dissolvedAt || getMembership(host, clusters) === 'ORPHANED'
-      ? skep.forceLeave(reference, id)
-      : skep.leaveSwarm([reference], [id]);
+    cluster.dissolvedAt || !node ? skep.forceLeave(reference, id) : skep.leaveSwarm([reference], [id]);
   const rejoin = withRejoin(leave, name, node ?? host.memberships[0]?.settings);
   if (!node)
     return {

@@ -39,8 +39,11 @@ const checkHost = ({ clusters, hosts }: Deps, host: Host): void => {
   const id = getHostClusterId(host);
   const cluster = id === null ? null : clusters.find(id);
   const node = cluster?.nodes.get(host.report?.swarm?.nodeId ?? host.membership?.nodeId ?? '');
+  // An engine in the state `error` reports its node id only while it retries, so it is not always ORPHANED.
+  const isRemoved = !node && !cluster?.readError && host.report?.swarm?.localState === 'ERROR';
   const isLost = cluster
     ? cluster.dissolvedAt ||
+      isRemoved ||
       cluster.split?.sides.some(({ hosts }) => hosts.includes(host.id)) ||
       (node && isFormerManager(cluster, node)) ||
       cluster.readError?.quorumLost
