@@ -114,6 +114,7 @@ const suggestRemovingVolume = (deps: DiagnoseDeps, host: Host, volume: string): 
     return nextStep(
       `${volume} is a stale copy. If you no longer need it, remove it`,
       skep.removeVolume(volume, host.name),
+      skep.showDiskUsage(host.name).view,
     );
   const clusterId = getHostClusterId(host);
   if (clusterId !== null && deps.state.hasFailed(clusterId)) return null;
