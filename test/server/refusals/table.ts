@@ -1038,8 +1038,16 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   ],
   // features/monitoring/problems/local-data.long.test.ts and volumes/stale-copies.long.test.ts; the last two are warnings.
   acceptDataMove: ['NOT_FOUND', 'IN_USE', 'LOCAL_DATA', 'COPY_NOT_COMPARED', 'NOT_PINNED'],
-  // swarm/services/data/pins/
-  pinService: ['REPLICAS_MAY_SWAP', 'UNUSED_DATA', 'LOCAL_DATA', 'INVALID_ARGUMENT', 'BUSY'],
+  // swarm/services/data/pins/; the last two are warnings.
+  pinService: [
+    'REPLICAS_MAY_SWAP',
+    'UNUSED_DATA',
+    'LOCAL_DATA',
+    'INVALID_ARGUMENT',
+    'BUSY',
+    'UPDATE_INTERRUPTED',
+    'PREVIOUS_SPEC_REPLACED',
+  ],
   unpinService: ['LOCAL_DATA'],
   rollbackService: [
     'NO_PREVIOUS_SPEC',

@@ -178,7 +178,7 @@ describe('tasks that an engine leaves running', () => {
   });
 
   it('fail the leave with the command that stops them, if the agent is too old', async () => {
-    const { worker, nodeId, containerId, leave, join } = await startBrokenWorker({ release: '0.4.0' });
+    const { worker, nodeId, containerId, leave, join } = await startBrokenWorker({ release: '0.5.0' });
     const command = `docker stop -t 90 $(docker ps -q --filter label=com.docker.swarm.node.id=${nodeId})`;
     const failure = { code: 'TASKS_RUNNING', hint: expect.stringContaining(command) };
     expect(await leave()).toMatchObject({ state: 'FAILED', failure });
