@@ -26,6 +26,7 @@ import { hostSubject } from '../../../platform/finding.ts';
 import { referenceSchema } from '../../../platform/reference-schema.ts';
 import { anyValue, joinedPath } from '../changes/attribution.ts';
 import type { Cluster } from '../cluster.ts';
+import { findEngineFault } from '../health/host-faults.ts';
 import { type ClusterDiscovery, defaultClusterName } from '../observe/discover.ts';
 import type { Clusters } from '../registry.ts';
 import { setDataProtection } from './protect-data.ts';
@@ -116,7 +117,7 @@ export const requireFreeHost = (
     throw new Failure(
       'ALREADY_IN_SWARM',
       `host ${host.name} is in a swarm, but its engine reports an error: ${swarm.error ?? 'no reason given'}`,
-      problemsHint,
+      findEngineFault(host) === 'CERTIFICATE_EXPIRED' ? formatLeaveHint() : problemsHint,
     );
   if (swarm?.localState !== 'INACTIVE')
     throw new Failure('ALREADY_IN_SWARM', `host ${host.name} is already in a swarm`, formatLeaveHint());
