@@ -46,14 +46,17 @@ export const findOpenUpdate = (observed: ObservedService): Failure | null => {
     : null;
 };
 
-/** Whether a write would replace the release to which `docker service rollback` returns. A restart is no release. */
+/** Neither a restart nor a change of the replicas is a release. */
+const toRelease = (spec: ServiceSpec): ServiceSpec => ({ ...withoutForceUpdate(spec), Mode: {} });
+
+/** Whether a write would replace the release to which `docker service rollback` returns. */
 const replacesPreviousRelease = ({
   spec,
   previous,
 }: {
   spec: ServiceSpec;
   previous: ServiceSpec | null;
-}): boolean => previous !== null && !isSameUserSpec(withoutForceUpdate(spec), withoutForceUpdate(previous));
+}): boolean => previous !== null && !isSameUserSpec(toRelease(spec), toRelease(previous));
 
 /** An update never ends while its task finds no node, and a change of the pin may be the only cure. */
 const isUpdateStuck = ({ tasks }: ServiceRead): boolean =>
