@@ -82,6 +82,8 @@ const byName: Record<string, fc.Arbitrary<unknown>> = {
   // One that is ours: a random one may be somebody else's.
   port: fc.constantFrom(ownPort, -1, 0, 65_536, 2 ** 31),
   timeoutMs: fc.integer({ min: -10, max: 100 }),
+  // The contract has no negative grace period, with which Docker would wait forever.
+  graceSeconds: fc.nat(),
   seconds: fc.double({ min: -1, max: 0.1, noNaN: true }),
 };
 

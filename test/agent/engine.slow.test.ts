@@ -270,6 +270,7 @@ describe('request bodies', () => {
         logs: ['c', {}, signal],
         volumeUsage: [signal],
         readArchive: ['c', '/v', signal],
+        stopContainer: ['c', 10],
       }[name] ?? ['x', 'y'];
       const count = double.requests.length;
       await Reflect.apply(method, engine, args).catch(() => undefined);
